@@ -1,16 +1,16 @@
-/** The command of the benchmarks: `npm run bench`. */
+/** The entry point of `npm run bench`. */
 import { errorMessage } from '../api/core/errors.js';
-import { processTerminal } from '../client/cli/core/terminal.js';
+import { createProcessTerminal } from '../client/cli/core/terminal.js';
 import { createProgress } from './lib/progress.js';
-import { modelLines } from './model/report.js';
-import { parseOptions } from './options.js';
+import { formatModelReport } from './model/report.js';
+import { parseBenchOptions } from './options.js';
 import { readResults, writeResults } from './report/results.js';
-import { reportLines } from './report/text.js';
+import { formatBenchReport } from './report/text.js';
 import { runBench } from './run.js';
 import { SCENARIOS } from './scenarios/index.js';
 
-const terminal = processTerminal(process);
-const parsed = parseOptions(process.argv.slice(2), SCENARIOS);
+const terminal = createProcessTerminal(process);
+const parsed = parseBenchOptions(process.argv.slice(2), SCENARIOS);
 switch (parsed.kind) {
   case 'help':
   case 'list':
@@ -18,12 +18,12 @@ switch (parsed.kind) {
     break;
   case 'invalid':
     terminal.note(parsed.message);
-    terminal.note('"npm run bench -- --help" tells more');
+    terminal.note('run "npm run bench -- --help" for usage');
     process.exitCode = 2;
     break;
   case 'model':
     try {
-      for (const line of modelLines(await readResults(parsed.from), parsed)) terminal.out(line);
+      for (const line of formatModelReport(await readResults(parsed.from), parsed)) terminal.out(line);
     } catch (error) {
       terminal.note(errorMessage(error));
       process.exitCode = 1;
@@ -34,16 +34,16 @@ switch (parsed.kind) {
     const stop = new AbortController();
     process.once('SIGINT', () => {
       terminal.note(
-        'stopping after this repetition; Ctrl-C again ends at once and may leave processes behind',
+        'stopping after this repetition; press Ctrl-C again to exit immediately, which may leave processes running',
       );
       stop.abort(new Error('interrupted'));
     });
     try {
-      // Before anything is measured for an hour.
+      // Read the baseline first, so that a bad path fails before an hour of measuring.
       const earlier = options.compare === undefined ? undefined : await readResults(options.compare);
       const results = await runBench(options, createProgress(process.stderr), stop.signal);
       if (options.out !== undefined) await writeResults(options.out, results);
-      const lines = reportLines(results, {
+      const lines = formatBenchReport(results, {
         style: terminal.outStyle,
         all: options.all,
         ...(earlier !== undefined && { earlier }),

@@ -4,21 +4,21 @@ import { GROUP } from '../api/core/group.js';
 import { reviewCaller } from '../kube/caller.js';
 import type { KubeClient } from '../kube/client.js';
 import { createCodecEndpoint } from '../runtime/encryption/codec-endpoint.js';
-import type { Authorize } from '../runtime/encryption/codec-endpoint.js';
+import type { AuthorizeCodecRequest } from '../runtime/encryption/codec-endpoint.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';
 import { listen } from '../runtime/listen.js';
 import type { BridgeConfig } from './config.js';
 import type { Log } from './core/log.js';
 
-/** Verb, on executions of all namespaces, that people need to see what encrypted payloads hold. */
+/** The RBAC verb, on executions in all namespaces, that a user needs to decode encrypted payloads. */
 const VERB = 'decode';
 
 /**
- * Serves the codec endpoint when a port is configured. The caller is identified by a token of the cluster (TokenReview)
- * and must be allowed the verb `decode` on `drplanexecutions` in all namespaces (SubjectAccessReview), since a Temporal
- * payload does not say whose it is.
+ * Serves the codec endpoint if a port is configured. Callers authenticate with a Kubernetes token (TokenReview). They
+ * need the verb `decode` on `drplanexecutions` in all namespaces (SubjectAccessReview), because a Temporal payload does
+ * not identify its owner.
  *
- * @throws Error when there is a port but no keys
+ * @throws Error if a port is configured without encryption keys
  */
 export async function serveCodec(options: {
   config: Pick<BridgeConfig, 'codec-port' | 'codec-host' | 'codec-origins'>;
@@ -34,7 +34,7 @@ export async function serveCodec(options: {
     throw new Error('--codec-port needs --encryption-keys: there is nothing to decode');
   const server = createCodecEndpoint({
     codec,
-    authorize: authorizeBy(kube),
+    authorize: createCodecAuthorizer(kube),
     origins: config['codec-origins'],
     loopbackOnly: false,
   });
@@ -43,12 +43,12 @@ export async function serveCodec(options: {
   return server;
 }
 
-/** Asks the API server whose token it is and whether that person may decode. */
-export function authorizeBy(kube: Pick<KubeClient, 'create'>): Authorize {
+/** Authenticates the token with the API server and checks that its user may decode payloads. */
+export function createCodecAuthorizer(kube: Pick<KubeClient, 'create'>): AuthorizeCodecRequest {
   return async ({ token }) => {
     const review = await reviewCaller(kube, token, {
       access: { resourceAttributes: { group: GROUP, resource: 'drplanexecutions', verb: VERB } },
-      words: `${VERB} drplanexecutions.${GROUP} in all namespaces`,
+      action: `${VERB} drplanexecutions.${GROUP} in all namespaces`,
     });
     return review.kind === 'allowed' ? undefined : review;
   };

@@ -8,12 +8,12 @@ const read = (argv: string[], env: Env = {}) => {
   if (result.kind !== 'values') throw new Error(JSON.stringify(result));
   return result.values;
 };
-const problem = (argv: string[], env: Env = {}): string => {
+const optionErrors = (argv: string[], env: Env = {}): string => {
   const result = readOptions(BRIDGE, argv, env);
   return result.kind === 'invalid' ? result.problems.join('\n') : result.kind;
 };
 
-describe('the options of the bridge', () => {
+describe('bridge options', () => {
   it('have defaults that fail closed [S5.55]', () => {
     expect(read([])).toMatchObject({
       'controller-identity': false,
@@ -29,10 +29,10 @@ describe('the options of the bridge', () => {
     });
   });
 
-  it('that are times are refused where a timer would fire at once, and again and again', () => {
+  it('reject durations that would make a timer fire immediately and repeatedly', () => {
     for (const name of ['silence', 'orphan-interval', 'resync', 'snapshot-unused', 'settle']) {
-      expect(problem([`--${name}=0s`])).toContain('at least 1ms');
-      expect(problem([`--${name}=8760h`])).toContain('at most 576h');
+      expect(optionErrors([`--${name}=0s`])).toContain('at least 1ms');
+      expect(optionErrors([`--${name}=8760h`])).toContain('at most 576h');
       expect(read([`--${name}=576h`])).toMatchObject({ [name]: 576 * 3_600_000 });
     }
     expect(read(['--plan-wait=0s', '--ttl-after-finished=8760h'])).toMatchObject({
@@ -41,7 +41,7 @@ describe('the options of the bridge', () => {
     });
   });
 
-  it('of retention are off unless they are set, and an empty variable sets nothing', () => {
+  it('disable retention by default, and ignore empty retention variables', () => {
     const env = { DROVER_HISTORY_LIMIT: '', DROVER_TTL_AFTER_FINISHED: '' };
     for (const values of [read([]), read([], env)]) {
       expect(values['history-limit']).toBeUndefined();
@@ -51,31 +51,31 @@ describe('the options of the bridge', () => {
       'history-limit': 0,
       'ttl-after-finished': 86_400_000,
     });
-    expect(problem(['--history-limit=-1'])).toContain('a whole number from 0');
-    expect(problem(['--ttl-after-finished=soon'])).toContain('a duration');
+    expect(optionErrors(['--history-limit=-1'])).toContain('an integer of at least 0');
+    expect(optionErrors(['--ttl-after-finished=soon'])).toContain('a duration');
   });
 
-  it('of admission are off without a port, and take certificate files only as a pair', () => {
+  it('disable admission without a port, and accept certificate files only as a pair', () => {
     expect(read([])).toMatchObject({ 'webhook-register': true, 'webhook-certificate-life': 90 * 86_400_000 });
     expect(read([])['webhook-port']).toBeUndefined();
     const env = { DROVER_WEBHOOK_PORT: '9443', DROVER_WEBHOOK_REGISTER: 'false' };
     expect(read([], env)).toMatchObject({ 'webhook-port': 9443, 'webhook-register': false });
-    expect(problem(['--webhook-cert=a'])).toContain('webhook-key');
-    expect(problem(['--webhook-url=http://x'])).toContain('https');
-    expect(problem(['--webhook-service=a/b'])).toContain('NAME:PORT');
+    expect(optionErrors(['--webhook-cert=a'])).toContain('webhook-key');
+    expect(optionErrors(['--webhook-url=http://x'])).toContain('https');
+    expect(optionErrors(['--webhook-service=a/b'])).toContain('NAME:PORT');
   });
 
-  it('of ports are different from each other, but for probes and metrics', () => {
-    expect(problem(['--webhook-port=9443', '--profile-port=9443'])).toBe(
-      '--profile-port and --webhook-port are both 9443: give each a port of its own',
+  it('require distinct ports, except that probes and metrics may share one', () => {
+    expect(optionErrors(['--webhook-port=9443', '--profile-port=9443'])).toBe(
+      '--profile-port and --webhook-port are both 9443: use a different port for each',
     );
-    expect(problem(['--health-port=8081', '--metrics-port=8081'])).toBe('values');
-    expect(problem(['--health-port=0', '--profile-port=0'])).toBe('values');
+    expect(optionErrors(['--health-port=8081', '--metrics-port=8081'])).toBe('values');
+    expect(optionErrors(['--health-port=0', '--profile-port=0'])).toBe('values');
   });
 
-  it('of the codec endpoint ask for keys', () => {
-    expect(problem(['--codec-port=8088'])).toContain('--encryption-keys');
-    expect(problem(['--codec-port=8088'], { DROVER_ENCRYPTION_KEYS: '' })).toContain(
+  it('require encryption keys for the codec endpoint', () => {
+    expect(optionErrors(['--codec-port=8088'])).toContain('--encryption-keys');
+    expect(optionErrors(['--codec-port=8088'], { DROVER_ENCRYPTION_KEYS: '' })).toContain(
       'DROVER_ENCRYPTION_KEYS=""',
     );
     expect(
@@ -85,20 +85,20 @@ describe('the options of the bridge', () => {
     });
   });
 
-  it('look for the controller before unless they are told not to', () => {
+  it('check for the previous controller unless the check is disabled', () => {
     expect(read([])['previous-controller']).toEqual(['drplan-controller']);
     expect(read([], { DROVER_PREVIOUS_CONTROLLER: '' })['previous-controller']).toEqual([]);
     expect(read(['--previous-controller='])['previous-controller']).toEqual([]);
   });
 
-  it('that go are still taken, with a warning', () => {
+  it('accept deprecated options with a warning', () => {
     const result = readOptions(BRIDGE, ['--mirror-debounce=1s'], { DROVER_CACHE_CHECK: '1m' });
     expect(result).toMatchObject({
       kind: 'values',
       values: { 'mirror-debounce': 1_000, 'cache-check': 60_000 },
       warnings: [
-        expect.stringMatching(/^DROVER_CACHE_CHECK goes with the next release: .*leave it out$/),
-        expect.stringMatching(/^--mirror-debounce goes with the next release: /),
+        expect.stringMatching(/^DROVER_CACHE_CHECK is deprecated: .*remove it$/),
+        expect.stringMatching(/^--mirror-debounce is deprecated: /),
       ],
     });
   });

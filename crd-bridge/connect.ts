@@ -1,23 +1,23 @@
-/** What the bridge stands on: the cluster, Temporal, the keys, and the claim that both belong together. */
+/** Connects the bridge to the cluster and Temporal, loads the keys, and acquires the claim that pairs the two. */
 import type { Server } from 'node:http';
 import type { Client } from '@temporalio/client';
 import type { Logger } from 'pino';
 import { createSealer, parseSealKeys, sealKeyTime } from '../api/core/seal.js';
 import type { Sealer } from '../api/core/seal.js';
 import { clusterId } from '../api/core/cluster-id.js';
-import { createClaimWords, mayNotKeepWords } from '../kube/claim-words.js';
+import { createClaimTokenStore, isClaimStoreUnavailable } from '../kube/claim-tokens.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { KubeClient } from '../kube/client.js';
 import { readClusterUid } from '../kube/cluster-id.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { ownNamespace } from '../kube/own-namespace.js';
-import { sealSecret } from '../kube/seal-secret.js';
+import { createSealSecretReader } from '../kube/seal-secret.js';
 import { createClaimNote } from '../runtime/claim-note.js';
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import { holdClaim } from '../runtime/hold-claim.js';
 import type { HeldClaim } from '../runtime/hold-claim.js';
-import type { ProgramMetrics } from '../runtime/program-metrics.js';
-import { openSealRing } from '../runtime/seal-ring.js';
+import type { ComponentMetrics } from '../runtime/program-metrics.js';
+import { openSealKeyring } from '../runtime/seal-keyring.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { serveCodec } from './codec.js';
@@ -26,34 +26,33 @@ import { checkTemporalVersion, createVersionSource } from './temporal-version.js
 import { connectTemporal } from './temporal.js';
 import type { TemporalLink } from './temporal.js';
 
-/** What the bridge is connected to. */
-export interface Connected {
+export interface BridgeConnections {
   kube: KubeClient;
-  /** First eight characters of the kube-system namespace's uid. */
+  /** First eight characters of the kube-system namespace's UID. */
   cluster: string;
   temporal: TemporalLink;
   sealer: Sealer;
   claim: HeldClaim;
-  /** The codec endpoint, where one is configured. */
+  /** The codec endpoint, if configured. */
   codec: Server | undefined;
 }
 
 /**
- * Connects to everything, and waits until the claim is held and the keys of seals can be read.
+ * Opens all connections, and waits until the claim is held and the seal keys are readable.
  *
- * @param options.onWait called with what is missing meanwhile
- * @param options.signal ends the looks at the claim
+ * @param options.onWait called with the reason while waiting
+ * @param options.signal stops the periodic check of the claim
  */
-export async function connect(
+export async function connectBridge(
   config: BridgeConfig,
   options: {
     log: Logger;
     onWait: (problem: string) => void;
     signal: AbortSignal;
-    metrics: Pick<ProgramMetrics, 'onExchange' | 'watchSealRing'>;
+    metrics: Pick<ComponentMetrics, 'onExchange' | 'watchSealKeyring'>;
     tracing: Tracing;
   },
-): Promise<Connected> {
+): Promise<BridgeConnections> {
   const { log, onWait, signal, metrics, tracing } = options;
   const kube = createKubeClient(loadKubeConfig({ file: config.kubeconfig }), {
     onExchange: metrics.onExchange,
@@ -62,7 +61,7 @@ export async function connect(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) => {
-      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use');
+      log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous keys');
     },
   });
   const codec = await serveCodec({ config, dataConverter, kube, log });
@@ -75,23 +74,23 @@ export async function connect(
   ]);
   const namespace = await ownNamespace(config.namespace);
   const claim = await holdClaim({
-    words: createClaimWords({ kube, namespace }),
+    tokens: createClaimTokenStore({ kube, namespace }),
     note: createClaimNote(temporal.client, cluster),
     renews: true,
-    where: { cluster, temporal: `namespace ${temporal.namespace} of Temporal` },
-    isRefusedByCluster: mayNotKeepWords,
+    where: { cluster, temporal: `Temporal namespace ${temporal.namespace}` },
+    isRefusedByCluster: isClaimStoreUnavailable,
     log,
     onWait,
     signal,
   });
-  // Only now: an installation that may do nothing makes no keys either.
-  const sealRing = await openSealRing({
+  // Do this after the claim is held, so that an installation without the claim does not generate keys.
+  const sealKeyring = await openSealKeyring({
     file: config['seal-ring'],
-    secret: sealSecret({ kube, namespace, make: true }),
+    secret: createSealSecretReader({ kube, namespace, createIfMissing: true }),
     parse: parseSealKeys,
     log,
     onWait,
   });
-  metrics.watchSealRing(sealRing, ({ id }) => sealKeyTime(id));
-  return { kube, cluster, temporal, sealer: createSealer(sealRing), claim, codec };
+  metrics.watchSealKeyring(sealKeyring, ({ id }) => sealKeyTime(id));
+  return { kube, cluster, temporal, sealer: createSealer(sealKeyring), claim, codec };
 }

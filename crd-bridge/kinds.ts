@@ -1,19 +1,18 @@
-/** The bridge's table: one line a system. */
-import type { Row } from './core/row.js';
+import type { Controller } from './core/controller.js';
 import type { Services } from './core/services.js';
-import { placementRows } from './placement/rows.js';
-import { migrationRows } from './migration/rows.js';
-import { planRows } from './plan/rows.js';
-import { terraformSystem } from './terraform/rows.js';
+import { createPlacementControllers } from './placement/controllers.js';
+import { createMigrationControllers } from './migration/controllers.js';
+import { createPlanControllers } from './plan/controllers.js';
+import { createTerraformSystem } from './terraform/controllers.js';
 
-/** Makes the rows of all systems. */
-export function createRows(services: Services): Row[] {
-  const terraform = terraformSystem(services);
+/** Creates the controllers of all systems. */
+export function createControllers(services: Services): Controller[] {
+  const terraform = createTerraformSystem(services);
   return [
-    // One line a system; actions of plans make runs of workspaces.
-    ...planRows(services, terraform.actionRuns),
-    ...terraform.rows,
-    ...placementRows(services),
-    ...migrationRows(services),
+    // One line per system. Plan actions can create workspace runs.
+    ...createPlanControllers(services, terraform.actionRuns),
+    ...terraform.controllers,
+    ...createPlacementControllers(services),
+    ...createMigrationControllers(services),
   ];
 }

@@ -1,38 +1,38 @@
 import { serveHealth } from '../runtime/health-server.js';
 import type { HealthServer } from '../runtime/health-server.js';
-import type { ProgramMetrics } from '../runtime/program-metrics.js';
+import type { ComponentMetrics } from '../runtime/program-metrics.js';
 import type { Bridge } from './bridge.js';
 import type { BridgeConfig } from './config.js';
 
-/** Where probes are answered when no port is given. */
+/** The probe port if none is configured. */
 const DEFAULT_PORT = 8081;
 
-/** What probes are told. */
-export interface Health {
-  /** Once there is one. */
+/** The state that the probes report. */
+export interface BridgeHealth {
+  /** Set once the bridge has been created. */
   bridge?: Bridge;
-  /** What the start waits for. */
+  /** What startup is waiting for. */
   problem?: string;
-  /** Why Temporal does not answer. */
+  /** Why Temporal is unreachable. */
   temporalError?: string;
 }
 
-/** What is missing before the bridge is ready; empty when nothing is. */
-export const notReady = ({ bridge, problem, temporalError }: Health): string[] => [
+/** The reasons why the bridge is not ready. Empty when it is ready. */
+export const bridgeNotReadyReasons = ({ bridge, problem, temporalError }: BridgeHealth): string[] => [
   ...(bridge?.notReady() ?? [problem ?? 'starting']),
   ...(temporalError === undefined ? [] : [`Temporal: ${temporalError}`]),
 ];
 
-/** Serves probes and metrics. What `health` says may change. */
-export async function serveProbes(
+/** Serves probes and metrics. `health` is read on every request. */
+export async function serveBridgeProbes(
   config: BridgeConfig,
-  { health, metrics }: { health: Health; metrics: Pick<ProgramMetrics, 'page'> },
+  { health, metrics }: { health: BridgeHealth; metrics: Pick<ComponentMetrics, 'page'> },
 ): Promise<HealthServer> {
   const ports = [config['health-port'], config['metrics-port']].filter((port) => port !== undefined);
   return serveHealth({
     host: config['health-host'],
     ports: ports.length === 0 ? [DEFAULT_PORT] : ports,
     metrics: metrics.page,
-    notReady: () => notReady(health),
+    notReady: () => bridgeNotReadyReasons(health),
   });
 }

@@ -6,11 +6,11 @@ import type { DataPaths } from '../local/paths.js';
 /** The data directory of demos, relative to the current directory. */
 export const DEMO_DATA_DIR = '.drover-demo';
 
-/** Marks a data directory that the next demo may delete. */
+/** The file that marks a data directory as safe for the next demo to delete. */
 const MARKER = 'created-by-demo';
 
 /** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */
-export async function refuseForeignData({ root, state }: DataPaths): Promise<void> {
+export async function assertDemoDataDir({ root, state }: DataPaths): Promise<void> {
   if (!existsSync(root) || existsSync(join(root, MARKER))) return;
   // Release 0.1.0 wrote no marker.
   if (basename(root) === DEMO_DATA_DIR && existsSync(state)) return;
@@ -18,7 +18,7 @@ export async function refuseForeignData({ root, state }: DataPaths): Promise<voi
     throw new Error(`${root} holds data that no demo created; choose another directory with --data-dir`);
 }
 
-/** Empties the data directory, so that the objects of an earlier demo cannot pass for effects of this one. */
+/** Empties the data directory, so that objects from an earlier demo are not mistaken for effects of this one. */
 export async function resetDataDir({ root }: DataPaths): Promise<void> {
   try {
     await rm(root, { recursive: true, force: true });

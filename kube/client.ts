@@ -1,4 +1,10 @@
-import { callOf, collectionOf, deleteBody, selectionQuery, writeQuery } from './call-options.js';
+import {
+  pickCallOptions,
+  collectionOf,
+  buildDeleteBody,
+  buildListQuery,
+  buildWriteQuery,
+} from './call-options.js';
 import type { CallOptions, WriteOptions, DeleteOptions, ListOptions } from './call-options.js';
 import { createDiscovery } from './discovery.js';
 import type { Discovery, ResolveOptions, ResourceType } from './discovery.js';
@@ -18,7 +24,6 @@ export type {
   ListOptions,
 } from './call-options.js';
 
-/** How a patch is read by the server. */
 export type PatchKind = 'merge' | 'json' | 'apply' | 'strategic';
 
 const PATCH_TYPES: Record<PatchKind, string> = {
@@ -34,29 +39,29 @@ const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.
 export interface KubeList<T> {
   metadata: { resourceVersion: string; continue?: string };
   items: T[];
-  /** Length of the answer. */
+  /** Response size. */
   bytes?: number;
 }
 
-/** Acts as somebody else (docs/plans/permissions.md#whom-actions-act-as). */
+/** The identity to impersonate (docs/plans/permissions.md#the-identity-of-actions). */
 export interface Impersonation {
   user: string;
   groups?: string[];
   uid?: string;
-  /** Extra fields of the user, in lower case: secrets for an API behind the server's aggregator travel in these. */
+  /** The user's extra fields, with lowercase keys. They carry credentials for an aggregated API. */
   extra?: Record<string, string>;
 }
 
-/** Objects of any kind, as plain JSON. Every method throws `KubeError` unless it says otherwise. */
+/** A client for objects of any kind, as plain JSON. Every method throws `KubeError` unless documented otherwise. */
 export interface KubeClient {
   readonly server: string;
   /**
-   * Milliseconds since the epoch by the clock of the API server, as its last answers say it; this machine's own before the
-   * first. What the server has written is compared with this, never with `Date.now()`.
+   * The API server's time in Unix milliseconds, estimated from its recent responses. Uses the local clock before the
+   * first response. Compare server-written timestamps with this, never with `Date.now()`.
    */
   now(): number;
   resolve(apiVersion: string, kind: string, options?: ResolveOptions): Promise<ResourceType>;
-  /** The object, or undefined when it is not there (a missing *kind* still throws). */
+  /** Returns undefined if the object does not exist. A missing *kind* still throws. */
   get<T = KubeObject>(key: ObjectKey, options?: CallOptions): Promise<T | undefined>;
   list<T = KubeObject>(
     type: { apiVersion: string; kind: string },
@@ -69,48 +74,48 @@ export interface KubeClient {
     patch: unknown,
     options: WriteOptions & { kind: PatchKind; force?: boolean },
   ): Promise<T>;
-  /** Deletes; false when it was not there. */
+  /** Returns false if the object did not exist. */
   delete(key: ObjectKey, options?: DeleteOptions): Promise<boolean>;
-  /** Events from a resourceVersion on, until the server or the signal ends the watch. */
+  /** Yields events starting at a resourceVersion, until the server or the signal ends the watch. */
   watch<T = KubeObject>(
     type: { apiVersion: string; kind: string },
     options: ListOptions & { resourceVersion: string; timeoutSeconds?: number },
   ): AsyncGenerator<WatchEvent<T>>;
-  /** Any request, for what has no verb of its own (reviews, logs). */
+  /** Sends an arbitrary request, for operations that have no method of their own (reviews, logs). */
   raw<T>(request: RawRequest): Promise<T>;
-  /** The text of an answer, cut at `limitBytes`. */
+  /** Returns the response body as text, truncated to `limitBytes`. */
   text(request: RawRequest, limitBytes: number): Promise<string>;
-  /** The same cluster as somebody else. */
+  /** Returns a client for the same cluster that impersonates another user. */
   as(impersonation: Impersonation): KubeClient;
   /**
-   * Another cluster, whose API this one serves below a path: requests go there under another identity than here.
+   * Returns a client for another cluster whose API this server proxies under a path. Its requests impersonate the given
+   * identity.
    *
-   * @param name what that cluster is called in messages
+   * @param name the cluster's name in error messages
    */
   behind(path: string, options: { name: string; as: Impersonation }): KubeClient;
 }
 
-/** A client for an API server. */
 export function createEndpointClient(endpoint: Endpoint, options?: TransportOptions): KubeClient {
   const transport = createTransport(endpoint, options);
-  return build(transport, createDiscovery(transport), {});
+  return buildClient(transport, createDiscovery(transport), {});
 }
 
-/** A transport to what is served below a path of another one. */
-function below(
+/** Creates a transport for an API that is proxied under a path of another transport. */
+function createProxiedTransport(
   transport: Transport,
   path: string,
   options: { name: string; headers: Record<string, string | string[]> },
 ): Transport {
   const clock = createServerClock();
-  const there = (raw: RawRequest): RawRequest => ({
+  const toProxiedRequest = (raw: RawRequest): RawRequest => ({
     ...raw,
     clock,
     path: path + raw.path,
     headers: { ...options.headers, ...raw.headers },
   });
-  const named = (error: unknown): unknown => {
-    // Callers that look an object up rely on a plain NotFound.
+  const prefixError = (error: unknown): unknown => {
+    // Callers that get an object rely on an unwrapped NotFound.
     if (!(error instanceof KubeError) || error.code === 404) return error;
     const { code, reason, retryAfterMs, details } = error;
     return new KubeError(`${options.name}: ${error.message}`, {
@@ -125,22 +130,27 @@ function below(
     server: transport.server + path,
     now: () => clock.now(),
     json: <T>(raw: RawRequest) =>
-      transport.json<T>(there(raw)).catch((error: unknown) => {
-        throw named(error);
+      transport.json<T>(toProxiedRequest(raw)).catch((error: unknown) => {
+        throw prefixError(error);
       }),
     sized: <T>(raw: RawRequest) =>
-      transport.sized<T>(there(raw)).catch((error: unknown) => {
-        throw named(error);
+      transport.sized<T>(toProxiedRequest(raw)).catch((error: unknown) => {
+        throw prefixError(error);
       }),
     stream: (raw) =>
-      transport.stream(there(raw)).catch((error: unknown) => {
-        throw named(error);
+      transport.stream(toProxiedRequest(raw)).catch((error: unknown) => {
+        throw prefixError(error);
       }),
   };
 }
 
-function headersOf({ user, groups, uid, extra = {} }: Impersonation): Record<string, string | string[]> {
-  if (user.trim() === '') throw new Error('impersonation needs a user name; got an empty one');
+function impersonationHeaders({
+  user,
+  groups,
+  uid,
+  extra = {},
+}: Impersonation): Record<string, string | string[]> {
+  if (user.trim() === '') throw new Error('impersonation requires a non-empty user name');
   return {
     'impersonate-user': user,
     ...(groups?.length && { 'impersonate-group': groups }),
@@ -149,55 +159,64 @@ function headersOf({ user, groups, uid, extra = {} }: Impersonation): Record<str
   };
 }
 
-function build(
+function buildClient(
   transport: Transport,
   discovery: Discovery,
   identity: Record<string, string | string[]>,
 ): KubeClient {
-  const reach = createReach(transport, discovery, identity);
+  const requester = createRequester(transport, discovery, identity);
   return {
     server: transport.server,
     now: () => transport.now(),
     resolve: (apiVersion, kind, options) => discovery.resolve(apiVersion, kind, options),
-    ...readsOf(reach),
-    ...writesOf(reach),
-    as: (impersonation) => build(transport, discovery, { ...identity, ...headersOf(impersonation) }),
+    ...createReadMethods(requester),
+    ...createWriteMethods(requester),
+    as: (impersonation) =>
+      buildClient(transport, discovery, { ...identity, ...impersonationHeaders(impersonation) }),
     behind(path, { name, as }) {
-      const there = below(transport, path, { name, headers: { ...identity, ...headersOf(as) } });
-      return build(there, createDiscovery(there), {});
+      const proxied = createProxiedTransport(transport, path, {
+        name,
+        headers: { ...identity, ...impersonationHeaders(as) },
+      });
+      return buildClient(proxied, createDiscovery(proxied), {});
     },
   };
 }
 
-/** Where something is in the API. */
-interface Place {
+/** Identifies a collection or an object in the API. */
+interface ResourceLocation {
   apiVersion: string;
   kind: string;
   namespace?: string;
   name?: string;
 }
 
-/** Requests under one identity. */
-interface Reach {
+/** Sends requests as one identity. */
+interface Requester {
   identity: Record<string, string | string[]>;
   transport: Transport;
-  pathOf: (place: Place, subresource?: string) => Promise<string>;
+  pathOf: (location: ResourceLocation, subresource?: string) => Promise<string>;
   json: <T>(raw: RawRequest) => Promise<T>;
-  /** Sends a request to where a kind is served. */
-  at: <T>(place: Place, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
+  /** Sends a request to the API path of a kind. */
+  at: <T>(location: ResourceLocation, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
 }
 
-function createReach(transport: Transport, discovery: Discovery, identity: Reach['identity']): Reach {
-  const json: Reach['json'] = (raw) => transport.json({ ...raw, headers: { ...identity, ...raw.headers } });
+function createRequester(
+  transport: Transport,
+  discovery: Discovery,
+  identity: Requester['identity'],
+): Requester {
+  const json: Requester['json'] = (raw) =>
+    transport.json({ ...raw, headers: { ...identity, ...raw.headers } });
 
-  async function pathOf(place: Place, subresource?: string): Promise<string> {
-    const type = await discovery.resolve(place.apiVersion, place.kind);
+  async function pathOf(location: ResourceLocation, subresource?: string): Promise<string> {
+    const type = await discovery.resolve(location.apiVersion, location.kind);
     const root = type.apiVersion.includes('/') ? `/apis/${type.apiVersion}` : `/api/${type.apiVersion}`;
     const scope =
-      type.namespaced && place.namespace !== undefined
-        ? `/namespaces/${encodeURIComponent(place.namespace)}`
+      type.namespaced && location.namespace !== undefined
+        ? `/namespaces/${encodeURIComponent(location.namespace)}`
         : '';
-    const name = place.name === undefined ? '' : `/${encodeURIComponent(place.name)}`;
+    const name = location.name === undefined ? '' : `/${encodeURIComponent(location.name)}`;
     return `${root}${scope}/${type.plural}${name}${subresource === undefined ? '' : `/${subresource}`}`;
   }
 
@@ -206,14 +225,18 @@ function createReach(transport: Transport, discovery: Discovery, identity: Reach
     transport,
     pathOf,
     json,
-    async at<T>(place: Place, request: Omit<RawRequest, 'path'>, subresource?: string): Promise<T> {
-      const path = await pathOf(place, subresource);
+    async at<T>(
+      location: ResourceLocation,
+      request: Omit<RawRequest, 'path'>,
+      subresource?: string,
+    ): Promise<T> {
+      const path = await pathOf(location, subresource);
       try {
         return await json<T>({ ...request, path });
       } catch (error) {
-        // What is known of the kind may be out of date: if the kind is gone, this throws KindNotFound.
+        // The discovery cache may be stale. If the kind no longer exists, this throws KindNotFound.
         if (error instanceof KubeError && error.reason === 'UnknownPath') {
-          await discovery.resolve(place.apiVersion, place.kind, { anew: true });
+          await discovery.resolve(location.apiVersion, location.kind, { refresh: true });
         }
         throw error;
       }
@@ -221,17 +244,17 @@ function createReach(transport: Transport, discovery: Discovery, identity: Reach
   };
 }
 
-function readsOf({
+function createReadMethods({
   identity,
   transport,
   pathOf,
   json,
   at,
-}: Reach): Pick<KubeClient, 'get' | 'list' | 'watch' | 'raw' | 'text'> {
+}: Requester): Pick<KubeClient, 'get' | 'list' | 'watch' | 'raw' | 'text'> {
   return {
     async get(key, options) {
       try {
-        return await at(key, { method: 'GET', ...callOf(options) });
+        return await at(key, { method: 'GET', ...pickCallOptions(options) });
       } catch (error) {
         if (isNotFound(error)) return undefined;
         throw error;
@@ -243,12 +266,12 @@ function readsOf({
       >({
         method: 'GET',
         path: await pathOf(collectionOf(type, options)),
-        query: selectionQuery(options),
+        query: buildListQuery(options),
         headers: { ...identity, ...(options?.metadataOnly === true && { accept: METADATA_LIST }) },
         ...(options?.maxBytes !== undefined && { maxBytes: options.maxBytes }),
-        ...callOf(options),
+        ...pickCallOptions(options),
       });
-      // A metadata list without items has null here.
+      // An empty metadata list has null items.
       return { ...page, items: page.items ?? [], bytes };
     },
     async *watch<T>(
@@ -259,7 +282,7 @@ function readsOf({
         method: 'GET',
         path: await pathOf(collectionOf(type, options)),
         query: {
-          ...selectionQuery(options),
+          ...buildListQuery(options),
           watch: true,
           allowWatchBookmarks: true,
           timeoutSeconds: options.timeoutSeconds ?? 290,
@@ -286,16 +309,21 @@ function readsOf({
   };
 }
 
-function writesOf({ at }: Reach): Pick<KubeClient, 'create' | 'replace' | 'patch' | 'delete'> {
+function createWriteMethods({ at }: Requester): Pick<KubeClient, 'create' | 'replace' | 'patch' | 'delete'> {
   return {
     async create(object, options) {
-      const { name: _, ...place } = keyOf(object);
-      return at(place, { method: 'POST', query: writeQuery(options), body: object, ...callOf(options) });
+      const { name: _, ...location } = keyOf(object);
+      return at(location, {
+        method: 'POST',
+        query: buildWriteQuery(options),
+        body: object,
+        ...pickCallOptions(options),
+      });
     },
     async replace(object, options) {
       return at(
         keyOf(object),
-        { method: 'PUT', query: writeQuery(options), body: object, ...callOf(options) },
+        { method: 'PUT', query: buildWriteQuery(options), body: object, ...pickCallOptions(options) },
         options?.subresource,
       );
     },
@@ -304,17 +332,17 @@ function writesOf({ at }: Reach): Pick<KubeClient, 'create' | 'replace' | 'patch
         key,
         {
           method: 'PATCH',
-          query: { ...writeQuery(options), ...(options.force === true && { force: true }) },
+          query: { ...buildWriteQuery(options), ...(options.force === true && { force: true }) },
           body: patch,
           contentType: PATCH_TYPES[options.kind],
-          ...callOf(options),
+          ...pickCallOptions(options),
         },
         options.subresource,
       );
     },
     async delete(key, options) {
       try {
-        await at(key, { method: 'DELETE', body: deleteBody(options), ...callOf(options) });
+        await at(key, { method: 'DELETE', body: buildDeleteBody(options), ...pickCallOptions(options) });
         return true;
       } catch (error) {
         if (isNotFound(error)) return false;
@@ -324,7 +352,7 @@ function writesOf({ at }: Reach): Pick<KubeClient, 'create' | 'replace' | 'patch
   };
 }
 
-/** The key of an object that carries its apiVersion and kind. */
+/** Returns the key of an object, which must have apiVersion and kind set. */
 export function keyOf(object: KubeObject): ObjectKey {
   const meta: KubeMeta = object.metadata;
   if (object.apiVersion === undefined || object.kind === undefined) {

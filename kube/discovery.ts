@@ -1,7 +1,7 @@
 import { KubeError } from './error.js';
 import type { Transport } from './transport.js';
 
-/** How a kind is reached. */
+/** The API resource that serves a kind. */
 export interface ResourceType {
   apiVersion: string;
   kind: string;
@@ -10,10 +10,9 @@ export interface ResourceType {
   verbs: readonly string[];
 }
 
-/** How a kind is looked up. */
 export interface ResolveOptions {
-  /** Asks the server even if the answer is known: for a kind that was defined or removed a moment ago. */
-  anew?: true;
+  /** Bypasses the cache, for a kind whose CRD was just created or deleted. */
+  refresh?: true;
 }
 
 /** Finds the resource of a kind. */
@@ -28,10 +27,10 @@ interface ApiResourceList {
   resources: { name: string; kind: string; namespaced: boolean; verbs?: string[] }[];
 }
 
-/** A kind that was not there may have been installed since: ask again after this time. */
+/** How long a missing kind is cached. Its CRD may be installed later. */
 const NEGATIVE_TTL_MS = 5_000;
 
-/** Discovery that keeps what it has learnt. */
+/** Creates a caching discovery client. */
 export function createDiscovery(transport: Transport): Discovery {
   const groups = new Map<string, { at: number; types: Promise<Map<string, ResourceType>> }>();
 
@@ -65,7 +64,7 @@ export function createDiscovery(transport: Transport): Discovery {
 
   return {
     async resolve(apiVersion, kind, options) {
-      const known = options?.anew === true ? undefined : groups.get(apiVersion);
+      const known = options?.refresh === true ? undefined : groups.get(apiVersion);
       let type = (await (known?.types ?? load(apiVersion))).get(kind);
       if (type === undefined && known !== undefined && Date.now() - known.at > NEGATIVE_TTL_MS) {
         type = (await load(apiVersion)).get(kind);

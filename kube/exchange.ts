@@ -1,48 +1,54 @@
-/** What a request asks for, in the words of Kubernetes' RBAC. */
+/** A request's verb, as Kubernetes RBAC names it. */
 export type RequestVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'patch' | 'delete';
 
-/** One request to an API server and its answer, as it is counted. */
-export interface Exchange {
+/** One API server request and its response, for metrics. */
+export interface KubeRequestRecord {
   verb: RequestVerb;
-  /** Such as `pods`, `jobs.batch` or `pods/log`; `none` for what is about no resource, such as discovery and readiness. */
+  /**
+   * For example `pods`, `jobs.batch` or `pods/log`. `none` for non-resource requests such as discovery and readiness.
+   */
   resource: string;
-  /** HTTP status; `unreachable` where there was no answer, `aborted` where nobody waited for it any more. */
+  /** The HTTP status code, `unreachable` if there was no response, or `aborted` if the caller canceled the request. */
   code: string;
-  /** Time to the head of the answer. */
+  /** Time until the response headers arrived. */
   seconds: number;
 }
 
-/** Called for every exchange, failed ones and repetitions included. */
-export type OnExchange = (exchange: Exchange) => void;
+/** Called for every request, including failed ones and retries. */
+export type KubeRequestObserver = (exchange: KubeRequestRecord) => void;
 
 const VERBS = { POST: 'create', PUT: 'update', PATCH: 'patch', DELETE: 'delete' } as const;
-/** Parts of a namespace itself: what follows any other name of a namespace is a resource in it. */
-const OF_NAMESPACES: ReadonlySet<string | undefined> = new Set([undefined, 'status', 'finalize']);
+/** Subresources of a Namespace. Any other path segment after a namespace's name is a resource in that namespace. */
+const NAMESPACE_SUBRESOURCES: ReadonlySet<string | undefined> = new Set([undefined, 'status', 'finalize']);
 
-/** As much of a request as says what it is about. */
-interface Asked {
+/** The parts of a request that determine its verb and resource. */
+interface RequestTarget {
   method: 'GET' | keyof typeof VERBS;
   path: string;
   query?: Record<string, string | number | boolean | undefined>;
 }
 
-/** What a request is about. Names of objects and of namespaces are left out. */
-export function subjectOf({ method, path, query }: Asked): Pick<Exchange, 'verb' | 'resource'> {
+/** Derives a request's verb and resource, without object or namespace names. */
+export function classifyKubeRequest({
+  method,
+  path,
+  query,
+}: RequestTarget): Pick<KubeRequestRecord, 'verb' | 'resource'> {
   const [, root, ...parts] = path.split('/');
   const isGroup = root === 'apis';
   // `/api/v1/…` and `/apis/GROUP/VERSION/…`.
   const rest = isGroup ? parts.slice(2) : root === 'api' ? parts.slice(1) : [];
-  const inside = rest[0] === 'namespaces' && !OF_NAMESPACES.has(rest[2]) ? rest.slice(2) : rest;
+  const inside = rest[0] === 'namespaces' && !NAMESPACE_SUBRESOURCES.has(rest[2]) ? rest.slice(2) : rest;
   const [plural = '', name, subresource] = inside;
   const group = isGroup ? `.${parts[0]}` : '';
   const part = subresource === undefined ? '' : `/${subresource}`;
   return {
-    verb: method === 'GET' ? readOf(plural !== '' && name === undefined, query) : VERBS[method],
+    verb: method === 'GET' ? readVerb(plural !== '' && name === undefined, query) : VERBS[method],
     resource: plural === '' ? 'none' : `${plural}${group}${part}`,
   };
 }
 
-function readOf(isOfMany: boolean, query: Asked['query']): RequestVerb {
+function readVerb(isCollection: boolean, query: RequestTarget['query']): RequestVerb {
   if (query?.watch === true || query?.watch === 'true') return 'watch';
-  return isOfMany ? 'list' : 'get';
+  return isCollection ? 'list' : 'get';
 }

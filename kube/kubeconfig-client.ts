@@ -1,4 +1,7 @@
-/** Clients for clusters of kubeconfigs. Apart from {@link createEndpointClient}: the kubeconfig library is slow to load. */
+/**
+ * Creates clients from kubeconfigs. Separate from {@link createEndpointClient} because the kubeconfig library is slow
+ * to load.
+ */
 import type { AgentOptions } from 'node:https';
 import { createSecureContext } from 'node:tls';
 import type { Dispatcher } from 'undici';
@@ -10,20 +13,21 @@ import type { KubeClient } from './client.js';
 import { KEEP_ALIVE_MS } from './certificate-endpoint.js';
 import type { Credentials, Endpoint, TransportOptions } from './transport.js';
 
-/** How long headers made by credential plugins are used before the plugins are asked again. */
+/** How long headers from credential plugins are cached. */
 const CREDENTIALS_TTL_MS = 60_000;
 
-/** A client for the current context of a kubeconfig. */
+/** Creates a client for the current context of a kubeconfig. */
 export function createKubeClient(config: KubeConfig, options?: TransportOptions): KubeClient {
-  return createEndpointClient(endpointOf(config), options);
+  return createEndpointClient(createKubeconfigEndpoint(config), options);
 }
 
 /**
- * The current context of a kubeconfig. TLS, tokens, exec plugins and proxies are the kubeconfig library's business.
+ * Creates an endpoint for the current context of a kubeconfig. The kubeconfig library handles TLS, tokens, exec plugins
+ * and proxies.
  *
- * @throws Error when the kubeconfig has no current cluster.
+ * @throws Error if the kubeconfig has no current cluster.
  */
-export function endpointOf(config: KubeConfig): Endpoint {
+export function createKubeconfigEndpoint(config: KubeConfig): Endpoint {
   const cluster = config.getCurrentCluster();
   if (cluster === null) {
     throw new Error(
@@ -44,8 +48,8 @@ export function endpointOf(config: KubeConfig): Endpoint {
       const known = renew ? undefined : credentials;
       credentials = {
         headers: context.getHeaders(),
-        // The first dispatcher is kept: it holds the open connections.
-        dispatcher: known?.dispatcher ?? (await connectionsOf(config)) ?? context.getDispatcher(),
+        // Reuse the first dispatcher, because it holds the open connections.
+        dispatcher: known?.dispatcher ?? (await createDirectDispatcher(config)) ?? context.getDispatcher(),
         until: Date.now() + CREDENTIALS_TTL_MS,
       };
       return credentials;
@@ -53,11 +57,14 @@ export function endpointOf(config: KubeConfig): Endpoint {
   };
 }
 
-/** Direct connections as the kubeconfig wants them, kept for longer; undefined where a proxy lies between. */
-async function connectionsOf(config: KubeConfig): Promise<Dispatcher | undefined> {
-  const wanted: AgentOptions = {};
-  await config.applyToHTTPSOptions(wanted);
-  const options = config.createDispatcherOptions(config.getCurrentCluster(), wanted);
+/**
+ * Creates a dispatcher with the kubeconfig's TLS settings and a longer keep-alive. Returns undefined if a proxy is
+ * configured.
+ */
+async function createDirectDispatcher(config: KubeConfig): Promise<Dispatcher | undefined> {
+  const httpsOptions: AgentOptions = {};
+  await config.applyToHTTPSOptions(httpsOptions);
+  const options = config.createDispatcherOptions(config.getCurrentCluster(), httpsOptions);
   if (options.type !== 'agent') return undefined;
   const { ca, cert, key, pfx, passphrase, ...connect } = options.connect as AgentOptions;
   const secureContext = createSecureContext({

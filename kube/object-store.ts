@@ -1,4 +1,4 @@
-/** What a cache needs to know of an object, however it is typed. */
+/** The fields that a cache needs from an object of any type. */
 export interface Cacheable {
   apiVersion?: string;
   kind?: string;
@@ -12,15 +12,15 @@ export interface Cacheable {
     finalizers?: string[];
   };
   status?: object;
-  /** Only on an object that `trim` has reduced so far that it is enough to decide by, but not to write from. */
+  /** Set only if `trim` reduced the object so much that it supports decisions but must not be the basis of a write. */
   stub?: object;
 }
 
-/** What happened to an object of a cache. */
+/** A change to a cached object. */
 export type Change<T> = { kind: 'set'; object: T; previous?: T } | { kind: 'gone'; object: T };
 
-/** An object as a list of names and versions shows it. */
-export interface Listed {
+/** An item of a metadata-only list. */
+export interface ListedVersion {
   namespace: string | undefined;
   name: string;
   uid: string | undefined;
@@ -28,40 +28,39 @@ export interface Listed {
 }
 
 /**
- * The objects of one kind, put together from lists, watches and answers to writes, which overtake each other: the newest
- * version counts, and what is gone stays gone.
+ * The objects of one kind, assembled from lists, watches and write responses, which can arrive out of order. The newest
+ * version wins, and a deleted object stays deleted.
  */
 export interface ObjectStore<T extends Cacheable> {
   get: (namespace: string | undefined, name: string) => T | undefined;
   list: () => T[];
   size: () => number;
-  /** Takes an object in, unless a newer one is known. */
+  /** Stores an object unless a newer version is already stored. */
   set: (raw: T) => void;
-  /** @param at version at which it was seen to be gone */
+  /** @param at the resource version at which the deletion was observed */
   remove: (object: T, at: string | undefined) => void;
-  /** Takes out what a complete list of that version does not have. */
+  /** Removes the objects that are missing from a complete list at that version. */
   keepOnly: (uids: ReadonlySet<string | undefined>, version: string) => void;
-  /** The server's storage was set back: until the next complete list, earlier versions mean nothing. */
-  setBack: () => void;
-  /** Compares what is here with a complete list of names and versions. */
-  compare: (items: readonly Listed[], version: string) => Comparison<T>;
-  /** Calls the handler for every object there is, and for every change from now on. */
+  /** Records that the server's storage was rolled back. Stored versions are ignored until the next complete list. */
+  markRolledBack: () => void;
+  /** Compares the store with a complete list of names and versions. */
+  compare: (items: readonly ListedVersion[], version: string) => StoreComparison<T>;
+  /** Calls the handler for every stored object and for every later change. */
   onChange: (handler: (change: Change<T>) => void) => void;
 }
 
-/** How the objects here differ from a complete list. */
-export interface Comparison<T> {
-  /** Listed, and here not, or in an earlier version. */
-  missed: Listed[];
-  /** Here, and not listed any more. */
-  left: T[];
-  /** A listed version is older than the one here: the server's storage was set back. */
-  isSetBack: boolean;
+/** The differences between the store and a complete list. */
+export interface StoreComparison<T> {
+  /** Listed objects that the store lacks or holds in an older version. */
+  missed: ListedVersion[];
+  /** Stored objects that are no longer listed. */
+  removed: T[];
+  /** Whether a listed version is older than the stored one, which means that the server's storage was rolled back. */
+  isRolledBack: boolean;
 }
 
-const TOMBSTONES = 4096;
+const MAX_TOMBSTONES = 4096;
 
-/** An empty store. */
 export function createObjectStore<T extends Cacheable>({
   apiVersion,
   kind,
@@ -74,7 +73,7 @@ export function createObjectStore<T extends Cacheable>({
   const objects = new Map<string, T>();
   const handlers: ((change: Change<T>) => void)[] = [];
   const tombstones = createTombstones();
-  let wasSetBack = false;
+  let wasRolledBack = false;
 
   const emit = (change: Change<T>): void => {
     for (const handler of handlers) handler(change);
@@ -83,12 +82,16 @@ export function createObjectStore<T extends Cacheable>({
   function set(raw: T): void {
     const { uid } = raw.metadata;
     if (tombstones.covers(raw.metadata)) return;
-    const key = keyOf(raw.metadata.namespace, raw.metadata.name);
+    const key = objectStoreKey(raw.metadata.namespace, raw.metadata.name);
     const previous = objects.get(key);
     const sameUid = previous !== undefined && previous.metadata.uid === uid;
-    if (sameUid && !wasSetBack && !isNewer(raw.metadata.resourceVersion, previous.metadata.resourceVersion))
+    if (
+      sameUid &&
+      !wasRolledBack &&
+      !isNewerResourceVersion(raw.metadata.resourceVersion, previous.metadata.resourceVersion)
+    )
       return;
-    // Lists leave out the type of their items.
+    // List items lack apiVersion and kind.
     const typed: T = { ...raw, apiVersion, kind };
     const object = trim(typed);
     objects.set(key, object);
@@ -98,7 +101,7 @@ export function createObjectStore<T extends Cacheable>({
 
   function remove(object: T, at: string | undefined): void {
     tombstones.add(object.metadata.uid, at);
-    const key = keyOf(object.metadata.namespace, object.metadata.name);
+    const key = objectStoreKey(object.metadata.namespace, object.metadata.name);
     const known = objects.get(key);
     if (known === undefined || known.metadata.uid !== object.metadata.uid) return;
     objects.delete(key);
@@ -106,21 +109,21 @@ export function createObjectStore<T extends Cacheable>({
   }
 
   return {
-    get: (namespace, name) => objects.get(keyOf(namespace, name)),
+    get: (namespace, name) => objects.get(objectStoreKey(namespace, name)),
     list: () => [...objects.values()],
     size: () => objects.size,
     set,
     remove,
     keepOnly(uids, version) {
       for (const object of [...objects.values()]) {
-        // What a write of our own added after the list was taken stays.
-        const isLater = !wasSetBack && isNewer(object.metadata.resourceVersion, version);
+        // Keep objects that were added by a write after the list was taken.
+        const isLater = !wasRolledBack && isNewerResourceVersion(object.metadata.resourceVersion, version);
         if (!uids.has(object.metadata.uid) && !isLater) remove(object, version);
       }
-      wasSetBack = false;
+      wasRolledBack = false;
     },
-    setBack() {
-      wasSetBack = true;
+    markRolledBack() {
+      wasRolledBack = true;
       tombstones.clear();
     },
     compare: (items, version) => compare(objects, items, version, tombstones.covers),
@@ -133,35 +136,37 @@ export function createObjectStore<T extends Cacheable>({
 
 function compare<T extends Cacheable>(
   objects: ReadonlyMap<string, T>,
-  items: readonly Listed[],
+  items: readonly ListedVersion[],
   version: string,
-  isGone: (item: Listed) => boolean,
-): Comparison<T> {
-  let isSetBack = false;
+  isGone: (item: ListedVersion) => boolean,
+): StoreComparison<T> {
+  let isRolledBack = false;
   const missed = items.filter((item) => {
-    const known = objects.get(keyOf(item.namespace, item.name))?.metadata;
+    const known = objects.get(objectStoreKey(item.namespace, item.name))?.metadata;
     if (known === undefined) return !isGone(item);
-    if (known.uid !== item.uid) return !isNewer(known.resourceVersion, version);
-    if (isNewer(item.resourceVersion, known.resourceVersion)) return true;
-    // The list should have had this version: the server was set back and has counted on past it since.
-    const isUndone = item.resourceVersion !== known.resourceVersion;
-    if (!isUndone || isNewer(known.resourceVersion, version)) return false;
-    isSetBack = true;
+    if (known.uid !== item.uid) return !isNewerResourceVersion(known.resourceVersion, version);
+    if (isNewerResourceVersion(item.resourceVersion, known.resourceVersion)) return true;
+    // The list should have included the stored version. The server was rolled back and has since passed that version
+    // again.
+    const isReverted = item.resourceVersion !== known.resourceVersion;
+    if (!isReverted || isNewerResourceVersion(known.resourceVersion, version)) return false;
+    isRolledBack = true;
     return true;
   });
   const present = new Set(items.map(({ uid }) => uid));
-  const left = [...objects.values()].filter(
-    ({ metadata }) => !present.has(metadata.uid) && !isNewer(metadata.resourceVersion, version),
+  const removed = [...objects.values()].filter(
+    ({ metadata }) =>
+      !present.has(metadata.uid) && !isNewerResourceVersion(metadata.resourceVersion, version),
   );
-  return { missed, left, isSetBack };
+  return { missed, removed, isRolledBack };
 }
 
-/** By uid, the version at which an object disappeared. */
+/** The resource version at which each object disappeared, by UID. */
 interface Tombstones {
   add: (uid: string | undefined, at: string | undefined) => void;
   /**
-   * Whether an object is gone: a late answer to a write must not bring it back. One that only stopped matching the
-   * selector may come back, with a newer version.
+   * Whether this version predates the object's removal. A late write response must not resurrect a deleted object. An
+   * object that only stopped matching the selector may return with a newer version.
    */
   covers: (seen: { uid?: string | undefined; resourceVersion?: string | undefined }) => boolean;
   clear: () => void;
@@ -173,21 +178,22 @@ function createTombstones(): Tombstones {
     add(uid, at) {
       if (uid === undefined || at === undefined) return;
       goneAt.set(uid, at);
-      if (goneAt.size > TOMBSTONES) goneAt.delete(goneAt.keys().next().value ?? '');
+      if (goneAt.size > MAX_TOMBSTONES) goneAt.delete(goneAt.keys().next().value ?? '');
     },
     covers({ uid, resourceVersion }) {
       const at = uid === undefined ? undefined : goneAt.get(uid);
-      return at !== undefined && !isNewer(resourceVersion, at);
+      return at !== undefined && !isNewerResourceVersion(resourceVersion, at);
     },
     clear: () => goneAt.clear(),
   };
 }
 
-/** How an object is called within its kind. */
-export const keyOf = (namespace: string | undefined, name: string): string => `${namespace ?? ''}/${name}`;
+/** An object's key within its kind. */
+export const objectStoreKey = (namespace: string | undefined, name: string): string =>
+  `${namespace ?? ''}/${name}`;
 
-/** Resource versions of one server are integers of growing size; a longer one is a later one. */
-export function isNewer(candidate: string | undefined, known: string | undefined): boolean {
+/** Compares resource versions of one server. They are increasing integers, so a longer one is newer. */
+export function isNewerResourceVersion(candidate: string | undefined, known: string | undefined): boolean {
   if (candidate === undefined || known === undefined) return true;
   return candidate.length === known.length ? candidate > known : candidate.length > known.length;
 }

@@ -7,7 +7,7 @@ import type { KubeClient } from '../kube/client.js';
 import { KubeError } from '../kube/error.js';
 import type { ObjectKey, TypedObject } from '../kube/object.js';
 
-/** Field manager of what this program applies itself. */
+/** The field manager for objects that the local environment applies. */
 export const fieldManager = 'drover-local';
 
 /**
@@ -34,27 +34,27 @@ export async function readObjects(folder: string): Promise<TypedObject[]> {
 }
 
 /**
- * Applies an object by server-side apply, taking over fields others own.
+ * Applies an object with server-side apply, taking over fields that other managers own.
  *
- * @throws Error naming the object and the server's answer.
+ * @throws Error with the object and the server's response
  */
 export const applyObject = (kube: KubeClient, object: TypedObject): Promise<TypedObject> =>
-  named(`applying ${describe(object)}`, () => send(kube, object, {}));
+  withErrorContext(`applying ${describe(object)}`, () => serverSideApply(kube, object, {}));
 
 /**
- * Asks what applying an object would do, changing nothing: `forbidden` when it
- * is there but may not be changed.
+ * Uses a dry run to determine whether applying an object would change it. Returns `forbidden` if the object exists but
+ * the user may not change it.
  *
- * @throws Error naming the object and the server's answer.
+ * @throws Error with the object and the server's response
  */
-export async function wouldChange(
+export async function wouldApplyChange(
   kube: KubeClient,
   object: TypedObject,
 ): Promise<'yes' | 'no' | 'forbidden'> {
-  const before = await named(`reading ${describe(object)}`, () => kube.get(placeOf(object)));
+  const before = await withErrorContext(`reading ${describe(object)}`, () => kube.get(objectKeyOf(object)));
   if (before === undefined) return 'yes';
-  const after = await named(`trying to apply ${describe(object)}`, () =>
-    send(kube, object, { dryRun: true }).catch((error: unknown) => {
+  const after = await withErrorContext(`trying to apply ${describe(object)}`, () =>
+    serverSideApply(kube, object, { dryRun: true }).catch((error: unknown) => {
       if (error instanceof KubeError && error.code === 403) return undefined;
       throw error;
     }),
@@ -64,37 +64,34 @@ export async function wouldChange(
 }
 
 /**
- * Applies CustomResourceDefinitions and waits until they are served.
+ * Applies CRDs and waits until they are served.
  *
- * @throws Error naming what is not served after 30 s, with the server's reason.
+ * @throws Error if a CRD is not served after 30 s, with the server's reason
  */
-export async function applyDefinitions(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
+export async function applyCrds(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
   await Promise.all(objects.map((object) => applyObject(kube, object)));
-  const definitions = objects.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await Promise.all(definitions.map((definition) => waitServed(kube, definition)));
+  const crds = objects.filter(({ kind }) => kind === 'CustomResourceDefinition');
+  await Promise.all(crds.map((crd) => waitServed(kube, crd)));
 }
 
-/** Applies those CustomResourceDefinitions that the cluster lacks: another project's are never replaced. */
-export async function applyMissingDefinitions(
-  kube: KubeClient,
-  objects: readonly TypedObject[],
-): Promise<void> {
-  const installed = await Promise.all(objects.map((object) => kube.get(placeOf(object))));
-  await applyDefinitions(
+/** Applies only the CRDs that the cluster lacks, so that another project's CRDs are never replaced. */
+export async function applyMissingCrds(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
+  const installed = await Promise.all(objects.map((object) => kube.get(objectKeyOf(object))));
+  await applyCrds(
     kube,
     objects.filter((_, index) => installed[index] === undefined),
   );
 }
 
-interface Definition extends TypedObject {
+interface Crd extends TypedObject {
   status?: { conditions?: { type: string; status: string; message?: string }[] };
 }
 
-async function waitServed(kube: KubeClient, definition: TypedObject): Promise<void> {
-  const { name } = definition.metadata;
+async function waitServed(kube: KubeClient, crd: TypedObject): Promise<void> {
+  const { name } = crd.metadata;
   const deadline = Date.now() + 30_000;
   for (;;) {
-    const found = await named(`reading ${name}`, () => kube.get<Definition>(placeOf(definition)));
+    const found = await withErrorContext(`reading ${name}`, () => kube.get<Crd>(objectKeyOf(crd)));
     const conditions = found?.status?.conditions ?? [];
     if (conditions.some((c) => c.type === 'Established' && c.status === 'True')) return;
     if (Date.now() > deadline) {
@@ -107,19 +104,28 @@ async function waitServed(kube: KubeClient, definition: TypedObject): Promise<vo
 
 const describe = ({ kind, metadata }: TypedObject): string => `${kind} ${metadata.name}`;
 
-/** Like kubectl: what names no namespace goes to `default`, where its kind has namespaces. */
-const placeOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
+/** As with kubectl, a namespaced object without a namespace goes to `default`. */
+const objectKeyOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => ({
   apiVersion,
   kind,
   namespace: metadata.namespace ?? 'default',
   name: metadata.name,
 });
 
-const send = (kube: KubeClient, object: TypedObject, options: { dryRun?: boolean }): Promise<TypedObject> =>
-  kube.patch<TypedObject>(placeOf(object), object, { kind: 'apply', force: true, fieldManager, ...options });
+const serverSideApply = (
+  kube: KubeClient,
+  object: TypedObject,
+  options: { dryRun?: boolean },
+): Promise<TypedObject> =>
+  kube.patch<TypedObject>(objectKeyOf(object), object, {
+    kind: 'apply',
+    force: true,
+    fieldManager,
+    ...options,
+  });
 
-/** Puts what was being done before the message of an error. */
-async function named<T>(what: string, work: () => Promise<T>): Promise<T> {
+/** Prefixes an error's message with the operation that failed. */
+async function withErrorContext<T>(what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {

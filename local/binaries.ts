@@ -1,4 +1,4 @@
-/** Finds the outside programs that Drover runs, and installs those that are missing. */
+/** Finds the external binaries that Drover runs, and installs the missing ones. */
 import { join } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
 import { withCacheLock } from './binaries-cache.js';
@@ -7,7 +7,7 @@ import {
   buildFolder,
   type FoundProgram,
   isExecutable,
-  lookup,
+  lookupPrograms,
   type LookupResult,
   meetsMinimum,
   type MinimumVersions,
@@ -16,48 +16,48 @@ import {
 } from './binaries-lookup.js';
 import { createDownloader } from './download.js';
 import { cacheDir } from './paths.js';
-import type { Progress } from './progress.js';
+import type { LocalProgress } from './progress.js';
 import { versions } from './versions.js';
 
-/** The programs asked for, each with where it was found. */
+/** The requested binaries and their locations. */
 export type Programs<Name extends ProgramName> = Record<Name, FoundProgram>;
 
-/** What to find. */
 export interface FindProgramsOptions<Name extends ProgramName> {
   names: readonly Name[];
-  progress: Progress;
+  progress: LocalProgress;
   env?: NodeJS.ProcessEnv;
-  /** Versions that wrote the data which the programs will open. Older programs are neither used nor installed. */
+  /** The versions that wrote the data that the binaries will open. Older binaries are neither used nor installed. */
   atLeast?: MinimumVersions;
 }
 
 /**
- * Finds programs on the PATH or in the cache, and installs the missing ones into the cache (see `installPrograms`).
+ * Finds binaries on the PATH or in the cache, and installs the missing ones into the cache (see `installPrograms`).
  *
- * @throws Error that says why each source failed and what to install
+ * @throws Error that explains why each source failed and what to install
  */
 export async function findPrograms<Name extends ProgramName>(
   options: FindProgramsOptions<Name>,
 ): Promise<Programs<Name>> {
   const { names, progress, env = process.env, atLeast = {} } = options;
   const missingIn = ({ found }: LookupResult): Name[] => names.filter((name) => found[name] === undefined);
-  const first = await lookup(names, env, atLeast);
+  const first = await lookupPrograms(names, env, atLeast);
   for (const { name, path, reason } of first.rejected)
     progress({ kind: 'notice', subject: name, message: `${path} is not used: ${reason}` });
   if (missingIn(first).length === 0) return first.found as Programs<Name>;
-  refuseDowngrade(missingIn(first), atLeast);
+  rejectDowngrade(missingIn(first), atLeast);
   return withCacheLock(env, progress, async () => {
     // Another process may have installed them while this one waited for the lock.
-    const missing = await withKubectl(missingIn(await lookup(names, env, atLeast)), env);
+    const missing = await withKubectl(missingIn(await lookupPrograms(names, env, atLeast)), env);
     const downloader = createDownloader(env);
     try {
       await installPrograms(missing, { downloader, progress, env, atLeast });
     } finally {
       await downloader.close();
     }
-    const last = await lookup(names, env, atLeast);
-    const lost = missingIn(last);
-    if (lost.length > 0) throw new Error(`installed but not found in ${cacheDir(env)}: ${lost.join(', ')}`);
+    const last = await lookupPrograms(names, env, atLeast);
+    const stillMissing = missingIn(last);
+    if (stillMissing.length > 0)
+      throw new Error(`installed but not found in ${cacheDir(env)}: ${stillMissing.join(', ')}`);
     return last.found as Programs<Name>;
   });
 }
@@ -68,11 +68,11 @@ async function withKubectl(
   env: NodeJS.ProcessEnv,
 ): Promise<readonly ProgramName[]> {
   if (!missing.includes('kube-apiserver') || missing.includes('kubectl')) return missing;
-  const { found } = await lookup(['kubectl'], env);
+  const { found } = await lookupPrograms(['kubectl'], env);
   return found.kubectl === undefined ? [...missing, 'kubectl'] : missing;
 }
 
-function refuseDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersions): void {
+function rejectDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersions): void {
   const name = missing.find((each) => !meetsMinimum(each, pinnedVersion(each), atLeast));
   if (name === undefined) return;
   throw new Error(
@@ -82,13 +82,13 @@ function refuseDowngrade(missing: readonly ProgramName[], atLeast: MinimumVersio
 }
 
 /**
- * Builds the pinned version of OpenTofu from the module that is committed here, unless that was done already.
+ * Builds the pinned version of OpenTofu from the Go module in this repository, unless it is already built.
  *
- * @returns the program, in the cache
- * @throws Error that says what to install
+ * @returns the path of the binary in the cache
+ * @throws Error that explains what to install
  */
 export async function buildOpenTofu(options: {
-  progress: Progress;
+  progress: LocalProgress;
   env?: NodeJS.ProcessEnv;
 }): Promise<string> {
   const { progress, env = process.env } = options;
@@ -100,7 +100,7 @@ export async function buildOpenTofu(options: {
       await buildRecipe('opentofu', [`tofu ${versions.opentofu}`], { progress, env });
     } catch (error) {
       throw new Error(
-        `tofu ${versions.opentofu} cannot be built: ${errorMessage(error)}. Install Go 1.26 or newer (https://go.dev/dl) and try again, or install an engine and name it in DROVER_ENGINES`,
+        `tofu ${versions.opentofu} cannot be built: ${errorMessage(error)}. Install Go 1.26 or newer (https://go.dev/dl) and try again, or install an engine and list it in DROVER_ENGINES`,
         { cause: error },
       );
     }

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { certificateEndpoint } from '../kube/certificate-endpoint.js';
 import { createEndpointClient } from '../kube/client.js';
 import { CertificateAuthority } from './certificates.js';
-import { kubeconfig, parseKubeconfig } from './kubeconfig.js';
+import { renderKubeconfig, parseKubeconfig } from './kubeconfig.js';
 
 let folder: string;
 beforeEach(async () => {
@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 describe('CertificateAuthority', () => {
-  it('issues certificates with which client and server trust each other', async () => {
+  it('issues certificates that work for mutual TLS', async () => {
     const ca = await CertificateAuthority.open(folder, 'ca');
     const hosts = ['localhost', '127.0.0.1'];
     const server = await ca.issue({ name: 'server', commonName: 'server', hosts, usage: ['server'] });
@@ -35,14 +35,20 @@ describe('CertificateAuthority', () => {
     });
     await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
     const url = `https://127.0.0.1:${(listener.address() as AddressInfo).port}`;
-    const text = kubeconfig({ name: 'x', server: url, ca: ca.certificate, user: 'drover:admin', ...client });
+    const text = renderKubeconfig({
+      name: 'x',
+      server: url,
+      ca: ca.certificate,
+      user: 'drover:admin',
+      ...client,
+    });
     const kube = createEndpointClient(certificateEndpoint(parseKubeconfig(text)));
     expect(await kube.raw({ method: 'GET', path: '/' })).toBe('ok');
     expect({ ...(subject as object) }).toEqual({ CN: 'drover:admin', O: 'system:masters' });
     await new Promise((resolve) => listener.close(resolve));
   });
 
-  it('gives the same certificates again, and keeps the keys private', async () => {
+  it('reuses existing certificates and keeps the keys private', async () => {
     const first = await CertificateAuthority.open(folder, 'ca');
     const one = await first.issue({ name: 'a', commonName: 'a', usage: ['client'] });
     const second = await CertificateAuthority.open(folder, 'ca');

@@ -1,8 +1,8 @@
-/** How each process of the control plane is started, and when it serves. */
+/** The command line and readiness check of each control plane process. */
 import { join } from 'node:path';
 import { Agent } from 'undici';
 import type { KubeClient } from '../kube/client.js';
-import { answersOk } from './answers-ok.js';
+import { respondsOk } from './responds-ok.js';
 import { SERVICE_RANGE, type ControlPlaneCredentials } from './control-plane-credentials.js';
 import type {
   ControlPlaneOptions,
@@ -15,10 +15,9 @@ import type { ProcessSpec } from './processes.js';
 const startTimeoutMs = 60_000;
 
 /**
- * Every controller the examples and tests can notice missing: what makes Jobs,
- * workloads, namespaces, garbage collection and service accounts behave as on a
- * real cluster, and the one that takes the not-ready taint off the fake node.
- * Those that need a cloud, volumes or a network are left out.
+ * The controllers that the examples and tests depend on: those that make Jobs, workloads, namespaces, garbage
+ * collection and service accounts behave as on a real cluster, and the one that removes the not-ready taint from the
+ * fake node. Controllers that need a cloud, volumes or a network are omitted.
  */
 const controllers = [
   'clusterrole-aggregation-controller',
@@ -41,8 +40,8 @@ const controllers = [
   'validatingadmissionpolicy-status-controller',
 ];
 
-/** What is written before anything is started. */
-export interface LaidOut {
+/** The credentials and files that are created before any process starts. */
+export interface ControlPlaneFiles {
   credentials: ControlPlaneCredentials;
   admin: KubeClient;
   /** Configuration files. */
@@ -50,13 +49,13 @@ export interface LaidOut {
   stages: string;
 }
 
-/** The processes of a control plane that is laid out. */
+/** Builds the process specs of a prepared control plane. */
 export function controlPlaneProcesses(
   options: ControlPlaneOptions,
-  laidOut: LaidOut,
+  files: ControlPlaneFiles,
 ): Record<ControlPlaneProcess, ProcessSpec> {
   const { paths, ports, programs } = options;
-  const { admin, credentials, schedulerConfig, stages } = laidOut;
+  const { admin, credentials, schedulerConfig, stages } = files;
   const etcd = `https://127.0.0.1:${ports.etcd}`;
   const etcdClient = new Agent({ connect: { ...credentials.etcdClient, timeout: 3000 } });
   const spec = (
@@ -74,7 +73,7 @@ export function controlPlaneProcesses(
     readyTimeoutMs: startTimeoutMs,
   });
   return {
-    etcd: spec('etcd', 'etcd', etcdArguments(options, etcd), () => answersOk(`${etcd}/health`, etcdClient)),
+    etcd: spec('etcd', 'etcd', etcdArguments(options, etcd), () => respondsOk(`${etcd}/health`, etcdClient)),
     apiserver: spec(
       'apiserver',
       'kube-apiserver',

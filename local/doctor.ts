@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
 import { findCondaClient } from './binaries-conda.js';
 import {
-  lookup,
+  lookupPrograms,
   meetsMinimum,
   type MinimumVersions,
   oldestVersion,
@@ -17,18 +17,17 @@ import { goTarget } from './binaries-release.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
 import { readDataVersions } from './data-versions.js';
 import { engineFindings } from './engines.js';
-import type { Finding } from './finding.js';
+import type { DoctorFinding } from './finding.js';
 import { kafkaFinding } from './hubs/kafka.js';
 import { cacheDir, dataPaths } from './paths.js';
 import { formatVersion, parseVersion } from './program-version.js';
 import { isPortFree } from './ports.js';
-import { isAlive, processNames, readState } from './state.js';
+import { isRecordedProcessAlive, processNames, readState } from './state.js';
 import { status } from './status.js';
 
-/** What to examine. */
 export interface DoctorOptions {
   dataDir: string;
-  /** The definitions that `up` installs; absent: nothing is said about them. */
+  /** The directory of the CRDs that `up` installs. If absent, the CRDs are not checked. */
   crdDir?: string;
   env?: NodeJS.ProcessEnv;
 }
@@ -37,28 +36,31 @@ const nodeNeeded = [20, 19] as const;
 const bytesForBuild = 4e9;
 const bytesForData = 1e9;
 
-/** Examines this machine and a data dir: what is missing or unreachable, and what to do. Changes nothing. */
-export async function doctor(options: DoctorOptions): Promise<Finding[]> {
+/**
+ * Checks this machine and a data directory, and reports what is missing or unreachable and how to fix it. Changes
+ * nothing.
+ */
+export async function doctor(options: DoctorOptions): Promise<DoctorFinding[]> {
   const env = options.env ?? process.env;
   const atLeast = await readDataVersions(dataPaths(options.dataDir));
-  const programs = await lookup(programNames, env, atLeast);
+  const programs = await lookupPrograms(programNames, env, atLeast);
   const missing = programNames.filter((name) => programs.found[name] === undefined);
   return [
-    ...machine(),
+    ...machineFindings(),
     ...programFindings(programs, missing, atLeast),
     ...(await engineFindings(env)),
     kafkaFinding(env),
-    ...(await installers(missing, env)),
-    ...(await disk(options.dataDir, missing, env)),
-    ...environment(env),
+    ...(await installerFindings(missing, env)),
+    ...(await diskFindings(options.dataDir, missing, env)),
+    ...environmentFindings(env),
     ...(await dataDirFindings(options)),
   ];
 }
 
-function machine(): Finding[] {
+function machineFindings(): DoctorFinding[] {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  const fresh = major > nodeNeeded[0] || (major === nodeNeeded[0] && minor >= nodeNeeded[1]);
-  const node: Finding = fresh
+  const isSupported = major > nodeNeeded[0] || (major === nodeNeeded[0] && minor >= nodeNeeded[1]);
+  const node: DoctorFinding = isSupported
     ? { subject: 'node', level: 'ok', message: process.versions.node }
     : {
         subject: 'node',
@@ -83,26 +85,26 @@ function machine(): Finding[] {
 }
 
 function programFindings(
-  programs: Awaited<ReturnType<typeof lookup>>,
+  programs: Awaited<ReturnType<typeof lookupPrograms>>,
   missing: readonly ProgramName[],
   atLeast: MinimumVersions,
-): Finding[] {
-  const found = programNames.flatMap((name): Finding[] => {
+): DoctorFinding[] {
+  const found = programNames.flatMap((name): DoctorFinding[] => {
     const program = programs.found[name];
     return program === undefined
       ? []
       : [{ subject: name, level: 'ok', message: `${program.version}, ${program.path}` }];
   });
-  const rejected = programs.rejected.map(({ name, path, reason }): Finding => ({
+  const rejected = programs.rejected.map(({ name, path, reason }): DoctorFinding => ({
     subject: name,
     level: 'warning',
     message: `${path} is not used: ${reason}`,
-    advice: `nothing needs doing: version ${pinnedVersion(name)} is used instead; one of ${oldestVersion(name)} or newer would be taken from the PATH`,
+    advice: `no action needed: version ${pinnedVersion(name)} is used instead; a binary on the PATH must be ${oldestVersion(name)} or newer`,
   }));
   return [...found, ...rejected, ...missing.map((name) => missingFinding(name, atLeast))];
 }
 
-function missingFinding(name: ProgramName, atLeast: MinimumVersions): Finding {
+function missingFinding(name: ProgramName, atLeast: MinimumVersions): DoctorFinding {
   if (meetsMinimum(name, pinnedVersion(name), atLeast))
     return {
       subject: name,
@@ -118,14 +120,17 @@ function missingFinding(name: ProgramName, atLeast: MinimumVersions): Finding {
   };
 }
 
-/** Go, conda and Python matter only while something is missing that they would bring. */
-async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEnv): Promise<Finding[]> {
+/** Go, conda and Python matter only if they could install a binary that is missing. */
+async function installerFindings(
+  missing: readonly ProgramName[],
+  env: NodeJS.ProcessEnv,
+): Promise<DoctorFinding[]> {
   const buildable = missing.some((name) => name !== 'temporal');
-  const go = await output('go', ['version'], env);
+  const go = await commandOutput('go', ['version'], env);
   const goVersion = parseVersion(
     (go ?? '').replace(/go(\d+\.\d+)(\s|$)/, 'go$1.0 ').replace('go1.', 'go 1.'),
   );
-  const findings: Finding[] = [];
+  const findings: DoctorFinding[] = [];
   if (goVersion === undefined) {
     findings.push({
       subject: 'go',
@@ -133,7 +138,7 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
       message: 'not installed',
       ...(buildable
         ? {
-            advice: 'needed only when a download does not work: install Go 1.26 or newer (https://go.dev/dl)',
+            advice: 'needed only if a download fails: install Go 1.26 or newer (https://go.dev/dl)',
           }
         : {}),
     });
@@ -141,7 +146,7 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
     findings.push({
       subject: 'go',
       level: buildable ? 'warning' : 'ok',
-      message: `${formatVersion(goVersion)} cannot fetch the Go 1.26 that the build asks for`,
+      message: `${formatVersion(goVersion)} cannot download Go 1.26, which the build requires`,
       ...(buildable ? { advice: 'install Go 1.26 or newer (https://go.dev/dl)' } : {}),
     });
   } else {
@@ -151,7 +156,7 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
   if (conda !== undefined && missing.length > 0)
     findings.push({ subject: 'conda', level: 'ok', message: `${conda} is tried before anything is built` });
   if (missing.includes('temporal')) {
-    const pip = await output('python3', ['-m', 'pip', '--version'], env);
+    const pip = await commandOutput('python3', ['-m', 'pip', '--version'], env);
     findings.push(
       pip === undefined
         ? {
@@ -159,7 +164,7 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
             level: 'warning',
             message: 'python3 with pip is not installed',
             advice:
-              'not needed when the Temporal release can be reached, or PIP_INDEX_URL names a Python package index',
+              'not needed if the Temporal release is reachable or PIP_INDEX_URL points to a Python package index',
           }
         : { subject: 'python3', level: 'ok', message: pip.trim() },
     );
@@ -167,18 +172,23 @@ async function installers(missing: readonly ProgramName[], env: NodeJS.ProcessEn
   return findings;
 }
 
-function output(command: string, args: string[], env: NodeJS.ProcessEnv): Promise<string | undefined> {
+function commandOutput(command: string, args: string[], env: NodeJS.ProcessEnv): Promise<string | undefined> {
   return new Promise((resolve) => {
     execFile(command, args, { timeout: 10_000, env }, (error, stdout) => resolve(error ? undefined : stdout));
   });
 }
 
-async function disk(
+async function diskFindings(
   dataDir: string,
   missing: readonly ProgramName[],
   env: NodeJS.ProcessEnv,
-): Promise<Finding[]> {
-  const room = async (subject: string, folder: string, needed: number, what: string): Promise<Finding> => {
+): Promise<DoctorFinding[]> {
+  const checkFreeSpace = async (
+    subject: string,
+    folder: string,
+    needed: number,
+    what: string,
+  ): Promise<DoctorFinding> => {
     let existing = folder;
     while (!existsSync(existing)) existing = dirname(existing);
     const { bavail, bsize } = await statfs(existing);
@@ -190,18 +200,18 @@ async function disk(
           subject,
           level: 'problem',
           message,
-          advice: `${what} needs ${(needed / 1e9).toFixed(0)} GB: free some space or choose another folder`,
+          advice: `${what} needs ${(needed / 1e9).toFixed(0)} GB: free some space or choose another directory`,
         };
   };
   return [
-    await room('data dir', dataPaths(dataDir).root, bytesForData, 'the data dir'),
+    await checkFreeSpace('data dir', dataPaths(dataDir).root, bytesForData, 'the data dir'),
     ...(missing.length > 0
-      ? [await room('cache', cacheDir(env), bytesForBuild, 'fetching or building the programs')]
+      ? [await checkFreeSpace('cache', cacheDir(env), bytesForBuild, 'downloading or building the binaries')]
       : []),
   ];
 }
 
-function environment(env: NodeJS.ProcessEnv): Finding[] {
+function environmentFindings(env: NodeJS.ProcessEnv): DoctorFinding[] {
   const kubeconfig = env['KUBECONFIG'];
   return kubeconfig
     ? [
@@ -215,11 +225,11 @@ function environment(env: NodeJS.ProcessEnv): Finding[] {
     : [];
 }
 
-/** After an uninstall the programs run on. */
-const REINSTALL =
-  'to have them again, run "drover up" with the same options; to stop what still runs, "drover down"';
+/** The processes keep running after an uninstall. */
+const REINSTALL_ADVICE =
+  'to reinstall them, run "drover up" with the same options; to stop the remaining processes, run "drover down"';
 
-async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
+async function dataDirFindings(options: DoctorOptions): Promise<DoctorFinding[]> {
   const paths = dataPaths(options.dataDir);
   const problem = await dataDirProblem(paths.root);
   if (problem !== undefined) {
@@ -227,52 +237,52 @@ async function dataDirFindings(options: DoctorOptions): Promise<Finding[]> {
   }
   const state = await readState(paths.state);
   if (state === undefined) {
-    return [{ subject: 'data dir', level: 'ok', message: `${paths.root} has not been brought up yet` }];
+    return [{ subject: 'data dir', level: 'ok', message: `${paths.root} has not been started yet` }];
   }
   const found = await status(options);
   const dead = found.processes.filter((p) => p.state === 'died');
-  const findings: Finding[] = [
-    ...dead.map((p): Finding => ({
+  const findings: DoctorFinding[] = [
+    ...dead.map((p): DoctorFinding => ({
       subject: p.name,
       level: 'problem',
       message: `process ${p.pid} has died; its log is ${p.log}`,
-      advice: 'run "drover up" with the same options again: it restarts what has died',
+      advice: 'run "drover up" again with the same options to restart it',
     })),
-    ...found.services.map((s): Finding =>
+    ...found.services.map((s): DoctorFinding =>
       s.problem === undefined
-        ? { subject: s.name, level: 'ok', message: `${s.address} answers` }
+        ? { subject: s.name, level: 'ok', message: `${s.address} is reachable` }
         : {
             subject: s.name,
             level: 'problem',
             message: `${s.address}: ${s.problem}`,
-            advice: `look at ${paths.logs}, then run "drover up" with the same options again`,
+            advice: `check the logs in ${paths.logs}, then run "drover up" again with the same options`,
           },
     ),
   ];
   findings.push(
-    ...found.installed.map(({ name, problem }): Finding =>
+    ...found.installed.map(({ name, problem }): DoctorFinding =>
       problem === undefined
         ? { subject: name, level: 'ok', message: 'installed' }
-        : { subject: name, level: 'problem', message: problem, advice: REINSTALL },
+        : { subject: name, level: 'problem', message: problem, advice: REINSTALL_ADVICE },
     ),
   );
   if (found.summary === 'down') findings.push(...(await portFindings(state.ports)));
-  for (const name of processNames) if (await isAlive(state.processes[name])) return findings;
+  for (const name of processNames) if (await isRecordedProcessAlive(state.processes[name])) return findings;
   return [
     ...findings,
     { subject: 'data dir', level: 'ok', message: `${paths.root} is down; its data is kept` },
   ];
 }
 
-async function portFindings(ports: Partial<Record<string, number>>): Promise<Finding[]> {
-  const findings: Finding[] = [];
+async function portFindings(ports: Partial<Record<string, number>>): Promise<DoctorFinding[]> {
+  const findings: DoctorFinding[] = [];
   for (const [name, port] of Object.entries(ports)) {
     if (port === undefined || (await isPortFree(port))) continue;
     findings.push({
       subject: 'ports',
       level: 'warning',
-      message: `port ${port}, used for ${name} before, is taken by another program`,
-      advice: 'nothing needs doing: "drover up" chooses another and rewrites kubeconfig and endpoints.json',
+      message: `port ${port}, previously used for ${name}, is in use by another process`,
+      advice: 'no action needed: "drover up" chooses another port and rewrites kubeconfig and endpoints.json',
     });
   }
   return findings;

@@ -1,28 +1,27 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from '../runtime/file-lock.js';
 import { dataPaths } from './paths.js';
-import { stopStand } from './placement/records.js';
+import { stopSimClusters } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';
-import type { Progress } from './progress.js';
-import { readState, writeJson, type ProcessName, type State } from './state.js';
+import type { LocalProgress } from './progress.js';
+import { readState, writeJson, type ProcessName, type LocalState } from './state.js';
 
-/** What to take down. */
 export interface DownOptions {
   dataDir: string;
-  progress: Progress;
-  /** How long a process may take to end by itself before it is killed. Default 10000 ms. */
+  progress: LocalProgress;
+  /** How long a process may take to exit before it is killed. Defaults to 10000 ms. */
   graceMs?: number;
 }
 
-/** What was done with each process of the data dir. */
+/** The outcome for each process of the data directory. */
 export interface DownResult {
-  /** False when this data dir was never brought up. */
+  /** False if this data directory was never started. */
   known: boolean;
   processes: Partial<Record<ProcessName, StopOutcome>>;
 }
 
-/** A process ends before those that it uses; those in one row end together. */
-const order: readonly (readonly ProcessName[])[] = [
+/** Each process stops before its dependencies. Processes in the same group stop concurrently. */
+const STOP_ORDER: readonly (readonly ProcessName[])[] = [
   ['operatorWorker', 'operatorBridge'],
   ['oceanbase'],
   ['worker', 'bridge'],
@@ -34,10 +33,10 @@ const order: readonly (readonly ProcessName[])[] = [
 ];
 
 /**
- * Stops exactly the processes `up` started for a data dir, and returns when they
- * are gone. The data stays for the next `up`, except that of an ephemeral one.
+ * Stops exactly the processes that `up` started for a data directory, and waits for them to exit. The data is kept for
+ * the next `up`, unless the environment is ephemeral.
  *
- * @throws Error when a process cannot be stopped.
+ * @throws Error if a process cannot be stopped
  */
 export async function down(options: DownOptions): Promise<DownResult> {
   const paths = dataPaths(options.dataDir);
@@ -51,17 +50,17 @@ export async function down(options: DownOptions): Promise<DownResult> {
   return withLock(paths.lock, { timeoutMs: 10 * 60 * 1000, onWait }, async () => {
     const state = await readState(paths.state);
     if (state === undefined) return { known: false, processes: {} };
-    const stopSite = (records: State['processes'], site: string): Promise<unknown> =>
+    const stopSite = (records: LocalState['processes'], site: string): Promise<unknown> =>
       stopInOrder(records, {
         ...options,
         progress: (event) => options.progress({ ...event, subject: `${site}: ${event.subject}` }),
       });
-    await stopStand(paths, stopSite);
+    await stopSimClusters(paths, stopSite);
     const processes = await stopInOrder(state.processes, options);
-    const stopped: State = { ...state, processes: {} };
+    const stopped: LocalState = { ...state, processes: {} };
     await writeJson(paths.state, stopped);
     await rm(paths.endpoints, { force: true });
-    // A copy of the user's own credentials must not be left lying about.
+    // Do not leave a copy of the user's own credentials behind.
     if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
     if (state.mode.ephemeral) {
       await rm(paths.etcdEphemeral, { recursive: true, force: true });
@@ -72,27 +71,27 @@ export async function down(options: DownOptions): Promise<DownResult> {
   });
 }
 
-/** Stops these processes, each before those that it uses. */
+/** Stops the given processes, each before its dependencies. */
 export async function stopInOrder(
-  records: State['processes'],
+  records: LocalState['processes'],
   options: Pick<DownOptions, 'progress' | 'graceMs'>,
 ): Promise<Partial<Record<ProcessName, StopOutcome>>> {
   const outcomes: Partial<Record<ProcessName, StopOutcome>> = {};
-  for (const row of order) {
+  for (const group of STOP_ORDER) {
     await Promise.all(
-      row.map(async (name) => {
+      group.map(async (name) => {
         const record = records[name];
         if (record === undefined) return;
         const started = Date.now();
         const outcome = await stopProcess(record, options.graceMs ?? 10_000);
         outcomes[name] = outcome;
         const elapsedSeconds = Math.round((Date.now() - started) / 100) / 10;
-        const words = {
+        const messages = {
           stopped: 'stopped',
-          killed: 'killed: it did not end by itself',
+          killed: 'killed: it did not exit in time',
           'was-not-running': 'was not running',
         };
-        options.progress({ kind: 'done', subject: name, message: words[outcome], elapsedSeconds });
+        options.progress({ kind: 'done', subject: name, message: messages[outcome], elapsedSeconds });
       }),
     );
   }

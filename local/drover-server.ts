@@ -1,55 +1,55 @@
 import { chmod, mkdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newSealKey } from '../api/core/seal.js';
-import { keyFolder } from '../runtime/encryption/key-folder.js';
-import { openKeyRing, type KeyRing } from '../runtime/encryption/key-ring.js';
-import { mintToken, readToken } from '../components/terraform/shared/server-tokens.js';
-import { answersOk } from './answers-ok.js';
+import { createDirectoryKeySource } from '../runtime/encryption/key-folder.js';
+import { openKeyring, type Keyring } from '../runtime/encryption/keyring.js';
+import { mintServerToken, verifyServerToken } from '../components/terraform/shared/server-tokens.js';
+import { respondsOk } from './responds-ok.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';
 import { serverUrl } from './server-url.js';
-import { writeWhole, type PortName } from './state.js';
+import { writePrivateFileAtomically, type PortName } from './state.js';
 
-/** Who gets a token of the server. */
-const BEARERS = ['bridge', 'worker'] as const;
+/** The components that get a token for the server. */
+const TOKEN_HOLDERS = ['bridge', 'worker'] as const;
 
 /**
- * Makes sure that there are keys of the store, and tokens of bridge and worker under them, readable by their owner only.
- * Keys that are there stay: with them goes what the store has.
+ * Creates the store's keys and the bridge and worker tokens signed with them, readable only by their owner. Existing
+ * keys are kept, because the stored data is lost without them.
  */
 export async function ensureServerFiles(paths: DataPaths): Promise<void> {
   const { keys, tokens, work } = paths.server;
   for (const folder of [paths.server.root, keys, work]) await mkdir(folder, { recursive: true, mode: 0o700 });
   await chmod(keys, 0o700);
-  const open = (): Promise<KeyRing> =>
-    // A ring that cannot be read again while this program ends is of no interest.
-    openKeyRing({ source: keyFolder(keys), onFault: () => undefined });
-  if (Object.keys(await keyFolder(keys)()).length === 0) {
+  const open = (): Promise<Keyring> =>
+    // A failure to reload the keyring does not matter in this short-lived process.
+    openKeyring({ source: createDirectoryKeySource(keys), onFault: () => undefined });
+  if (Object.keys(await createDirectoryKeySource(keys)()).length === 0) {
     const { id, value } = newSealKey(new Date());
-    // Everything in the folder is taken for a key: it gets there whole, or not at all.
-    const draft = join(paths.server.root, id);
-    await writeWhole(draft, `${value}\n`);
-    await rename(draft, join(keys, id));
+    // Every file in the directory is read as a key, so the key must appear there atomically.
+    const tempFile = join(paths.server.root, id);
+    await writePrivateFileAtomically(tempFile, `${value}\n`);
+    await rename(tempFile, join(keys, id));
   }
-  const ring = await open();
-  for (const purpose of BEARERS) {
+  const keyring = await open();
+  for (const purpose of TOKEN_HOLDERS) {
     const file = tokens[purpose];
     const known = await readFile(file, 'utf8').catch(() => '');
-    const bearer = await readToken(ring, known.trim());
+    const bearer = await verifyServerToken(keyring, known.trim());
     if (bearer?.purpose === purpose) await chmod(file, 0o600);
-    else await writeWhole(file, `${await mintToken(ring, { purpose, id: '' })}\n`);
+    else await writePrivateFileAtomically(file, `${await mintServerToken(keyring, { purpose, id: '' })}\n`);
   }
 }
 
-/** How to start the server; ready when its `/readyz` answers 200. */
+/** Builds the process spec of the server. The process is ready when its `/readyz` returns 200. */
 export function serverSpec(
   child: ChildCommand,
   context: { kubeconfig: string; paths: DataPaths; ports: Record<PortName, number>; ephemeral: boolean },
 ): ProcessSpec {
   const { kubeconfig, paths, ports, ephemeral } = context;
   const { keys, store, storeEphemeral } = paths.server;
-  // Somebody's own database, by the server's own variable, takes the place of the folder.
+  // If the user sets the server's variable for a database, that database replaces the store directory.
   const ownDatabase = child.env?.DROVER_STORE_URL ?? process.env.DROVER_STORE_URL;
   return {
     name: 'server',
@@ -64,7 +64,7 @@ export function serverSpec(
       DROVER_PORT: String(ports.server),
       DROVER_TLS_CERT: undefined,
       DROVER_TLS_KEY: undefined,
-      // Where run tasks answer, as far as they are on this machine.
+      // The callback URL for run tasks on this machine.
       DROVER_PUBLIC_URL: process.env.DROVER_PUBLIC_URL || `http://127.0.0.1:${ports.serverPublic}`,
       DROVER_PUBLIC_HOST: '127.0.0.1',
       DROVER_PUBLIC_PORT: String(ports.serverPublic),
@@ -73,17 +73,17 @@ export function serverSpec(
       ...child.env,
     },
     log: join(paths.logs, 'server.log'),
-    ready: () => answersOk(`http://127.0.0.1:${ports.serverHealth}/readyz`),
+    ready: () => respondsOk(`http://127.0.0.1:${ports.serverHealth}/readyz`),
     readyTimeoutMs: 60_000,
   };
 }
 
 /**
- * What bridge and worker are told of the server beside them. Where everything is the user's own machine, configurations
- * may run as the worker.
+ * Returns the environment variables that point the bridge and the worker to the server. In the local environment, where
+ * everything runs on the user's own machine, configurations may run as the worker.
  */
 export function iacEnvironment(
-  name: (typeof BEARERS)[number],
+  name: (typeof TOKEN_HOLDERS)[number],
   context: {
     paths: DataPaths;
     ports: Record<PortName, number>;

@@ -2,15 +2,15 @@ import { delimiter, dirname } from 'node:path';
 import { fileDigest, findEngines, type InstalledEngine } from '../components/terraform/shared/engines.js';
 import { findPrograms } from './binaries.js';
 import { cachedCopies } from './binaries-lookup.js';
-import type { Finding } from './finding.js';
-import type { Progress } from './progress.js';
+import type { DoctorFinding } from './finding.js';
+import type { LocalProgress } from './progress.js';
 
-/** An environment in which the cache's copies of OpenTofu are found too, after all that `DROVER_ENGINES` names. */
-export async function withBuiltEngine(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
+/** Appends the cached copies of OpenTofu to `DROVER_ENGINES` in the given environment. */
+export async function withCachedEngines(env: NodeJS.ProcessEnv): Promise<NodeJS.ProcessEnv> {
   const cached = (await cachedCopies('tofu', env)).map(({ path }) => dirname(path));
   if (cached.length === 0) return env;
-  const places = [env.DROVER_ENGINES ?? '', ...cached].filter((place) => place !== '');
-  return { ...env, DROVER_ENGINES: places.join(delimiter) };
+  const paths = [env.DROVER_ENGINES ?? '', ...cached].filter((entry) => entry !== '');
+  return { ...env, DROVER_ENGINES: paths.join(delimiter) };
 }
 
 /**
@@ -19,26 +19,27 @@ export async function withBuiltEngine(env: NodeJS.ProcessEnv): Promise<NodeJS.Pr
  * @returns an environment in which `findEngines` finds at least one engine
  */
 export async function ensureEngine(options: {
-  progress: Progress;
+  progress: LocalProgress;
   env?: NodeJS.ProcessEnv;
 }): Promise<NodeJS.ProcessEnv> {
   const { progress, env = process.env } = options;
-  const { engines } = await findEngines(await withBuiltEngine(env));
+  const { engines } = await findEngines(await withCachedEngines(env));
   if (engines.length === 0) await findPrograms({ names: ['tofu'], progress, env });
-  return withBuiltEngine(env);
+  return withCachedEngines(env);
 }
 
-/** What `doctor` says of engines: which are there, of what version and digest, and what to do where none is. */
-export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]> {
-  const { engines, passedOver } = await findEngines(await withBuiltEngine(env));
+/** Returns the `doctor` findings for engines: the version and digest of each, or what to do if there is none. */
+export async function engineFindings(env: NodeJS.ProcessEnv): Promise<DoctorFinding[]> {
+  const { engines, passedOver } = await findEngines(await withCachedEngines(env));
   const found = await Promise.all(engines.map(describeEngine));
   return [
-    ...found.map((message): Finding => ({ subject: 'engine', level: 'ok', message })),
-    ...passedOver.map(({ path, reason }): Finding => ({
+    ...found.map((message): DoctorFinding => ({ subject: 'engine', level: 'ok', message })),
+    ...passedOver.map(({ path, reason }): DoctorFinding => ({
       subject: 'engine',
       level: 'warning',
       message: `${path} is not used: ${reason}`,
-      advice: 'correct DROVER_ENGINES: it lists programs, and folders of programs called terraform… or tofu…',
+      advice:
+        'fix DROVER_ENGINES: it must list binaries, or directories with binaries named terraform… or tofu…',
     })),
     ...(engines.length > 0
       ? []
@@ -46,15 +47,15 @@ export async function engineFindings(env: NodeJS.ProcessEnv): Promise<Finding[]>
           {
             subject: 'engine',
             level: 'warning',
-            message: 'no terraform and no tofu, neither in DROVER_ENGINES nor on the PATH',
+            message: 'no terraform or tofu found in DROVER_ENGINES or on the PATH',
             advice:
               'only Terraform runs need one: install one, or build OpenTofu with "drover engines build"',
-          } satisfies Finding,
+          } satisfies DoctorFinding,
         ]),
   ];
 }
 
-/** `terraform 1.11.4, /usr/local/bin/terraform, sha256 0123456789ab`. */
+/** Describes an engine, such as `terraform 1.11.4, /usr/local/bin/terraform, sha256 0123456789ab`. */
 export async function describeEngine({ name, version, path }: InstalledEngine): Promise<string> {
   const digest = await fileDigest(path).catch(() => undefined);
   return `${name} ${version}, ${path}, ${digest === undefined ? 'unreadable' : `sha256 ${digest.slice(0, 12)}`}`;

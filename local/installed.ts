@@ -5,7 +5,7 @@ import { readObjects } from './apply.js';
 import { openCluster } from './open-cluster.js';
 import { webhookConfigurations } from './system-namespace.js';
 
-/** Something that `up`, or its bridge, puts into the cluster. `problem` is undefined when it is there. */
+/** The status of something that `up` or the bridge installs in the cluster. `problem` is undefined if it exists. */
 export interface InstalledStatus {
   name: 'kinds' | 'webhooks';
   problem?: string;
@@ -14,11 +14,11 @@ export interface InstalledStatus {
 const REQUEST_TIMEOUT_MS = 5000;
 
 /**
- * Looks whether what was put into a cluster is still there: an uninstall takes it away under programs that run and answer.
- * Says nothing about what cannot be read.
+ * Checks that the CRDs and webhook configurations still exist. An uninstall removes them while the processes stay
+ * healthy. Objects that cannot be read are not reported.
  *
  * @param options.own - true for a kubeconfig of the embedded control plane, false for a user's.
- * @param options.crdDir - the definitions that `up` installs
+ * @param options.crdDir - the CRDs that `up` installs
  * @param options.webhooks - whether the bridge registers webhooks
  */
 export async function inspectInstalled(options: {
@@ -28,26 +28,26 @@ export async function inspectInstalled(options: {
   webhooks: boolean;
 }): Promise<InstalledStatus[]> {
   const { kubeconfigFile, own, crdDir, webhooks } = options;
-  const definitions = (await readObjects(crdDir)).map(({ apiVersion, kind, metadata }) => ({
+  const crds = (await readObjects(crdDir)).map(({ apiVersion, kind, metadata }) => ({
     apiVersion,
     kind,
     name: metadata.name,
   }));
   const kube = await openCluster(kubeconfigFile, own);
   const [kinds, registrations] = await Promise.all([
-    missing(kube, definitions),
-    missing(kube, webhooks ? webhookConfigurations : []),
+    findMissing(kube, crds),
+    findMissing(kube, webhooks ? webhookConfigurations : []),
   ]);
-  const withoutKinds = kinds.map(({ name }) => name).join(', ');
-  const withoutWebhooks = registrations.map(({ plural, name }) => `${plural}/${name}`).join(', ');
+  const missingCrds = kinds.map(({ name }) => name).join(', ');
+  const missingWebhooks = registrations.map(({ plural, name }) => `${plural}/${name}`).join(', ');
   return [
-    { name: 'kinds', ...(withoutKinds !== '' && { problem: `not installed: ${withoutKinds}` }) },
+    { name: 'kinds', ...(missingCrds !== '' && { problem: `not installed: ${missingCrds}` }) },
     ...(webhooks
       ? [
           {
             name: 'webhooks' as const,
-            ...(withoutWebhooks !== '' && {
-              problem: `not registered: ${withoutWebhooks}; nothing is checked when it is created`,
+            ...(missingWebhooks !== '' && {
+              problem: `not registered: ${missingWebhooks}; new objects are not validated`,
             }),
           },
         ]
@@ -55,9 +55,12 @@ export async function inspectInstalled(options: {
   ];
 }
 
-/** Those of some objects that are not there. @throws KubeError when the server does not answer */
-async function missing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]): Promise<K[]> {
-  const isThere = async (key: K): Promise<boolean> => {
+/**
+ * Returns the keys of the objects that do not exist.
+ * @throws KubeError if the server does not respond
+ */
+async function findMissing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]): Promise<K[]> {
+  const exists = async (key: K): Promise<boolean> => {
     try {
       return (await kube.get(key, { timeoutMs: REQUEST_TIMEOUT_MS })) !== undefined;
     } catch (error) {
@@ -65,6 +68,6 @@ async function missing<K extends ObjectKey>(kube: KubeClient, keys: readonly K[]
       throw error;
     }
   };
-  const found = await Promise.all(keys.map(isThere));
+  const found = await Promise.all(keys.map(exists));
   return keys.filter((_, index) => found[index] === false);
 }

@@ -1,7 +1,7 @@
 import type { TypedObject } from '../kube/object.js';
 
-/** The users the embedded control plane knows besides the administrator. */
-export const identities = {
+/** The users of the embedded control plane, other than the administrator. */
+export const localIdentities = {
   bridge: 'drover:bridge',
   worker: 'drover:worker',
   server: 'drover:server',
@@ -26,10 +26,10 @@ function binding(name: string, roleName: string, user: string): TypedObject {
 }
 
 /**
- * Who speaks for the person at the keyboard to `drover-server`: it wants a token that is for it alone, and the
- * administrator has a certificate.
+ * Returns the service account and RBAC that represent the local user to `drover-server`. The server requires a token
+ * issued for its own audience, and the administrator has only a certificate.
  */
-export function embeddedPerson(namespace: string): TypedObject[] {
+export function localUserObjects(namespace: string): TypedObject[] {
   const name = 'drover-person';
   const rules = [
     { apiGroups: ['iac.drover.dev'], resources: ['workspaces/state'], verbs: ['get', 'update'] },
@@ -43,17 +43,17 @@ export function embeddedPerson(namespace: string): TypedObject[] {
   ];
 }
 
-/** What each identity of the embedded default may do, all named `drover-embedded-*`. */
-export function embeddedRbac(): TypedObject[] {
+/** Returns the RBAC objects for the local environment's identities, all named `drover-embedded-*`. */
+export function localRbac(): TypedObject[] {
   const every = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
   return [
-    binding('drover-embedded-bridge', 'cluster-admin', identities.bridge),
-    binding('drover-embedded-worker', 'cluster-admin', identities.worker),
+    binding('drover-embedded-bridge', 'cluster-admin', localIdentities.bridge),
+    binding('drover-embedded-worker', 'cluster-admin', localIdentities.worker),
     role('drover-embedded-server', [
       { apiGroups: ['authentication.k8s.io'], resources: ['tokenreviews'], verbs: ['create'] },
       { apiGroups: ['authorization.k8s.io'], resources: ['subjectaccessreviews'], verbs: ['create'] },
     ]),
-    binding('drover-embedded-server', 'drover-embedded-server', identities.server),
+    binding('drover-embedded-server', 'drover-embedded-server', localIdentities.server),
     role('drover-embedded-kwok', [
       {
         apiGroups: [''],
@@ -64,13 +64,13 @@ export function embeddedRbac(): TypedObject[] {
       { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create', 'patch', 'update'] },
       { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: every },
     ]),
-    binding('drover-embedded-kwok', 'drover-embedded-kwok', identities.kwok),
+    binding('drover-embedded-kwok', 'drover-embedded-kwok', localIdentities.kwok),
     role('drover-embedded-clusternet', [
       { apiGroups: ['apps.clusternet.io', 'clusters.clusternet.io'], resources: ['*'], verbs: every },
       { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch'] },
-      // Credentials of child clusters, where there are real ones.
+      // The credentials of child clusters, if real ones exist.
       { apiGroups: [''], resources: ['secrets'], resourceNames: ['child-cluster-deployer'], verbs: ['get'] },
     ]),
-    binding('drover-embedded-clusternet', 'drover-embedded-clusternet', identities.clusternet),
+    binding('drover-embedded-clusternet', 'drover-embedded-clusternet', localIdentities.clusternet),
   ];
 }

@@ -2,22 +2,22 @@ import { mkdir } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
 import type { DataPaths } from './paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from './processes.js';
-import { reported, type Progress } from './progress.js';
-import { isAlive, writeJson, type ProcessName, type State } from './state.js';
+import { withProgress, type LocalProgress } from './progress.js';
+import { isRecordedProcessAlive, writeJson, type ProcessName, type LocalState } from './state.js';
 
-/** Starts what is not running, records it, and waits until it serves. */
-export class Runner {
-  readonly state: State;
+/** Starts processes that are not running, records them, and waits until they are ready. */
+export class ProcessRunner {
+  readonly state: LocalState;
   readonly started: ProcessName[] = [];
   readonly #paths: DataPaths;
-  readonly #progress: Progress;
+  readonly #progress: LocalProgress;
   readonly #signal: AbortSignal | undefined;
   #writing: Promise<void> = Promise.resolve();
 
   constructor(options: {
-    state: State;
+    state: LocalState;
     paths: DataPaths;
-    progress: Progress;
+    progress: LocalProgress;
     signal: AbortSignal | undefined;
   }) {
     this.state = options.state;
@@ -27,22 +27,23 @@ export class Runner {
   }
 
   /**
-   * Makes sure that one process runs and serves.
+   * Ensures that a process is running and ready. A process that this call starts is stopped if it does not become
+   * ready.
    *
-   * @throws Error with the end of its log when it does not come up, or the signal's reason; it is stopped again then.
+   * @throws Error with the end of its log if it does not become ready; the signal's reason if aborted
    */
   async ensure(spec: ProcessSpec): Promise<void> {
     this.#signal?.throwIfAborted();
     const recorded = this.state.processes[spec.name];
-    if (recorded !== undefined && (await isAlive(recorded))) {
+    if (recorded !== undefined && (await isRecordedProcessAlive(recorded))) {
       await waitReady(spec, recorded, this.#signal);
       return;
     }
     const died = recorded !== undefined;
-    await reported(
+    await withProgress(
       this.#progress,
       spec.name,
-      died ? `${spec.name} is not running any more; starting it again` : `starting ${spec.name}`,
+      died ? `${spec.name} is no longer running; restarting it` : `starting ${spec.name}`,
       async () => {
         await mkdir(this.#paths.logs, { recursive: true });
         const record = await startDetached(spec);
@@ -62,11 +63,14 @@ export class Runner {
     );
   }
 
-  /** Stops what {@link ensure} has started, and forgets it. @returns the names, in the order in which they were started */
+  /**
+   * Stops the processes that {@link ensure} started and removes their records.
+   * @returns their names, in start order
+   */
   async stopStarted(): Promise<ProcessName[]> {
     const { processes } = this.state;
-    const mine = Object.fromEntries(this.started.map((name) => [name, processes[name]]));
-    await stopInOrder(mine, { progress: this.#progress });
+    const startedRecords = Object.fromEntries(this.started.map((name) => [name, processes[name]]));
+    await stopInOrder(startedRecords, { progress: this.#progress });
     for (const name of this.started) delete processes[name];
     await this.save();
     return this.started;

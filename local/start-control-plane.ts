@@ -1,35 +1,35 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
-import { applyDefinitions, applyObject, fieldManager, readObjects } from './apply.js';
-import { clusternetDefinitions, clusternetSites, simulatorSpec } from './clusternet/sites.js';
+import { applyCrds, applyObject, fieldManager, readObjects } from './apply.js';
+import { loadClusternetCrds, clusternetSites, simulatorSpec } from './clusternet/sites.js';
 import type { ControlPlane } from './control-plane.js';
 import { fakeNode, fakeNodeName, fakeNodeStatus } from './fake-node/node.js';
 import type { UpOptions } from './options.js';
 import type { DataPaths } from './paths.js';
-import { allOf } from './progress.js';
-import { embeddedPerson, embeddedRbac } from './rbac.js';
-import type { Runner } from './runner.js';
+import { awaitAllOrThrow } from './progress.js';
+import { localUserObjects, localRbac } from './rbac.js';
+import type { ProcessRunner } from './runner.js';
 import { removeWebhooks, systemNamespace } from './system-namespace.js';
 
 /**
- * Starts the control plane, the fake node and the Clusternet simulator, applies
- * rights and definitions, and waits until pods can be scheduled.
+ * Starts the control plane, the fake node and the Clusternet simulator, applies RBAC and CRDs, and waits until pods can
+ * be scheduled.
  *
- * @throws Error saying what did not come up.
+ * @throws Error that names what failed to start
  */
 export async function startControlPlane(
   options: UpOptions,
   plane: ControlPlane,
-  runner: Runner,
+  runner: ProcessRunner,
   paths: DataPaths,
 ): Promise<void> {
   await runner.ensure(plane.specs.etcd);
   await runner.ensure(plane.specs.apiserver);
   const { admin } = plane;
-  await allOf([
-    // kwok and the simulator need their rights before they are of use.
-    Promise.all(embeddedRbac().map((object) => applyObject(admin, object))).then(() =>
+  await awaitAllOrThrow([
+    // kwok and the simulator cannot work until their RBAC exists.
+    Promise.all(localRbac().map((object) => applyObject(admin, object))).then(() =>
       runner.ensure(plane.specs.kwok),
     ),
     runner.ensure(plane.specs.controllerManager),
@@ -41,18 +41,21 @@ export async function startControlPlane(
       runner.ensure(simulatorSpec(paths, plane.kubeconfigs.clusternet, admin)),
     ),
   ]);
-  await Promise.all([waitNode(admin, options.signal), waitDefaultServiceAccount(admin, options.signal)]);
+  await Promise.all([
+    waitForNode(admin, options.signal),
+    waitForDefaultServiceAccount(admin, options.signal),
+  ]);
 }
 
 async function applySystemNamespace(admin: KubeClient): Promise<void> {
   await applyObject(admin, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: systemNamespace } });
-  await Promise.all(embeddedPerson(systemNamespace).map((object) => applyObject(admin, object)));
+  await Promise.all(localUserObjects(systemNamespace).map((object) => applyObject(admin, object)));
 }
 
 async function applyCustomResources(options: UpOptions, admin: KubeClient): Promise<void> {
-  await applyDefinitions(admin, [
+  await applyCrds(admin, [
     ...(options.crdDir === undefined ? [] : await readObjects(options.crdDir)),
-    ...(await clusternetDefinitions()),
+    ...(await loadClusternetCrds()),
   ]);
   for (const object of [...clusternetSites(), ...(options.extraObjects ?? [])]) {
     await applyObject(admin, object);
@@ -72,8 +75,8 @@ interface Node extends KubeObject {
   status?: { conditions?: { type: string; status: string }[] };
 }
 
-/** Pods are scheduled once the node is Ready and the controllers have taken its taints off. */
-async function waitNode(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
+/** Pods can be scheduled once the node is Ready and the controllers have removed its taints. */
+async function waitForNode(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
   await until(`node ${fakeNodeName} to be ready for pods`, signal, async () => {
     const node = await admin.get<Node>(nodeKey);
     const isReady = node?.status?.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
@@ -81,7 +84,10 @@ async function waitNode(admin: KubeClient, signal: AbortSignal | undefined): Pro
   });
 }
 
-async function waitDefaultServiceAccount(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
+async function waitForDefaultServiceAccount(
+  admin: KubeClient,
+  signal: AbortSignal | undefined,
+): Promise<void> {
   const key = { apiVersion: 'v1', kind: 'ServiceAccount', namespace: 'default', name: 'default' };
   await until('the default service account', signal, async () => (await admin.get(key)) !== undefined);
 }
@@ -97,7 +103,7 @@ async function until(
     signal?.throwIfAborted();
     if (Date.now() > deadline) {
       throw new Error(
-        `waited ${timeoutMs / 1000} s for ${what}; look at the logs of controllerManager, scheduler and kwok`,
+        `waited ${timeoutMs / 1000} s for ${what}; check the logs of controllerManager, scheduler and kwok`,
       );
     }
     await sleep(100);

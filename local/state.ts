@@ -2,9 +2,9 @@ import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
-import { DATA_DIR_ADVICE, wordsFor } from './data-dir.js';
+import { DATA_DIR_ADVICE, describeSystemError } from './data-dir.js';
 
-/** Every process the embedded default may run, in the order they are started. */
+/** Every process that the local environment may run, in start order. */
 export const processNames = [
   'etcd',
   'apiserver',
@@ -28,10 +28,9 @@ export const processNames = [
   'operatorWorker',
 ] as const;
 
-/** The name of one process of the embedded default. */
 export type ProcessName = (typeof processNames)[number];
 
-/** Every port the embedded default may listen on, all on 127.0.0.1. */
+/** Every port that the local environment may listen on, all on 127.0.0.1. */
 export const portNames = [
   'etcd',
   'etcdPeer',
@@ -65,10 +64,9 @@ export const portNames = [
   'ocmHub',
 ] as const;
 
-/** The name of one port of the embedded default. */
 export type PortName = (typeof portNames)[number];
 
-/** One started process, recorded so that it is recognised later beyond its pid. */
+/** A started process, with enough information to recognize it later even if its PID is reused. */
 export interface ProcessRecord {
   pid: number;
   /** See `processIdentity`. */
@@ -80,8 +78,8 @@ export interface ProcessRecord {
   logFrom: number;
 }
 
-/** What a data dir was brought up as; it cannot change while anything of it runs. */
-export interface Mode {
+/** The mode that a data directory was started in. It cannot change while any of its processes run. */
+export interface LocalMode {
   ephemeral: boolean;
   /** `embedded`, or `user: <server url>` for the user's own cluster. */
   cluster: string;
@@ -89,67 +87,72 @@ export interface Mode {
   temporal: string;
 }
 
-/** Hubs beside the embedded control plane, for migrations. */
+/** Additional hubs for migrations. */
 export interface HubsOptions {
   names: string[];
   /** How their agents are reached (default `native`). */
   transport?: 'native' | 'kafka' | 'http';
-  /** Layout of CloudEvents (default `current`). */
+  /** The CloudEvents format (default `current`). */
   protocol?: 'current' | 'directional' | 'seed';
 }
 
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */
-export interface State {
-  /** What the bridge was given as `--systems`. */
+export interface LocalState {
+  /** The value of the bridge's `--systems`. */
   systems?: string[];
   hubs?: HubsOptions;
   version: 1;
-  mode: Mode;
+  mode: LocalMode;
   ports: Partial<Record<PortName, number>>;
   processes: Partial<Record<ProcessName, ProcessRecord>>;
 }
 
-/** Reads `state.json`; undefined when there is none. @throws Error when it cannot be understood. */
-export async function readState(path: string): Promise<State | undefined> {
+/**
+ * Reads `state.json`. Returns undefined if it does not exist.
+ * @throws Error if it cannot be parsed
+ */
+export async function readState(path: string): Promise<LocalState | undefined> {
   let text: string;
   try {
     text = await readFile(path, 'utf8');
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    // Below a file there is nothing either.
+    // ENOTDIR means that a parent is a file, so the state does not exist either.
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined;
-    throw new Error(`${path} cannot be read: ${wordsFor(error)}; ${DATA_DIR_ADVICE}`, { cause: error });
+    throw new Error(`${path} cannot be read: ${describeSystemError(error)}; ${DATA_DIR_ADVICE}`, {
+      cause: error,
+    });
   }
-  const fault = (why: string): Error =>
+  const invalidState = (why: string): Error =>
     new Error(
-      `${path}: ${why}; if nothing of this data dir runs any more, delete the file and run "drover up" again`,
+      `${path}: ${why}; if no process of this data dir is running, delete the file and run "drover up" again`,
     );
-  let value: State;
+  let value: LocalState;
   try {
-    value = JSON.parse(text) as State;
+    value = JSON.parse(text) as LocalState;
   } catch (error) {
-    throw fault(`not JSON (${errorMessage(error)})`);
+    throw invalidState(`not JSON (${errorMessage(error)})`);
   }
   if (value === null || typeof value !== 'object' || value.version !== 1) {
-    throw fault('written by another version of drover');
+    throw invalidState('written by another version of drover');
   }
   return value;
 }
 
-/** Writes a JSON file so that readers see the old or the new content, never a part. */
+/** Writes a JSON file atomically. */
 export async function writeJson(path: string, value: unknown): Promise<void> {
-  await writeWhole(path, `${JSON.stringify(value, null, 2)}\n`);
+  await writePrivateFileAtomically(path, `${JSON.stringify(value, null, 2)}\n`);
 }
 
-/** Writes a file, readable by its owner only, in one step. */
-export async function writeWhole(path: string, content: string): Promise<void> {
+/** Writes a file atomically, readable only by its owner. */
+export async function writePrivateFileAtomically(path: string, content: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
-  const draft = `${path}.${process.pid}.tmp`;
-  await writeFile(draft, content, { mode: 0o600 });
-  await rename(draft, path);
+  const tempFile = `${path}.${process.pid}.tmp`;
+  await writeFile(tempFile, content, { mode: 0o600 });
+  await rename(tempFile, path);
 }
 
-/** True when the recorded process still runs and is not another one that got its pid. */
-export async function isAlive(record: ProcessRecord | undefined): Promise<boolean> {
+/** True if the recorded process is still running, and its PID has not been reused by another process. */
+export async function isRecordedProcessAlive(record: ProcessRecord | undefined): Promise<boolean> {
   return record !== undefined && (await processIdentity(record.pid)) === record.identity;
 }

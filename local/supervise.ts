@@ -1,27 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
 import { backoffMs } from '../api/core/backoff.js';
-import { hubRecords } from './hubs/records.js';
+import { listHubProcesses } from './hubs/records.js';
 import type { UpOptions } from './options.js';
 import { dataPaths } from './paths.js';
-import { standRecords } from './placement/records.js';
-import { isAlive, readState } from './state.js';
+import { listSimClusterProcesses } from './placement/records.js';
+import { isRecordedProcessAlive, readState } from './state.js';
 import { up } from './up.js';
 
-/** How to watch over what is up. */
 export interface SuperviseOptions extends UpOptions {
-  /** Ends the watch; nothing is stopped by that. */
+  /** Ends supervision without stopping any process. */
   signal: AbortSignal;
-  /** Milliseconds between two looks. Default 1000. */
+  /** The polling interval in milliseconds. Defaults to 1000. */
   everyMs?: number;
 }
 
 const MAX_PAUSE_MS = 30_000;
 
 /**
- * Watches over a data dir that is up and starts again what dies, until the
- * signal aborts or someone takes the data dir down. A restart that fails is
- * reported and tried again after a growing pause.
+ * Monitors a running data directory and restarts processes that die, until the signal aborts or the environment is
+ * stopped. A failed restart is reported and retried with backoff.
  */
 export async function supervise(options: SuperviseOptions): Promise<'aborted' | 'taken-down'> {
   const paths = dataPaths(options.dataDir);
@@ -34,14 +32,14 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
     const state = await readState(paths.state);
     const records = Object.values(state?.processes ?? {});
     if (records.length === 0) return 'taken-down';
-    const all = [...records, ...(await standRecords(paths)), ...(await hubRecords(paths))];
-    const alive = await Promise.all(all.map((record) => isAlive(record)));
+    const all = [...records, ...(await listSimClusterProcesses(paths)), ...(await listHubProcesses(paths))];
+    const alive = await Promise.all(all.map((record) => isRecordedProcessAlive(record)));
     if (alive.every(Boolean)) {
       failures = 0;
       continue;
     }
     try {
-      // What is changed in the user's own cluster was confirmed when it was brought up.
+      // The user confirmed the changes to their own cluster at the first start.
       await up({ ...options, confirm: undefined });
       failures = 0;
     } catch (error) {

@@ -2,13 +2,13 @@ import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../api/core/errors.js';
 
 /**
- * Reads a file of named texts: an object of JSON whose values are strings.
+ * Reads a file that contains a JSON object with string values.
  *
- * @throws Error that names the file, and never what is in it
+ * @throws Error that names the file and never includes its content
  */
-export async function readEntries(path: string): Promise<Record<string, string>> {
+export async function readEntriesFile(path: string): Promise<Record<string, string>> {
   const text = await readFile(path, 'utf8').catch((error: unknown) => {
-    throw new Error(`"${path}" cannot be read: ${errorMessage(error)}`, {
+    throw new Error(`cannot read "${path}": ${errorMessage(error)}`, {
       cause: error,
     });
   });
@@ -16,14 +16,14 @@ export async function readEntries(path: string): Promise<Record<string, string>>
   try {
     value = JSON.parse(text);
   } catch {
-    // The message of JSON.parse quotes the text.
+    // Drop the JSON.parse error, because its message quotes the content.
     throw new Error(`"${path}" is not JSON`);
   }
-  if (!isTexts(value)) throw new Error(`"${path}" is not an object whose values are strings`);
+  if (!isStringRecord(value)) throw new Error(`"${path}" is not an object whose values are strings`);
   return value;
 }
 
-const isTexts = (value: unknown): value is Record<string, string> =>
+const isStringRecord = (value: unknown): value is Record<string, string> =>
   typeof value === 'object' &&
   value !== null &&
   !Array.isArray(value) &&

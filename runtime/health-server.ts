@@ -6,7 +6,7 @@ import { requestUrl } from './request-url.js';
 
 /** A server for probes and metrics. */
 export interface HealthServer {
-  /** Ports that are served, in the order they were asked for. */
+  /** The listening ports, in the order requested. */
   ports: number[];
   close(): Promise<void>;
 }
@@ -14,9 +14,9 @@ export interface HealthServer {
 /**
  * Serves `/healthz`, `/readyz` and `/metrics`.
  *
- * @param options.metrics Prometheus text, and its content type
- * @param options.notReady says what is missing; an empty list means ready
- * @throws Error in one sentence when a port cannot be had
+ * @param options.metrics returns the Prometheus text and its content type
+ * @param options.notReady returns the reasons for not being ready; an empty list means ready
+ * @throws Error with a one-sentence message if a port is unavailable
  */
 export async function serveHealth(options: {
   host: string;
@@ -24,7 +24,7 @@ export async function serveHealth(options: {
   metrics: () => Promise<{ text: string; contentType: string }>;
   notReady: () => string[];
 }): Promise<HealthServer> {
-  const answer: RequestListener = (request, response) => {
+  const handleRequest: RequestListener = (request, response) => {
     const send = (code: number, type: string, body: string): void => {
       response.writeHead(code, { 'content-type': type }).end(body);
     };
@@ -52,13 +52,13 @@ export async function serveHealth(options: {
         );
         return;
       default:
-        send(404, 'text/plain', 'serves /healthz, /readyz and /metrics\n');
+        send(404, 'text/plain', 'not found; use /healthz, /readyz or /metrics\n');
     }
   };
   const { host } = options;
   const servers = await Promise.all(
     [...new Set(options.ports)].map(async (port): Promise<Server> => {
-      const server = createServer(answer);
+      const server = createServer(handleRequest);
       await listen(server, { host, port, setting: '--health-port or --metrics-port' });
       return server;
     }),

@@ -1,40 +1,39 @@
 import { pino } from 'pino';
 import type { Logger } from 'pino';
 
-/** Most characters that wait to be written; what comes after them is dropped. */
-const MAX_WAITING = 1 << 20;
-/** Longest text of an error, in characters: one may hold what a server was sent. */
+/** Maximum number of buffered characters. Further output is dropped. */
+const MAX_BUFFERED = 1 << 20;
+/** Maximum length of an error text, in characters. An error may echo the data that was sent to a server. */
 const MAX_TEXT = 1000;
-/** Its end says what was wrong. */
-const END = 300;
-/** Most messages of an error and its causes that are logged, from the outermost. */
-const CAUSES = 5;
-const FRAMES = 15;
+/** The end of a truncated text is kept, because it states the error. */
+const TAIL_LENGTH = 300;
+/** Maximum number of messages logged from an error's cause chain, outermost first. */
+const MAX_CAUSES = 5;
+const MAX_FRAMES = 15;
 const FRAME = /^\s+at .{1,500}$/;
 
-/** What a log is made from. */
 export interface LogOptions {
   /** Default `info`. */
   level?: string;
   component: string;
-  /** File descriptor that is written to; default the standard output. */
+  /** The file descriptor to write to (default: standard output). */
   fd?: number;
-  /** What every line carries besides, asked for at each. */
+  /** Returns extra fields. Called for every line. */
   fields?: () => object;
 }
 
 /**
- * The log of a process: a line of JSON for each entry. If it cannot be written, as on a full disk, the process goes on:
- * lines are lost until it can be written again.
+ * Creates a process's logger, which writes one JSON line per entry. If writing fails, for example on a full disk, the
+ * process keeps running and lines are lost until writing succeeds again.
  */
 export function createLog({ level = 'info', component, fd = 1, fields }: LogOptions): Logger {
-  const destination = pino.destination({ dest: fd, sync: true, maxLength: MAX_WAITING });
+  const destination = pino.destination({ dest: fd, sync: true, maxLength: MAX_BUFFERED });
   destination.on('error', () => undefined);
   return pino(
     {
       level,
       base: { component },
-      serializers: { err: errorFields, error: errorFields },
+      serializers: { err: serializeError, error: serializeError },
       ...(fields !== undefined && { mixin: fields }),
     },
     destination,
@@ -42,19 +41,19 @@ export function createLog({ level = 'info', component, fd = 1, fields }: LogOpti
 }
 
 /**
- * What is logged of an error: its message and those of its causes, shortened, its plain fields, and where it was
- * thrown. Never an object that it carries: that may be secret.
+ * Serializes an error's truncated message, its causes' messages, its primitive fields and its stack. Attached objects
+ * are never logged, because they may contain secrets.
  */
-function errorFields(error: unknown): unknown {
-  if (typeof error === 'string') return brief(error);
+function serializeError(error: unknown): unknown {
+  if (typeof error === 'string') return truncate(error);
   if (!(error instanceof Error)) return error;
   const messages: string[] = [];
-  for (let at: unknown = error; at instanceof Error && messages.length < CAUSES; at = at.cause) {
-    messages.push(brief(at.message));
+  for (let at: unknown = error; at instanceof Error && messages.length < MAX_CAUSES; at = at.cause) {
+    messages.push(truncate(at.message));
   }
   const plain: [string, string | number | boolean][] = [];
   for (const [key, value] of Object.entries(error) as [string, unknown][]) {
-    if (typeof value === 'string') plain.push([key, brief(value)]);
+    if (typeof value === 'string') plain.push([key, truncate(value)]);
     else if (typeof value === 'number' || typeof value === 'boolean') plain.push([key, value]);
   }
   return {
@@ -65,16 +64,16 @@ function errorFields(error: unknown): unknown {
   };
 }
 
-const brief = (text: string): string =>
+const truncate = (text: string): string =>
   text.length <= MAX_TEXT
     ? text
-    : `${text.slice(0, MAX_TEXT - END)}… (${text.length} characters) …${text.slice(-END)}`;
+    : `${text.slice(0, MAX_TEXT - TAIL_LENGTH)}… (${text.length} characters) …${text.slice(-TAIL_LENGTH)}`;
 
-/** A stack without the message that it begins with. */
+/** Returns the stack frames without the leading message. */
 const framesOf = ({ stack = '' }: Error): string =>
   stack
     .split('\n')
     .filter((line) => FRAME.test(line))
-    .slice(0, FRAMES)
+    .slice(0, MAX_FRAMES)
     .map((line) => line.trim())
     .join('\n');

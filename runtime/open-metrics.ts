@@ -1,19 +1,19 @@
-/** Metrics of several sources on one page of OpenMetrics. */
+/** Merges metrics from several sources into one OpenMetrics page. */
 
 const END = '# EOF\n';
 const COUNTER = /^# TYPE (\S+)_total counter$/gm;
 
 /**
- * Puts a page in the older text format of Prometheus behind one of OpenMetrics: there counters are named without their
- * ending where their type and help are told, empty lines are not allowed, and the last line is its end.
+ * Appends a page in the older Prometheus text format to an OpenMetrics page. In OpenMetrics, the TYPE and HELP lines of
+ * a counter omit the `_total` suffix, empty lines are not allowed, and the page ends with `# EOF`.
  */
 export function joinOpenMetrics(page: string, text: string): string {
   const counters = new Set([...text.matchAll(COUNTER)].map(([, name = '']) => name));
   const lines = text
     .split('\n')
-    .filter((line) => line !== '' && (!line.startsWith('#') || DESCRIBES.test(line)))
+    .filter((line) => line !== '' && (!line.startsWith('#') || METADATA_LINE.test(line)))
     .map((line) =>
-      line.replace(DESCRIBES, (found, what: string, name: string) => {
+      line.replace(METADATA_LINE, (found, what: string, name: string) => {
         const bare = name.replace(/_total$/, '');
         return counters.has(bare) ? `# ${what} ${bare} ` : found;
       }),
@@ -22,4 +22,4 @@ export function joinOpenMetrics(page: string, text: string): string {
   return `${body}${lines.map((line) => `${line}\n`).join('')}${END}`;
 }
 
-const DESCRIBES = /^# (TYPE|HELP) (\S+) /;
+const METADATA_LINE = /^# (TYPE|HELP) (\S+) /;

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { errorMessage } from '../api/core/errors.js';
 import { createLog } from './log.js';
-import type { Option, OptionTable, OptionValues, Program } from './options/option.js';
+import type { Option, OptionTable, OptionValues, ComponentDefinition } from './options/option.js';
 import { readOptions } from './options/read-options.js';
 import { openTracing } from './tracing/open-tracing.js';
 import { traceFields } from './tracing/trace-fields.js';
@@ -9,42 +9,43 @@ import type { Tracing } from './tracing/tracing.js';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
-/** What a program runs with. */
-export interface ProgramContext<V> {
+/** The context passed to a component's `run` function. */
+export interface ComponentContext<V> {
   config: V;
   log: Logger;
-  /** As the standard `OTEL_*` variables ask for it. */
+  /** Configured by the standard `OTEL_*` variables. */
   tracing: Tracing;
   /**
-   * Call it once there is something to stop: until then SIGTERM and SIGINT end the process at once.
+   * Call this once there is something to shut down. Until then, SIGTERM and SIGINT exit the process immediately.
    *
-   * @returns resolves when the process is told to stop
+   * @returns a promise that resolves when the process receives a shutdown signal
    */
   stopped: () => Promise<void>;
 }
 
-/** What is needed of a process. */
-export type ProgramProcess = Pick<NodeJS.Process, 'argv' | 'env' | 'exit' | 'off' | 'once'> & {
+/** The parts of `process` that a component uses. */
+export type ComponentProcess = Pick<NodeJS.Process, 'argv' | 'env' | 'exit' | 'off' | 'once'> & {
   stdout: { write(text: string): unknown };
   stderr: { write(text: string): unknown };
 };
 
 /**
- * Runs a program from its command line to the end of the process: `--help` is answered; with wrong options, or wrong
- * variables about traces, it ends with code 2 and all that is wrong with them; when `run` throws, with code 1 and a line in the log; else with code 0.
+ * Runs a component, from parsing its command line to exiting the process. Handles `--help`. Exits with code 2 and lists
+ * all problems if the options or tracing variables are invalid, with code 1 and a log line if `run` throws, and
+ * otherwise with code 0.
  *
- * @param options.component what it is called in the log
- * @param options.run works until it is told to stop
+ * @param options.component the component's name in the log
+ * @param options.run runs until shutdown
  */
-export async function runProgram<O extends OptionTable & { 'log-level': Option<string> }>(
+export async function runComponent<O extends OptionTable & { 'log-level': Option<string> }>(
   options: {
-    program: Program<O>;
+    program: ComponentDefinition<O>;
     component: string;
-    run: (context: ProgramContext<OptionValues<O>>) => Promise<void>;
-    /** Default: what the option `log-level` says. */
+    run: (context: ComponentContext<OptionValues<O>>) => Promise<void>;
+    /** Default: a logger at the level of the `log-level` option. */
     log?: Logger;
   },
-  process: ProgramProcess = globalThis.process,
+  process: ComponentProcess = globalThis.process,
 ): Promise<void> {
   const { program, component, run } = options;
   const read = readOptions(program, process.argv.slice(2), process.env);
@@ -53,7 +54,7 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
       process.stdout.write(read.text);
       return;
     case 'invalid':
-      return refuse(process, read.problems);
+      return exitWithUsageError(process, read.problems);
     case 'values':
       break;
   }
@@ -63,11 +64,11 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
   const traces = await openTracing({
     program: `drover-${component}`,
     env: process.env,
-    onTrouble: (message) => {
-      log.warn({ message }, 'spans of traces cannot be sent; runs are not disturbed');
+    onExportError: (message) => {
+      log.warn({ message }, 'cannot export trace spans; runs are not affected');
     },
   });
-  if (traces.kind === 'invalid') return refuse(process, traces.problems);
+  if (traces.kind === 'invalid') return exitWithUsageError(process, traces.problems);
   const { tracing } = traces;
   const log: Logger =
     options.log ??
@@ -81,7 +82,7 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
     () => 0,
     (error: unknown) => {
       const message = errorMessage(error);
-      log.fatal({ err: error }, `${component} cannot go on: ${message}`);
+      log.fatal({ err: error }, `${component} cannot continue: ${message}`);
       return 1;
     },
   );
@@ -89,18 +90,18 @@ export async function runProgram<O extends OptionTable & { 'log-level': Option<s
   process.exit(code);
 }
 
-function refuse(process: ProgramProcess, problems: readonly string[]): never {
+function exitWithUsageError(process: ComponentProcess, problems: readonly string[]): never {
   process.stderr.write(`${problems.join('\n')}\ntry --help\n`);
   return process.exit(2);
 }
 
-function listenForStop(process: ProgramProcess, onStop: (signal: string) => void): () => Promise<void> {
-  const endAtOnce = (): void => process.exit(0);
-  for (const signal of SIGNALS) process.once(signal, endAtOnce);
+function listenForStop(process: ComponentProcess, onStop: (signal: string) => void): () => Promise<void> {
+  const exitImmediately = (): void => process.exit(0);
+  for (const signal of SIGNALS) process.once(signal, exitImmediately);
   return () =>
     new Promise((resolve) => {
       for (const signal of SIGNALS) {
-        process.off(signal, endAtOnce);
+        process.off(signal, exitImmediately);
         process.once(signal, () => {
           onStop(signal);
           resolve();

@@ -1,4 +1,4 @@
-/** Certificates and keys, all PEM; keys are in PKCS #8. */
+/** Generates certificates and keys in PEM format. Private keys use PKCS #8. */
 import 'reflect-metadata';
 import { randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -10,7 +10,7 @@ export interface KeyPair {
   key: string;
 }
 
-/** When a certificate is good. */
+/** A certificate's validity period. */
 export interface Validity {
   notBefore: Date;
   notAfter: Date;
@@ -18,29 +18,29 @@ export interface Validity {
 
 /** One certificate to issue. */
 export interface CertificateRequest {
-  /** The user, of a client certificate. */
+  /** For a client certificate, the user name. */
   commonName: string;
-  /** The groups, of a client certificate. */
+  /** For a client certificate, the groups. */
   organizations?: readonly string[];
-  /** DNS names and IP addresses, of a server certificate. */
+  /** For a server certificate, the DNS names and IP addresses. */
   hosts?: readonly string[];
   usage: readonly ('client' | 'server')[];
-  /** It ends with that of the authority at the latest. */
+  /** The end is capped at the CA's expiry. */
   validity: Validity;
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const MAX_SKEW_MS = 60 * 60 * 1000;
 
-/** From now on for a time; a little earlier too, as clocks differ. */
-export function validFor(now: Date, lifeMs: number): Validity {
-  const skew = Math.min(MAX_SKEW_MS, lifeMs / 10);
-  return { notBefore: new Date(now.getTime() - skew), notAfter: new Date(now.getTime() + lifeMs) };
+/** Returns a validity period that starts now, backdated slightly to allow for clock skew. */
+export function validFor(now: Date, lifetimeMs: number): Validity {
+  const skew = Math.min(MAX_SKEW_MS, lifetimeMs / 10);
+  return { notBefore: new Date(now.getTime() - skew), notAfter: new Date(now.getTime() + lifetimeMs) };
 }
 
-/** Makes an authority that signs certificates, and no other authorities. */
-export async function makeAuthority(commonName: string, validity: Validity): Promise<KeyPair> {
-  const keys = await makeKeys();
+/** Creates a CA that can sign leaf certificates but not other CAs. */
+export async function createCertificateAuthority(commonName: string, validity: Validity): Promise<KeyPair> {
+  const keys = await generateKeys();
   const cert = await x509.X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
     name: [{ CN: [commonName] }],
@@ -57,10 +57,10 @@ export async function makeAuthority(commonName: string, validity: Validity): Pro
 }
 
 /** Issues a certificate for a new key. */
-export async function issueCertificate(authority: KeyPair, request: CertificateRequest): Promise<KeyPair> {
+export async function issueCertificate(ca: KeyPair, request: CertificateRequest): Promise<KeyPair> {
   const { commonName, organizations = [], hosts = [], usage, validity } = request;
-  const issuer = new x509.X509Certificate(authority.cert);
-  const keys = await makeKeys();
+  const issuer = new x509.X509Certificate(ca.cert);
+  const keys = await generateKeys();
   const cert = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: [{ CN: [commonName] }, ...organizations.map((name) => ({ O: [name] }))],
@@ -69,7 +69,7 @@ export async function issueCertificate(authority: KeyPair, request: CertificateR
     notAfter: validity.notAfter < issuer.notAfter ? validity.notAfter : issuer.notAfter,
     signingAlgorithm: ALGORITHM,
     publicKey: keys.publicKey,
-    signingKey: await readPrivateKey(authority.key),
+    signingKey: await readPrivateKey(ca.key),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -83,9 +83,8 @@ export async function issueCertificate(authority: KeyPair, request: CertificateR
   return { cert: pemOf(cert), key: await privatePem(keys) };
 }
 
-/** Makes a pair of keys for signing. */
-export async function makeSigningKeys(): Promise<{ privateKey: string; publicKey: string }> {
-  const keys = await makeKeys();
+export async function generateSigningKeyPair(): Promise<{ privateKey: string; publicKey: string }> {
+  const keys = await generateKeys();
   const spki = await webcrypto.subtle.exportKey('spki', keys.publicKey);
   return {
     privateKey: await privatePem(keys),
@@ -93,7 +92,7 @@ export async function makeSigningKeys(): Promise<{ privateKey: string; publicKey
   };
 }
 
-const makeKeys = (): Promise<webcrypto.CryptoKeyPair> =>
+const generateKeys = (): Promise<webcrypto.CryptoKeyPair> =>
   webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
 
 const alternativeName = (value: string): { type: 'dns' | 'ip'; value: string } => ({
@@ -101,7 +100,7 @@ const alternativeName = (value: string): { type: 'dns' | 'ip'; value: string } =
   value,
 });
 
-// Positive and without a leading zero byte, as DER wants its integers.
+// DER requires a positive integer without a leading zero byte.
 function serialNumber(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40;

@@ -1,10 +1,10 @@
-/** The last step of the build: the workflow code as Temporal's sandbox wants it, and each program as one file. */
+/** The last build step. It bundles the workflow code for Temporal's sandbox, and each component into one file. */
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../runtime/package-root.js';
 import { buildBundle } from '../worker/bundle.js';
 import { bundlePrograms } from './bundle/programs.js';
-import { noticesOf } from './layout/notices.js';
+import { renderThirdPartyNotices } from './layout/notices.js';
 import { shippedPackages } from './layout/shipped.js';
 
 const kib = (bytes: number): string => `${(bytes / 1024).toFixed(0)} KiB`;
@@ -18,8 +18,8 @@ for (const encrypted of [false, true]) {
 for (const { name, bytes } of await bundlePrograms(dist)) console.log(`program ${name}: ${kib(bytes)}`);
 writeFileSync(
   join(dist, 'THIRD-PARTY-NOTICES.txt'),
-  noticesOf(packageRoot(), shippedPackages(packageRoot()).all),
+  renderThirdPartyNotices(packageRoot(), shippedPackages(packageRoot()).all),
 );
-// `drover` tells by this file whether to build again.
+// `drover` uses this file's modification time to decide whether to rebuild.
 const now = new Date();
 utimesSync(join(dist, 'programs', 'drover.js'), now, now);

@@ -1,41 +1,40 @@
-/** Which part of the code imports which, and what of it the tables of the house do not allow. */
+/** Builds the import graph and checks it against the rules in `import-boundaries.js`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { childrenOf, isNode, parse } from './syntax.js';
+import { childNodesOf, isSyntaxNode, parseTypeScript } from './syntax.js';
 import type { SyntaxNode } from './syntax.js';
 
-/** Files by path from the root, with the paths that they import, types too. */
-export type Imports = ReadonlyMap<string, readonly string[]>;
+/** Each file, by its path from the root, with the paths that it imports, including type imports. */
+export type ImportGraph = ReadonlyMap<string, readonly string[]>;
 
 /** The exports of `import-boundaries.js`. */
-export interface Tables {
+export interface ImportRules {
   /** For each folder, the paths outside it that it may import. */
   ALLOWED_IMPORTS: Record<string, string[]>;
   /** Returns why a file may not import another, or undefined if it may. */
   explainForbiddenImport: (from: string, to: string) => string | undefined;
 }
 
-/** What is wrong with the house. */
-export interface Faults {
-  /** Imports that the tables do not allow, as `from → to`. */
-  arrows: string[];
-  /** Files that import each other, the ones of a circle together. */
+export interface ImportViolations {
+  /** The forbidden imports, as `from → to`. */
+  forbidden: string[];
+  /** The files of each import cycle. */
   cycles: string[][];
 }
 
-/** The tables, as lint reads them. */
-export async function readTables(root: string): Promise<Tables> {
-  return (await import(pathToFileURL(join(root, 'import-boundaries.js')).href)) as Tables;
+/** Loads the same rules that the linter uses. */
+export async function readImportRules(root: string): Promise<ImportRules> {
+  return (await import(pathToFileURL(join(root, 'import-boundaries.js')).href)) as ImportRules;
 }
 
-/** The folders that the tables speak of. */
-export const foldersOf = ({ ALLOWED_IMPORTS }: Tables): string[] => [
-  ...new Set(Object.keys(ALLOWED_IMPORTS).map((room) => room.split('/')[0] ?? '')),
+/** Returns the top-level folders that the rules cover. */
+export const listRuleFolders = ({ ALLOWED_IMPORTS }: ImportRules): string[] => [
+  ...new Set(Object.keys(ALLOWED_IMPORTS).map((topFolder) => topFolder.split('/')[0] ?? '')),
 ];
 
-/** All source files under these folders, without tests and what only tests use. */
-export function readImports(root: string, folders: readonly string[]): Imports {
+/** Reads the imports of all source files under these folders, excluding tests and test helpers. */
+export function readImports(root: string, folders: readonly string[]): ImportGraph {
   const files = folders.flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
       .map((path) => join(folder, path).split(sep).join('/'))
@@ -43,7 +42,7 @@ export function readImports(root: string, folders: readonly string[]): Imports {
   );
   return new Map(
     files.map((file) => {
-      const found = sourcesIn(parse(readFileSync(join(root, file), 'utf8')))
+      const found = findImportSpecifiers(parseTypeScript(readFileSync(join(root, file), 'utf8')))
         .filter((source) => source.startsWith('.'))
         .map((source) => normalize(join(dirname(file), source)).replace(/\.js$/, '.ts'));
       return [file, [...new Set(found)]];
@@ -51,32 +50,35 @@ export function readImports(root: string, folders: readonly string[]): Imports {
   );
 }
 
-/** Judges imports by the tables. */
-export function faultsOf(imports: Imports, tables: Tables): Faults {
+/** Finds forbidden imports and import cycles. */
+export function findImportViolations(imports: ImportGraph, rules: ImportRules): ImportViolations {
   return {
-    arrows: [...imports].flatMap(([file, found]) => arrowsOf(file, found, tables)),
-    cycles: cyclesOf(imports),
+    forbidden: [...imports].flatMap(([file, found]) => findForbiddenImports(file, found, rules)),
+    cycles: findCycles(imports),
   };
 }
 
-/** The part of the house that a file belongs to: its room, and the folder in it. */
-export function partOf(file: string): string {
-  const [room = '', ...rest] = file.split('/');
-  const depth = ['client', 'components'].includes(room) ? 2 : 1;
-  return [room, ...rest.slice(0, -1).slice(0, depth)].join('/');
+/**
+ * Returns the folder that a file is grouped under: its top-level folder plus one subfolder, or two in `client` and
+ * `components`.
+ */
+export function moduleFolderOf(file: string): string {
+  const [topFolder = '', ...rest] = file.split('/');
+  const depth = ['client', 'components'].includes(topFolder) ? 2 : 1;
+  return [topFolder, ...rest.slice(0, -1).slice(0, depth)].join('/');
 }
 
-/** What is imported and exported on, types too: `import`, `export … from`, `import()`. */
-function sourcesIn(node: SyntaxNode): string[] {
-  const own = isNode(node.source) && typeof node.source.value === 'string' ? [node.source.value] : [];
-  return [...own, ...childrenOf(node).flatMap(sourcesIn)];
+/** Collects the specifiers of `import`, `export … from` and `import()`, including type imports. */
+function findImportSpecifiers(node: SyntaxNode): string[] {
+  const own = isSyntaxNode(node.source) && typeof node.source.value === 'string' ? [node.source.value] : [];
+  return [...own, ...childNodesOf(node).flatMap(findImportSpecifiers)];
 }
 
-const arrowsOf = (file: string, found: readonly string[], tables: Tables): string[] =>
-  found.filter((to) => tables.explainForbiddenImport(file, to) !== undefined).map((to) => `${file} → ${to}`);
+const findForbiddenImports = (file: string, found: readonly string[], rules: ImportRules): string[] =>
+  found.filter((to) => rules.explainForbiddenImport(file, to) !== undefined).map((to) => `${file} → ${to}`);
 
-/** Circles of files, by Tarjan's algorithm: strongly connected components of more than one. */
-function cyclesOf(imports: Imports): string[][] {
+/** Finds import cycles with Tarjan's algorithm: strongly connected components with more than one file. */
+function findCycles(imports: ImportGraph): string[][] {
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
   const open: string[] = [];
@@ -93,8 +95,8 @@ function cyclesOf(imports: Imports): string[][] {
     }
     lowest.set(file, low);
     if (low === place) {
-      const circle = open.splice(open.indexOf(file));
-      if (circle.length > 1) cycles.push(circle.sort());
+      const cycle = open.splice(open.indexOf(file));
+      if (cycle.length > 1) cycles.push(cycle.sort());
     }
     return low;
   };

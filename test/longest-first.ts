@@ -2,7 +2,7 @@ import { relative } from 'node:path';
 import { BaseSequencer } from 'vitest/node';
 import type { TestSpecification } from 'vitest/node';
 
-/** Files that take longest, so that none of them is what everybody waits for in the end. */
+/** The slowest test files. They start first, so that the run does not wait for one of them at the end. */
 const LONGEST = [
   'test/systems/placement.test.ts',
   'test/systems/migration.test.ts',
@@ -14,12 +14,12 @@ const LONGEST = [
   'test/faults/task-flow/sample.test.ts',
   'test/faults/terraform/sample.test.ts',
   'test/extensibility/extensibility.test.ts',
-  'test/placement/life.test.ts',
+  'test/placement/lifecycle.test.ts',
   'test/migration/native.test.ts',
   'test/clusternet/traps.test.ts',
   'test/e2e/crash.test.ts',
   'test/bridge/apart.test.ts',
-  'test/local/embedded.test.ts',
+  'test/local/environment.test.ts',
   'test/contract/installation.test.ts',
   'test/admission/certificates.test.ts',
   'test/bridge/stalled-runs.test.ts',
@@ -33,7 +33,7 @@ const LONGEST = [
   'test/actions/job-pods.test.ts',
 ];
 
-/** The longest files first, then those that failed before, then by the time they took, or by size. */
+/** Runs the slowest files first. The rest keep Vitest's order: previous failures, then by duration or size. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => {

@@ -1,19 +1,19 @@
-/** An agent: a worker of a pool, which runs engines on its host and does nothing else. It needs no Kubernetes (T2.5). */
+/** An agent is a worker in a pool that only runs engines on its host. It needs no Kubernetes access (T2.5). */
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
-import type { ProgramContext } from '../runtime/run-program.js';
+import type { ComponentContext } from '../runtime/run-program.js';
 import { runWorkers } from '../runtime/run-worker.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
-import { commonOptions } from './common-options.js';
+import { buildCommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
-import { createHostWorkers, keepSweeping, openIac } from './iac.js';
-import { serveProbes } from './probes.js';
+import { createHostWorkers, startHostSweeps, openIac } from './iac.js';
+import { serveWorkerProbes } from './probes.js';
 
-/** Serves a pool until it is told to stop. */
+/** Serves a pool until shutdown. */
 export async function runAgent(
-  { config, log, stopped, tracing }: ProgramContext<WorkerConfig>,
+  { config, log, stopped, tracing }: ComponentContext<WorkerConfig>,
   pool: string,
 ): Promise<void> {
-  const probes = await serveProbes(config, { log, tracing });
+  const probes = await serveWorkerProbes(config, { log, tracing });
   const iac = await openIac(config, { log, env: process.env });
   const cluster = config['iac-cluster'];
   if (iac?.host === undefined || cluster === undefined)
@@ -22,13 +22,16 @@ export async function runAgent(
   const dataConverter = await createDataConverter({
     keys: config['encryption-keys'],
     onFault: (error) => {
-      log.error({ err: error }, 'encryption keys cannot be read again: the ones read before stay in use');
+      log.error({ err: error }, 'cannot reload the encryption keys; continuing with the previous keys');
     },
   });
   const { connection, namespace } = await connectToTemporal();
-  const common = commonOptions(config, { connected: { connection, namespace, dataConverter }, tracing });
+  const common = buildCommonWorkerOptions(config, {
+    connected: { connection, namespace, dataConverter },
+    tracing,
+  });
   const workers = await createHostWorkers({ cluster, pool, iac: { deps, host }, common });
-  const endSweeping = keepSweeping({ deps, host });
+  const endSweeping = startHostSweeps({ deps, host });
   void stopped().then(() => {
     probes.notReady(['stopping']);
     for (const worker of workers) if (worker.getState() === 'RUNNING') worker.shutdown();

@@ -1,46 +1,49 @@
 import type { WorkerOptions } from '@temporalio/worker';
-import { nameActivities } from '../runtime/activity-log.js';
+import { createActivityLogInterceptor } from '../runtime/activity-log.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
-import { traceOf } from '../workflows/core/contract-trace.js';
-import { aboutActivity, failureOf } from '../workflows/plan/contract-about.js';
+import { readTraceHeader } from '../workflows/core/contract-trace.js';
+import { activityAttributes, activityFailureReason } from '../workflows/plan/contract-attributes.js';
 import type { WorkerConfig } from './config.js';
-import type { Connected } from './connect.js';
+import type { WorkerConnections } from './connect.js';
 
-/** What a worker that has been told to stop may still take beyond the grace of running actions, in milliseconds. */
+/** Extra time that a stopping worker gets after the grace period for running actions. */
 const FORCE_AFTER_MS = 10_000;
 
-/** What the workers of a process share, whatever they do. */
-export type CommonOptions = Omit<
+/** Options shared by all workers of a process. */
+export type CommonWorkerOptions = Omit<
   WorkerOptions,
   'taskQueue' | 'activities' | 'workflowBundle' | 'workflowsPath'
 >;
 
-/** Options of every worker. */
-export function commonOptions(
+export function buildCommonWorkerOptions(
   config: WorkerConfig,
   {
     connected: { connection, namespace, dataConverter },
     tracing,
   }: {
-    connected: Pick<Connected, 'connection' | 'namespace' | 'dataConverter'>;
+    connected: Pick<WorkerConnections, 'connection' | 'namespace' | 'dataConverter'>;
     tracing: Tracing;
   },
-): CommonOptions {
+): CommonWorkerOptions {
   const graceMs = config['shutdown-grace-seconds'] * 1000;
   return {
     connection,
     namespace,
     dataConverter,
-    // A cancel reaches an activity only with the answer to a heartbeat; how often to send them is up to the activity.
+    // An activity learns of a cancel only from a heartbeat response. Each activity chooses its own heartbeat interval.
     maxHeartbeatThrottleInterval: '300ms',
     defaultHeartbeatThrottleInterval: '300ms',
     shutdownGraceTime: graceMs,
     shutdownForceTime: graceMs + FORCE_AFTER_MS,
     interceptors: {
       activity: [
-        nameActivities(aboutActivity),
-        ...traceActivities(tracing, { placeOf: traceOf, about: aboutActivity, failureOf }),
+        createActivityLogInterceptor(activityAttributes),
+        ...traceActivities(tracing, {
+          traceContextOf: readTraceHeader,
+          about: activityAttributes,
+          failureOf: activityFailureReason,
+        }),
       ],
     },
   };

@@ -1,37 +1,37 @@
-/** What a worker does for Terraform runs: speaks to drover-server, and runs engines where it may (T2.5). */
+/** A worker's part in Terraform runs: it calls drover-server, and runs engines if it is configured to (T2.5). */
 import { availableParallelism } from 'node:os';
 import { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { createHostActivities } from '../activities/terraform/activities.js';
 import type { TerraformDeps } from '../activities/terraform/deps.js';
-import { openHost, type Host } from '../activities/terraform/host.js';
+import { openHost, type EngineHost } from '../activities/terraform/host.js';
 import { openIacServer } from '../activities/terraform/iac-server.js';
 import { sweepHost } from '../activities/terraform/sweep.js';
 import { iacQueues } from '../workflows/terraform/contract.js';
-import type { CommonOptions } from './common-options.js';
+import type { CommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
 
-/** What a worker has for Terraform runs. */
-export interface Iac {
+/** A worker's dependencies for Terraform runs. */
+export interface WorkerIac {
   deps: TerraformDeps;
-  /** This machine, where it runs engines. */
-  host?: Host;
+  /** This machine, if it runs engines. */
+  host?: EngineHost;
 }
 
 const SWEEP_MS = 60_000;
-/** On a full host a start waits in line. */
-const STARTS_AT_ONCE = 1000;
-/** A watch is a request that waits: there are some for each operation that is not over. */
-const WATCHES_AT_ONCE = 1000;
+/** On a full host, start activities wait in a queue. */
+const MAX_CONCURRENT_STARTS = 1000;
+/** A watch is a long poll, and each unfinished operation has several. */
+const MAX_CONCURRENT_WATCHES = 1000;
 
-/** Engines at once: they wait for networks more than they work. */
-const operationsHere = (): number => Math.max(4, 2 * availableParallelism());
+/** Engines spend more time waiting for the network than using the CPU. */
+const defaultMaxOperations = (): number => Math.max(4, 2 * availableParallelism());
 
-/** Opens what there is; undefined for a worker that serves no Terraform runs. */
+/** Returns undefined if the worker does not serve Terraform runs. */
 export async function openIac(
   config: WorkerConfig,
   { log, env }: { log: Logger; env: NodeJS.ProcessEnv },
-): Promise<Iac | undefined> {
+): Promise<WorkerIac | undefined> {
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-server-ca': caFile } = config;
   if (url === undefined || token === undefined) return undefined;
   const address = { url, ...(caFile !== undefined && { caFile }) };
@@ -44,19 +44,21 @@ export async function openIac(
     env,
     log,
     passEnvironment: config['iac-pass-env'],
-    maxOperations: config['iac-max-operations'] ?? operationsHere(),
+    maxOperations: config['iac-max-operations'] ?? defaultMaxOperations(),
     ...(cliConfigFile !== undefined && { cliConfigFile }),
   });
   return { deps, host };
 }
 
-/** The workers of a host: one takes what anybody of its kind may start, one watches what runs here. */
+/**
+ * Creates a host's two workers. One starts operations from a shared queue, and one watches the operations on this host.
+ */
 export async function createHostWorkers(options: {
   cluster: string;
-  /** Of an agent; else what it takes is for executionMode local. */
+  /** The agent's pool. If undefined, the host serves executionMode local. */
   pool: string | undefined;
-  iac: Required<Iac>;
-  common: CommonOptions;
+  iac: Required<WorkerIac>;
+  common: CommonWorkerOptions;
 }): Promise<Worker[]> {
   const { cluster, pool, iac, common } = options;
   const queues = iacQueues(cluster);
@@ -66,26 +68,26 @@ export async function createHostWorkers(options: {
       ...common,
       taskQueue: pool === undefined ? queues.local : queues.pool(pool),
       activities: { tfStartOperation },
-      maxConcurrentActivityTaskExecutions: STARTS_AT_ONCE,
+      maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_STARTS,
     }),
     Worker.create({
       ...common,
       taskQueue: queues.host(iac.host.id),
       activities: { tfWatchOperation },
-      maxConcurrentActivityTaskExecutions: WATCHES_AT_ONCE,
+      maxConcurrentActivityTaskExecutions: MAX_CONCURRENT_WATCHES,
     }),
   ]);
 }
 
-/** Looks through the folders of a host now and each minute. @returns ends that */
-export function keepSweeping({ deps, host }: Required<Iac>): () => void {
+/** Sweeps the host's work directories now and every minute. Returns a function that stops the sweeps. */
+export function startHostSweeps({ deps, host }: Required<WorkerIac>): () => void {
   let isSweeping = false;
   const sweep = async (): Promise<void> => {
     if (isSweeping) return;
     isSweeping = true;
     await sweepHost({ ...deps, host })
       .catch((error: unknown) =>
-        deps.log.warn({ err: error }, 'the folders of this host are not looked through'),
+        deps.log.warn({ err: error }, 'cannot sweep the work directories of this host'),
       )
       .finally(() => (isSweeping = false));
   };

@@ -1,29 +1,29 @@
-/** The worker: carries runs out. Reads its options, builds what it needs, works until it is told to stop. */
+/** Entry point of the worker, which executes runs. */
 import type { Client } from '@temporalio/client';
 import type { Logger } from 'pino';
 import { authorizePaths } from '../kube/caller.js';
 import { openProfiles } from '../runtime/profiles/open-profiles.js';
-import { runProgram } from '../runtime/run-program.js';
-import type { ProgramContext } from '../runtime/run-program.js';
+import { runComponent } from '../runtime/run-program.js';
+import type { ComponentContext } from '../runtime/run-program.js';
 import { runWorkers } from '../runtime/run-worker.js';
 import { runAgent } from './agent.js';
-import { assemble } from './assemble.js';
-import type { Build } from './build.js';
+import { assembleWorkers } from './assemble.js';
+import type { WorkerBuild } from './build.js';
 import { WORKER } from './config.js';
 import type { WorkerConfig } from './config.js';
-import { connect } from './connect.js';
-import { becomeCurrent } from './current-build.js';
-import { serveProbes } from './probes.js';
+import { connectWorker } from './connect.js';
+import { makeBuildCurrent } from './current-build.js';
+import { serveWorkerProbes } from './probes.js';
 
-function run(context: ProgramContext<WorkerConfig>): Promise<void> {
+function run(context: ComponentContext<WorkerConfig>): Promise<void> {
   const pool = context.config['iac-pool'];
   return pool === undefined ? runWorker(context) : runAgent(context, pool);
 }
 
-async function runWorker({ config, log, stopped, tracing }: ProgramContext<WorkerConfig>): Promise<void> {
-  const probes = await serveProbes(config, { log, tracing });
+async function runWorker({ config, log, stopped, tracing }: ComponentContext<WorkerConfig>): Promise<void> {
+  const probes = await serveWorkerProbes(config, { log, tracing });
   const ending = new AbortController();
-  const connected = await connect(config, {
+  const connected = await connectWorker(config, {
     log,
     onWait: (problem) => {
       probes.notReady([problem]);
@@ -40,7 +40,7 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
     log,
   });
   const ports = [...probes.ports, ...profiles.ports];
-  const { build, workers, end } = await assemble(config, { connected, ports, log, tracing });
+  const { build, workers, end } = await assembleWorkers(config, { connected, ports, log, tracing });
 
   const shutDown = (why: string): void => {
     probes.notReady([why]);
@@ -50,7 +50,7 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
   void stopped().then(() => {
     shutDown('stopping');
   });
-  // Nothing that another cluster's runs ask for may begin here; what is under way may end.
+  // Once the claim is lost, no work from another cluster's runs may start here. Running work may finish.
   let lost: Error | undefined;
   claim.lost.catch((error: Error) => {
     lost = error;
@@ -59,7 +59,7 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
   probes.notReady([]);
   log.info({ cluster, namespace, server: kube.server, build: build.buildId }, 'worker is ready');
   if (build.pinsRuns && config['deployment-name'] === undefined)
-    beginRuns(client, build, { namespace, log, signal: ending.signal });
+    promoteBuild(client, build, { namespace, log, signal: ending.signal });
   try {
     await runWorkers(workers);
     if (lost !== undefined) throw lost;
@@ -67,22 +67,22 @@ async function runWorker({ config, log, stopped, tracing }: ProgramContext<Worke
     ending.abort();
     end();
     await Promise.all([probes.close(), profiles.close()]);
-    // A worker that has not ended still holds the connection.
+    // A worker that has not shut down still holds the connection.
     await connected.connection.close().catch((error: unknown) => {
       log.warn({ err: error }, 'cannot close the connection to Temporal');
     });
   }
 }
 
-/** Where builds are pinned, the newest begins runs unless somebody has chosen another one. */
-function beginRuns(
+/** With pinned builds, the newest build starts new runs unless an administrator has chosen another. */
+function promoteBuild(
   { workflowService, options: { identity } }: Client,
-  build: Build,
+  build: WorkerBuild,
   options: { namespace: string; log: Logger; signal: AbortSignal },
 ): void {
-  becomeCurrent(workflowService, build, { ...options, identity }).catch((error: unknown) => {
-    options.log.error({ err: error }, 'this build begins no runs');
+  makeBuildCurrent(workflowService, build, { ...options, identity }).catch((error: unknown) => {
+    options.log.error({ err: error }, 'cannot make this build current, so it starts no runs');
   });
 }
 
-await runProgram({ program: WORKER, component: 'worker', run });
+await runComponent({ program: WORKER, component: 'worker', run });

@@ -1,13 +1,12 @@
-/** Why and how an attempt of an activity ends early. */
-
 /**
- * Why an attempt's signal was aborted. `cancelled` and `timeout`: stop the effect. `shutdown` (the worker goes down, or
- * the server has given this attempt up) and `paused`: leave the effect alone, another attempt goes on with it.
+ * Why an attempt's signal was aborted. On `cancelled` and `timeout`, the attempt must stop its effect. On `shutdown`
+ * (the worker is stopping, or Temporal has abandoned this attempt) and `paused`, it must leave the effect running for
+ * the next attempt to resume.
  */
 export type AbortReason = 'cancelled' | 'timeout' | 'shutdown' | 'paused';
 
 /** Whether an aborted attempt has to stop its effect, rather than leave it to the next attempt. */
-export function mustStop(signal: AbortSignal): boolean {
+export function mustStopEffect(signal: AbortSignal): boolean {
   const reason = signal.reason as AbortReason;
   return signal.aborted && (reason === 'cancelled' || reason === 'timeout');
 }

@@ -1,52 +1,55 @@
 /**
- * Which hosts HTTP actions may reach. Addresses are checked after DNS resolution, and the connection goes to the very
- * address that was checked, so that a name cannot be made to mean something else in between.
+ * Controls which hosts HTTP actions may reach. Addresses are checked after DNS resolution, and the connection uses
+ * exactly the address that was checked, which prevents DNS rebinding.
  */
 import { lookup } from 'node:dns/promises';
 import { connect as connectSocket, isIP } from 'node:net';
 import type { LookupFunction, Socket } from 'node:net';
 import ipaddr from 'ipaddr.js';
 import { buildConnector } from 'undici';
-import { hostOf, normalHost, portOf, readAddress } from './addresses.js';
-import type { Resolve } from './addresses.js';
+import { hostOf, normalizeHost, portOf, parseIpAddress } from './addresses.js';
+import type { HostResolver } from './addresses.js';
 import { createEgressRules } from './egress-rules.js';
 import type { EgressOptions } from './egress-rules.js';
 
-/** Decides about hosts, and connects to those that are allowed. */
+/** Checks hosts and connects to the allowed ones. */
 export interface EgressPolicy {
-  /** Why a URL may not be requested, and what would change that, or undefined. Names are not resolved here. */
+  /** Returns why a URL is blocked and how to fix that, or undefined if it is allowed. Does not resolve host names. */
   refuse(url: URL): string | undefined;
-  /** The same of a host and a port, for what is not HTTP. */
+  /** Like `refuse`, for protocols other than HTTP. */
   refuseHost(host: string, port: number): string | undefined;
   /**
-   * A connector for one request. It fails with {@link EgressRefused} when the host resolves to an address that is not
-   * allowed, and calls `onConnect` once bytes can flow.
+   * Returns a connector for one request. It fails with {@link EgressRefused} if the host resolves to a blocked address,
+   * and calls `onConnect` once the connection is established.
    */
   connector(options: ConnectorOptions): buildConnector.connector;
   /**
-   * The addresses of a host, each of them checked: for a program that connects by itself, and is to connect to no other.
+   * Resolves a host and checks every address. For a process that opens its own connection and must use only these
+   * addresses.
    *
-   * @throws EgressRefused, and the errors of the network
+   * @throws EgressRefused, or a network error
    */
   addresses(host: string, port: number): Promise<{ address: string; family: number }[]>;
   /**
-   * A plain connection, for what is not HTTP.
+   * Opens a TCP connection, for protocols other than HTTP.
    *
-   * @throws EgressRefused, and the errors of the network
+   * @throws EgressRefused, or a network error
    */
   connect(target: { host: string; port: number; signal: AbortSignal }): Promise<Socket>;
 }
 
-/** How one request is connected. */
 export interface ConnectorOptions {
-  /** Whether the server's certificate goes unchecked. */
+  /** Skips verification of the server's certificate. */
   insecure: boolean;
   onConnect: () => void;
-  /** Authorities, client certificate and name to check, in PEM; default: those of the system, none, the host's. */
+  /**
+   * CA bundle and client certificate in PEM, and the server name to verify. Defaults: the system CAs, no client
+   * certificate, and the host name.
+   */
   tls?: { ca?: string; cert?: string; key?: string; servername?: string };
 }
 
-/** A host that may not be reached. */
+/** Thrown when the egress policy blocks a host. */
 export class EgressRefused extends Error {
   override readonly name = 'EgressRefused';
 }
@@ -54,22 +57,25 @@ export class EgressRefused extends Error {
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * A policy. Without `allow`, public and private addresses are reached; loopback, link-local, metadata and reserved
- * addresses and the cluster's own API are not (S1.6; SEC5). Environment variables that
- * name a proxy have no effect.
+ * Creates an egress policy. Without `allow`, public and private addresses are allowed, while loopback, link-local,
+ * metadata and reserved addresses and the cluster's own API are blocked (S1.6; SEC5). Proxy environment variables are
+ * ignored.
  *
- * @throws Error when an entry of a list is neither a host name, an address nor a CIDR
+ * @throws Error if a list entry is not a host name, an IP address or a CIDR
  */
-export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve = resolveAll): EgressPolicy {
+export function createEgressPolicy(
+  options: EgressOptions = {},
+  resolve: HostResolver = resolveAll,
+): EgressPolicy {
   const rules = createEgressRules(options, resolve);
-  const permitted: Permitted = async (host, port) => {
+  const resolveAllowed: ResolveAllowed = async (host, port) => {
     const refused = rules.refuseHost(host, port);
     if (refused !== undefined) throw new EgressRefused(refused);
-    const found = readAddress(host) === undefined ? resolve(host) : [asSystemsWriteIt(host)];
+    const found = parseIpAddress(host) === undefined ? resolve(host) : [toCanonicalAddress(host)];
     const [addresses] = await Promise.all([found, rules.refresh()]);
     for (const { address: text } of addresses) {
-      const address = readAddress(text);
-      // One bad address refuses the name: mixed answers are how DNS is turned against a caller.
+      const address = parseIpAddress(text);
+      // One blocked address rejects the whole name, because DNS rebinding attacks use mixed responses.
       const why =
         address === undefined ? `${host} has no valid address` : rules.refuseAddress(host, address, port);
       if (why !== undefined) throw new EgressRefused(why);
@@ -80,41 +86,41 @@ export function createEgressPolicy(options: EgressOptions = {}, resolve: Resolve
     refuse(url) {
       const host = hostOf(url);
       if (url.protocol !== 'http:' && url.protocol !== 'https:') {
-        return `its scheme is ${JSON.stringify(url.protocol)}; allowed are http and https`;
+        return `its scheme is ${JSON.stringify(url.protocol)}; only http and https are allowed`;
       }
       if (url.username !== '' || url.password !== '') {
-        return 'it carries a user name or a password; use headersFrom with a Secret';
+        return 'it contains a user name or password; use headersFrom with a Secret';
       }
       return rules.refuseHost(host, portOf(url));
     },
-    refuseHost: (host, port) => rules.refuseHost(normalHost(host), port),
-    addresses: (host, port) => permitted(normalHost(host), port),
-    connector: (how) => connectorOf(permitted, how),
-    connect: (target) => openSocket(permitted, target),
+    refuseHost: (host, port) => rules.refuseHost(normalizeHost(host), port),
+    addresses: (host, port) => resolveAllowed(normalizeHost(host), port),
+    connector: (connectorOptions) => createConnector(resolveAllowed, connectorOptions),
+    connect: (target) => openSocket(resolveAllowed, target),
   };
 }
 
 /**
- * The addresses of a host, all of them checked.
+ * Resolves a host and checks all of its addresses.
  *
  * @throws EgressRefused
  */
-type Permitted = (host: string, port: number) => Promise<{ address: string; family: number }[]>;
+type ResolveAllowed = (host: string, port: number) => Promise<{ address: string; family: number }[]>;
 
-function connectorOf(
-  permitted: Permitted,
+function createConnector(
+  resolveAllowed: ResolveAllowed,
   { insecure, onConnect, tls }: ConnectorOptions,
 ): buildConnector.connector {
   return (target, callback) => {
-    const host = normalHost(target.hostname);
+    const host = normalizeHost(target.hostname);
     const port = Number(target.port) || (target.protocol === 'https:' ? 443 : 80);
-    permitted(host, port).then(
+    resolveAllowed(host, port).then(
       (addresses) => {
         const connect = buildConnector({
           timeout: CONNECT_TIMEOUT_MS,
           ...tls,
           rejectUnauthorized: !insecure,
-          lookup: pinned(addresses),
+          lookup: createPinnedLookup(addresses),
         });
         connect(target, (...result) => {
           if (result[0] === null) onConnect();
@@ -127,12 +133,12 @@ function connectorOf(
 }
 
 async function openSocket(
-  permitted: Permitted,
+  resolveAllowed: ResolveAllowed,
   target: Parameters<EgressPolicy['connect']>[0],
 ): Promise<Socket> {
-  const host = normalHost(target.host);
+  const host = normalizeHost(target.host);
   const { port, signal } = target;
-  const lookup = pinned(await permitted(host, port));
+  const lookup = createPinnedLookup(await resolveAllowed(host, port));
   signal.throwIfAborted();
   return new Promise<Socket>((resolve, reject) => {
     const socket = connectSocket({ host, port, lookup, signal, timeout: CONNECT_TIMEOUT_MS });
@@ -148,26 +154,30 @@ async function openSocket(
   });
 }
 
-const resolveAll: Resolve = (host) => lookup(host, { all: true });
+const resolveAll: HostResolver = (host) => lookup(host, { all: true });
 
-/** Answers every look-up with addresses that were checked. */
-function pinned(addresses: { address: string; family: number }[]): LookupFunction {
+/** Returns a DNS lookup function that only yields the addresses that were checked. */
+function createPinnedLookup(addresses: { address: string; family: number }[]): LookupFunction {
   return (_host, options, callback) => {
     const wanted = options.family === 4 || options.family === 6 ? options.family : undefined;
-    const fit = addresses.filter(({ family }) => wanted === undefined || family === wanted);
-    const [first] = fit;
+    const matching = addresses.filter(({ family }) => wanted === undefined || family === wanted);
+    const [first] = matching;
     if (first === undefined) {
-      callback(Object.assign(new Error('no address of the wanted family'), { code: 'ENOTFOUND' }), '', 0);
+      callback(
+        Object.assign(new Error('no address of the requested IP family'), { code: 'ENOTFOUND' }),
+        '',
+        0,
+      );
     } else if (options.all === true) {
-      callback(null, fit);
+      callback(null, matching);
     } else {
       callback(null, first.address, first.family);
     }
   };
 }
 
-/** What `0x7f.1` and the like stand for. */
-function asSystemsWriteIt(address: string): { address: string; family: number } {
+/** Converts notations such as `0x7f.1` to the canonical form. */
+function toCanonicalAddress(address: string): { address: string; family: number } {
   const family = isIP(address);
   return family === 0 ? { address: ipaddr.parse(address).toString(), family: 4 } : { address, family };
 }

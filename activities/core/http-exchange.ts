@@ -3,49 +3,50 @@ import type { Dispatcher } from 'undici';
 import type { TraceRequest } from '../../api/core/trace-context.js';
 import { withBoundedSignal } from './bounded-signal.js';
 import type { EgressPolicy } from './egress.js';
-import { readText } from './http-body.js';
-import { faultOf, isSilentEnd, SPEAKS_TLS } from './http-faults.js';
-import type { Fault } from './http-faults.js';
+import { readResponseText } from './http-body.js';
+import { classifyHttpError, isClosedWithoutResponse, SPEAKS_TLS } from './http-faults.js';
+import type { HttpFault } from './http-faults.js';
 
 /** A request that is ready to be sent. */
 export interface OutgoingRequest {
   method: string;
   url: URL;
-  /** By lower-case name. */
+  /** Keyed by lowercase name. */
   headers: Map<string, string>;
   body: string | undefined;
   insecure: boolean;
 }
 
-/** How one request ended. */
-export type Exchange =
+/** The result of one HTTP request. */
+export type HttpExchange =
   | { kind: 'answered'; status: number; headers: Dispatcher.ResponseData['headers']; text: string }
-  /** No usable answer. `sent` says whether the server may have seen the request. */
-  | ({ kind: 'broken'; sent: boolean; status?: number } & Fault)
+  /** No usable response. `sent` is true if the server may have received the request. */
+  | ({ kind: 'broken'; sent: boolean; status?: number } & HttpFault)
   /** The signal was aborted. */
   | { kind: 'aborted'; sent: boolean; status?: number };
 
-/** How long a server may take to show that it speaks TLS. */
+/** Timeout for probing whether a server uses TLS. */
 const PROBE_MS = 3000;
 
-/** What carries requests out of this process. */
-export interface Outgoing {
+/** Dependencies for sending outbound requests. */
+export interface OutboundDeps {
   egress: EgressPolicy;
   traceRequest: TraceRequest;
 }
 
 /**
- * Sends one request over a connection of its own, so that its egress check and its fate are its own too: a pooled
- * connection that a server has just closed would make it unclear whether a request was seen. Never throws.
+ * Sends one request over a dedicated connection, so that it gets its own egress check and an unambiguous result. With a
+ * pooled connection that the server has just closed, it would be unclear whether the request was received. Never
+ * throws.
  */
-export function exchange(
+export function sendHttpRequest(
   request: OutgoingRequest,
-  { egress, traceRequest }: Outgoing,
+  { egress, traceRequest }: OutboundDeps,
   signal: AbortSignal,
-): Promise<Exchange> {
+): Promise<HttpExchange> {
   const { method, url } = request;
   return traceRequest({ method, server: url.origin }, async (traceHeaders, answered) => {
-    // What an action says itself about traces wins.
+    // Trace headers set by the action take precedence.
     const headers = new Map([...Object.entries(traceHeaders), ...request.headers]);
     const answer = await sendOne({ ...request, headers }, egress, signal);
     if (answer.kind === 'answered') answered(answer.status);
@@ -57,13 +58,13 @@ async function sendOne(
   request: OutgoingRequest,
   egress: EgressPolicy,
   signal: AbortSignal,
-): Promise<Exchange> {
+): Promise<HttpExchange> {
   let sent = false;
   let status: number | undefined;
   const client = new Client(request.url.origin, {
     connect: egress.connector({ insecure: request.insecure, onConnect: () => (sent = true) }),
     pipelining: 0,
-    // The attempt's own timeout bounds everything after the connection.
+    // Once connected, the attempt's own timeout applies.
     headersTimeout: 0,
     bodyTimeout: 0,
   });
@@ -80,26 +81,29 @@ async function sendOne(
       signal: abort.signal,
     });
     status = response.statusCode;
-    const text = await readText(response);
+    const text = await readResponseText(response);
     return { kind: 'answered', status, headers: response.headers, text };
   } catch (error) {
     const known = status === undefined ? {} : { status };
     if (signal.aborted) return { kind: 'aborted', sent, ...known };
-    const fault = faultOf(error, { sent });
-    const mute = sent && status === undefined && request.url.protocol === 'http:' && isSilentEnd(error);
-    if (fault === SPEAKS_TLS || (mute && (await speaksTls(request.url, egress, signal)))) {
-      // It could not read the request.
+    const fault = classifyHttpError(error, { sent });
+    const closedSilently =
+      sent && status === undefined && request.url.protocol === 'http:' && isClosedWithoutResponse(error);
+    if (fault === SPEAKS_TLS || (closedSilently && (await speaksTls(request.url, egress, signal)))) {
+      // A TLS server cannot have read the plaintext request.
       return { kind: 'broken', ...SPEAKS_TLS, sent: false };
     }
     return { kind: 'broken', ...fault, sent, ...known };
   } finally {
     signal.removeEventListener('abort', onAbort);
-    // What the server still sends is of no interest.
+    // Discards anything else the server sends.
     client.destroy().catch(() => undefined);
   }
 }
 
-/** Many TLS servers hang up on a request in the clear without a word, which looks like a connection that was lost. */
+/**
+ * Many TLS servers close the connection on a plaintext request without responding, which looks like a lost connection.
+ */
 function speaksTls(url: URL, egress: EgressPolicy, signal: AbortSignal): Promise<boolean> {
   const connect = egress.connector({ insecure: true, onConnect: () => undefined });
   const { hostname, port } = url;

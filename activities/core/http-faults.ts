@@ -2,8 +2,8 @@ import { causesOf, codeOf } from './causes.js';
 import { EgressRefused } from './egress.js';
 import { printable } from '../../api/core/text.js';
 
-/** Why there is no usable answer. */
-export type BrokenReason =
+/** Why a request got no usable response. */
+export type HttpFaultReason =
   | 'EgressRefused'
   | 'InvalidRequest'
   | 'InvalidResponse'
@@ -11,13 +11,13 @@ export type BrokenReason =
   | 'Unreachable'
   | 'ConnectionLost';
 
-/** What an error of the HTTP client means. */
-export interface Fault {
-  reason: BrokenReason;
+/** A classified HTTP client error. */
+export interface HttpFault {
+  reason: HttpFaultReason;
   detail: string;
 }
 
-/** Codes of certificates that are not accepted. */
+/** Error codes for failed certificate verification. */
 const CERTIFICATE_CODES = new Set([
   'CERT_HAS_EXPIRED',
   'CERT_NOT_YET_VALID',
@@ -33,21 +33,21 @@ const CERTIFICATE_CODES = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 const CERTIFICATE_HINT =
-  'correct the certificate, trust its CA (NODE_EXTRA_CA_CERTS of the worker), or set insecureSkipVerify';
-/** Most characters that are quoted from an answer that is not HTTP. */
+  'fix the certificate, trust its CA (NODE_EXTRA_CA_CERTS on the worker), or set insecureSkipVerify';
+/** Maximum number of characters quoted from a non-HTTP response. */
 const QUOTED_CHARACTERS = 60;
 
-/** The fault of a server that answers a plain request with TLS. */
-export const SPEAKS_TLS: Fault = {
+/** Reported when a server responds to a plaintext request with TLS. */
+export const SPEAKS_TLS: HttpFault = {
   reason: 'InvalidResponse',
   detail: 'the server speaks TLS on this port; use https in the URL',
 };
 
 /**
- * What an error means, judged by it and all its causes: a parser's error may carry no code at all, and the decisive one
- * may be wrapped in another.
+ * Classifies an error by inspecting its whole cause chain. A parser error may have no code, and the relevant error may
+ * be wrapped in another.
  */
-export function faultOf(error: unknown, { sent }: { sent: boolean }): Fault {
+export function classifyHttpError(error: unknown, { sent }: { sent: boolean }): HttpFault {
   const chain = causesOf(error);
   const inner = chain.at(-1);
   const detail = inner instanceof Error ? inner.message || (codeOf(inner) ?? inner.name) : String(inner);
@@ -58,17 +58,17 @@ export function faultOf(error: unknown, { sent }: { sent: boolean }): Fault {
   return { reason: sent ? 'ConnectionLost' : 'Unreachable', detail };
 }
 
-/** Whether TLS failed because the other side does not speak it. */
-export const meetsNoTls = (error: unknown): boolean =>
+/** Whether the TLS handshake failed because the server does not use TLS. */
+export const isNonTlsServerError = (error: unknown): boolean =>
   causesOf(error).some(
-    (link) => NO_TLS.test(codeOf(link) ?? '') || (link instanceof Error && NO_TLS_WORDS.test(link.message)),
+    (link) =>
+      NO_TLS.test(codeOf(link) ?? '') || (link instanceof Error && NO_TLS_MESSAGES.test(link.message)),
   );
 
-/** Whether the server ended the connection without a word. */
-export const isSilentEnd = (error: unknown): boolean =>
+export const isClosedWithoutResponse = (error: unknown): boolean =>
   causesOf(error).some((link) => ['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'].includes(codeOf(link) ?? ''));
 
-function knownFault(error: unknown, detail: string): Fault | undefined {
+function knownFault(error: unknown, detail: string): HttpFault | undefined {
   if (error instanceof EgressRefused) return { reason: 'EgressRefused', detail: error.message };
   const code = codeOf(error) ?? '';
   if (code === 'UND_ERR_INVALID_ARG') return { reason: 'InvalidRequest', detail };
@@ -86,10 +86,10 @@ function knownFault(error: unknown, detail: string): Fault | undefined {
   return undefined;
 }
 
-function notHttp(error: Error): Fault {
+function notHttp(error: Error): HttpFault {
   const { data } = error as { data?: unknown };
   const text = Buffer.isBuffer(data) ? data.toString('latin1') : typeof data === 'string' ? data : '';
-  // A TLS alert record: what a TLS server says to a request in the clear.
+  // A TLS alert record, which is how a TLS server responds to a plaintext request.
   if (text.startsWith('\x15\x03')) return SPEAKS_TLS;
   const quoted = printable(text.slice(0, QUOTED_CHARACTERS));
   return {
@@ -97,29 +97,30 @@ function notHttp(error: Error): Fault {
     detail:
       quoted === '' || !/Expected HTTP/.test(error.message)
         ? error.message
-        : `what answers there is no HTTP server, it says ${JSON.stringify(quoted)}; check host and port`,
+        : `the endpoint is not an HTTP server: it responded with ${JSON.stringify(quoted)}; check the host and port`,
   };
 }
 
-/** Codes that OpenSSL gives when the answer is no TLS record. */
+/** OpenSSL error codes for a response that is not a TLS record. */
 const NO_TLS =
   /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|RECORD_LAYER_FAILURE|UNEXPECTED_MESSAGE|HTTP_REQUEST/;
-/** The same errors in words, for clients that replace the code with one of their own. */
-const NO_TLS_WORDS =
+/** The messages of the same errors, for clients that replace the code with their own. */
+const NO_TLS_MESSAGES =
   /SSL routines:[^:]*:(wrong version number|packet length too long|record layer failure|unexpected message|http request)/i;
 
-function tlsFault(error: unknown, code: string): Fault {
+function tlsFault(error: unknown, code: string): HttpFault {
   const { reason, message } = error as { reason?: unknown; message?: string };
   if (NO_TLS.test(code)) {
     return {
       reason: 'TLSError',
-      detail: 'what answers there does not speak TLS; use http in the URL, or the port that serves https',
+      detail:
+        'the server does not speak TLS on this port; use http in the URL, or the port that serves https',
     };
   }
-  const said =
+  const cause =
     typeof reason === 'string' ? reason : (/SSL routines:[^:]*:([^:]+)/.exec(message ?? '')?.[1] ?? code);
   return {
     reason: 'TLSError',
-    detail: `no TLS connection could be agreed on (${said}); check which TLS versions and certificates the server asks for`,
+    detail: `the TLS handshake failed (${cause}); check which TLS versions and certificates the server requires`,
   };
 }

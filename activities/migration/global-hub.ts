@@ -1,24 +1,24 @@
 import type { Signer } from '../../api/core/signature.js';
-import type { Encrypt } from '../../api/migration/hub-key.js';
+import type { EncryptForHub } from '../../api/migration/hub-key.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
-import type { MigrationRun } from '../../api/migration/voucher.js';
+import type { MigrationRun } from '../../api/migration/signed-token.js';
 import type { KubeClient } from '../../kube/client.js';
 
-/** The global hub during one step of one run. */
-export interface GlobalContext {
-  /** As the account of migrations. */
+/** Access to the global hub for one step of one run. */
+export interface GlobalHubContext {
+  /** Impersonates the migration ServiceAccount. */
   kube: Pick<KubeClient, 'get' | 'list' | 'create' | 'replace' | 'delete' | 'now'>;
-  /** Of the installation: the locks are there. */
+  /** The namespace that Drover is installed in, which holds the locks. */
   namespace: string;
   run: MigrationRun;
   signer: Signer;
-  encrypt: Encrypt;
+  encrypt: EncryptForHub;
   pause(ms: number): Promise<void>;
 }
 
-/** The add-on of the target that turns ManagedServiceAccounts into tokens. */
+/** Reads the target's managed-serviceaccount add-on, which issues tokens for ManagedServiceAccounts. */
 export const readAccountAddon = ({
   kube,
   run,
-}: GlobalContext): Promise<{ status?: { namespace?: string } } | undefined> =>
+}: GlobalHubContext): Promise<{ status?: { namespace?: string } } | undefined> =>
   kube.get({ ...HUB_KINDS.addon, namespace: run.to, name: 'managed-serviceaccount' });

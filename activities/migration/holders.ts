@@ -1,29 +1,29 @@
-/** Whether another migration still needs what carries its mark (M1.6, M2.5). */
+/** Determines whether another migration still needs the objects that carry its mark (M1.6, M2.5). */
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
-import { MARK, MIGRATION } from '../../api/migration/names.js';
-import { readResults } from '../../api/migration/results.js';
+import { MIGRATION_MARK, MIGRATION } from '../../api/migration/names.js';
+import { parseClusterResults } from '../../api/migration/results.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { isEndPhase, isPending, namesWhere } from '../../api/migration/stages.js';
-import { makeStatement } from '../../api/migration/voucher.js';
+import { isMigrationEndPhase, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
+import { signStatement } from '../../api/migration/signed-token.js';
 import { listPages } from '../../kube/pages.js';
-import type { GlobalSteps, Objection } from '../../workflows/migration/contract-steps.js';
-import type { GlobalContext } from './global-hub.js';
+import type { GlobalSteps, ValidationObjection } from '../../workflows/migration/contract-steps.js';
+import type { GlobalHubContext } from './global-hub.js';
 import { requirePhase } from './require-phase.js';
 
-/** Another migration. */
-interface Holder {
-  /** For messages. */
+/** Another migration that owns an object. */
+interface OwningMigration {
+  /** Display name, for messages. */
   name: string;
   isLive: boolean;
-  /** Clusters that it has ended without finishing. */
+  /** Clusters that the migration left unfinished when it ended. */
   pending: string[];
 }
 
-/** The migration of a uid; undefined when it is gone and its lock is free. */
-export async function findHolder(
-  { kube, namespace }: GlobalContext,
+/** Finds a migration by UID. Returns undefined if it has been deleted and its lock is released. */
+export async function findOwningMigration(
+  { kube, namespace }: GlobalHubContext,
   uid: string,
-): Promise<Holder | undefined> {
+): Promise<OwningMigration | undefined> {
   for await (const { items } of listPages<Migration>(kube, MIGRATION)) {
     const found = items.find(({ metadata }) => metadata.uid === uid);
     if (found === undefined) continue;
@@ -35,29 +35,29 @@ export async function findHolder(
     });
     return {
       name: `migration ${metadata.namespace}/${metadata.name}`,
-      isLive: !isEndPhase(status?.phase),
-      pending: namesWhere(readResults(results?.data), isPending),
+      isLive: !isMigrationEndPhase(status?.phase),
+      pending: clusterNamesWhere(parseClusterResults(results?.data), hasPendingWork),
     };
   }
-  const locks = await kube.list(HUB_KINDS.lease, { namespace, labelSelector: MARK });
-  const isLocked = locks.items.some(({ metadata }) => metadata.labels?.[MARK] === uid);
+  const locks = await kube.list(HUB_KINDS.lease, { namespace, labelSelector: MIGRATION_MARK });
+  const isLocked = locks.items.some(({ metadata }) => metadata.labels?.[MIGRATION_MARK] === uid);
   return isLocked
     ? { name: `the run of the deleted migration ${uid}`, isLive: true, pending: [] }
     : undefined;
 }
 
-/** Sorts claims into those that stand, and those that may be taken over. */
+/** Splits claims into those that are still held and those that may be taken over. */
 export async function lookUpHolders(
-  context: GlobalContext,
+  context: GlobalHubContext,
   { claims }: { claims: Record<string, string> },
 ): Promise<ReturnType<GlobalSteps['lookUpHolders']>> {
-  // A preflight has no migration, and cannot claim. Status may be a moment behind.
+  // A preflight check has no migration object and cannot claim clusters. The status may lag slightly behind the run.
   if (context.run.operation !== 'Preflight') await requirePhase(context, 'Validating', { or: 'Pending' });
-  const holders = new Map<string, Holder | undefined>();
-  const objections: Objection[] = [];
+  const holders = new Map<string, OwningMigration | undefined>();
+  const objections: ValidationObjection[] = [];
   const abandoned: Record<string, string> = {};
   for (const [cluster, uid] of Object.entries(claims)) {
-    if (!holders.has(uid)) holders.set(uid, await findHolder(context, uid));
+    if (!holders.has(uid)) holders.set(uid, await findOwningMigration(context, uid));
     const holder = holders.get(uid);
     if (holder === undefined || !(holder.isLive || holder.pending.includes(cluster)))
       abandoned[cluster] = uid;
@@ -65,11 +65,11 @@ export async function lookUpHolders(
       objections.push({
         reason: 'ClusterValidateFailed',
         cluster,
-        message: `${holder.name} has claimed it; ${holder.isLive ? 'wait for its end' : 'ask it to roll back or clean first'}`,
+        message: `${holder.name} has claimed it; ${holder.isLive ? 'wait for that migration to finish' : 'roll back or clean up that migration first'}`,
       });
   }
   return {
     objections,
-    abandoned: makeStatement('abandoned', abandoned, { ...context, now: context.kube.now() }),
+    abandoned: signStatement('abandoned', abandoned, { ...context, now: context.kube.now() }),
   };
 }

@@ -1,16 +1,17 @@
-/** The original's settings (P1.7), as far as Drover reads them. */
+/** The parts of Ramen's configuration that Drover reads (P1.7). */
 import { isObject } from '../../api/core/json.js';
 import { readYaml } from '../../api/core/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
 import type { RamenSettings, S3Profile } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { Hub } from './hub.js';
+import type { PlacementHubClient } from './hub.js';
 
-/** Settings, or what is wrong with them. */
-export type ReadSettings = { kind: 'read'; settings: RamenSettings } | { kind: 'bad'; message: string };
+export type RamenSettingsResult =
+  | { kind: 'read'; settings: RamenSettings }
+  | { kind: 'bad'; message: string };
 
-/** Reads the ConfigMap. One that is missing, or that cannot be read, is said, not guessed at. */
-export async function readSettings(hub: Hub): Promise<ReadSettings> {
+/** Reads the ConfigMap. A missing or unparsable ConfigMap is reported; there are no defaults. */
+export async function readRamenSettings(hub: PlacementHubClient): Promise<RamenSettingsResult> {
   const { ramenNamespace: namespace } = hub;
   const where = `ConfigMap ${namespace}/${RAMEN_SETTINGS.configMap}`;
   const found = await hub.get<KubeObject & { data?: Record<string, string> }>({
@@ -22,19 +23,18 @@ export async function readSettings(hub: Hub): Promise<ReadSettings> {
   if (found === undefined) return { kind: 'bad', message: `${where} does not exist; create it` };
   const text = found.data?.[RAMEN_SETTINGS.key];
   if (text === undefined) return { kind: 'bad', message: `${where} has no key ${RAMEN_SETTINGS.key}` };
-  const settings = parseSettings(text);
+  const settings = parseRamenSettings(text);
   return settings.kind === 'bad'
     ? { kind: 'bad', message: `${where}, ${RAMEN_SETTINGS.key}: ${settings.message}` }
     : settings;
 }
 
-/** Reads the text of the settings. Pure. */
-export function parseSettings(text: string): ReadSettings {
+export function parseRamenSettings(text: string): RamenSettingsResult {
   const read = readYaml(text);
   if (!read.ok) return { kind: 'bad', message: read.problem };
-  if (!isObject(read.value)) return { kind: 'bad', message: 'is no mapping' };
+  if (!isObject(read.value)) return { kind: 'bad', message: 'is not a mapping' };
   const { s3StoreProfiles = [], ramenOpsNamespace, multiNamespace, volSync } = read.value;
-  if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is no list' };
+  if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is not a list' };
   const profiles: S3Profile[] = [];
   for (const [index, profile] of (s3StoreProfiles as unknown[]).entries()) {
     const problem = profileProblem(profile);
@@ -46,7 +46,7 @@ export function parseSettings(text: string): ReadSettings {
     settings: {
       profiles,
       ...(typeof ramenOpsNamespace === 'string' && { opsNamespace: ramenOpsNamespace }),
-      // The original spells it with a capital letter.
+      // Ramen capitalizes this key.
       multiNamespace: isObject(multiNamespace) && multiNamespace['FeatureEnabled'] === true,
       volSyncDisabled: isObject(volSync) && volSync['disabled'] === true,
     },
@@ -54,12 +54,13 @@ export function parseSettings(text: string): ReadSettings {
 }
 
 function profileProblem(profile: unknown): string | undefined {
-  if (!isObject(profile)) return ' is no mapping';
+  if (!isObject(profile)) return ' is not a mapping';
   for (const field of ['s3ProfileName', 's3Bucket', 's3CompatibleEndpoint']) {
-    if (typeof profile[field] !== 'string' || profile[field] === '') return `.${field} is no text`;
+    if (typeof profile[field] !== 'string' || profile[field] === '')
+      return `.${field} must be a non-empty string`;
   }
   const { s3SecretRef } = profile;
   if (!isObject(s3SecretRef) || typeof s3SecretRef['name'] !== 'string')
-    return '.s3SecretRef.name is no text';
+    return '.s3SecretRef.name must be a string';
   return undefined;
 }

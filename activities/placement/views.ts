@@ -1,4 +1,4 @@
-/** Views of VRGs: made, made anew, and waited for (P3.4, P3.6). */
+/** Creates, recreates and waits for ManagedClusterViews of VRGs (P3.4, P3.6). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../api/core/backoff.js';
 import { viewState } from '../../api/placement/managed-objects.js';
@@ -6,24 +6,23 @@ import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../api/placement/names.j
 import type { ManagedClusterView } from '../../api/placement/types.js';
 import { isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import { KEYS, type Hub, type Names } from './hub.js';
-import { markOf } from './marks.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
+import { drpcOwnerAnnotations } from './owner-annotations.js';
 
-/** Between two looks at a new view: an agent that is well answers within the first. */
-const LOOK = { minMs: 40, maxMs: 500 };
+/** Backoff for polling a new view. A healthy agent responds within the first interval. */
+const POLL_BACKOFF = { minMs: 40, maxMs: 500 };
 const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
 
-/** How often an agent looks again: while a step waits, or else. */
-export type Pace = keyof typeof UPDATE_SECONDS;
+/** How often the agent refreshes a view: `fast` while a step is waiting, otherwise `slow`. */
+export type ViewUpdateRate = keyof typeof UPDATE_SECONDS;
 
-/** A view of the VRG of a DRPlacementControl. */
-export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject => ({
+export const buildVrgView = (cluster: string, names: DrpcObjectNames, pace: ViewUpdateRate): KubeObject => ({
   apiVersion: OCM_APIS.view,
   kind: 'ManagedClusterView',
   metadata: {
     name: names.view,
     namespace: cluster,
-    annotations: markOf(names.drpc),
+    annotations: drpcOwnerAnnotations(names.drpc),
     labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
   },
   spec: {
@@ -38,15 +37,18 @@ export const vrgView = (cluster: string, names: Names, pace: Pace): KubeObject =
   },
 });
 
-/** Makes sure of a view, and of its pace. @returns it as it is now */
-export async function ensureView(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
+/** Ensures that a view exists with the given update interval, and returns its current state. */
+export async function ensureView(
+  hub: PlacementHubClient,
+  view: KubeObject,
+): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
-  return bringAbout(hub, view, await hub.view(namespace, name));
+  return reconcileView(hub, view, await hub.view(namespace, name));
 }
 
-/** The same, where it was just read. */
-export async function bringAbout(
-  hub: Hub,
+/** Like {@link ensureView}, for a view that the caller has just read. */
+export async function reconcileView(
+  hub: PlacementHubClient,
   view: KubeObject & { spec?: unknown },
   found: ManagedClusterView | undefined,
 ): Promise<ManagedClusterView | undefined> {
@@ -58,11 +60,12 @@ export async function bringAbout(
     ([key, value]) => found.spec.scope[key as keyof typeof scope] === value,
   );
   if (isAsWanted) return found;
-  // Without a resourceVersion: a conflict with its agent's answer would leave it fast for as long as the placement rests.
-  return hub.kube.patch(KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
+  // No resourceVersion precondition: a conflict with the agent's status update would leave the view fast for as long as
+  // the placement is idle.
+  return hub.kube.patch(HUB_OBJECT_KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
 }
 
-async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | undefined> {
+async function create(hub: PlacementHubClient, view: KubeObject): Promise<ManagedClusterView | undefined> {
   try {
     return await hub.kube.create<ManagedClusterView>(view);
   } catch (error) {
@@ -72,30 +75,30 @@ async function create(hub: Hub, view: KubeObject): Promise<ManagedClusterView | 
 }
 
 /**
- * Makes a view anew, and waits for what the agent answers to it. What comes back is the new view, or undefined where the old
- * one could not be replaced in time.
+ * Recreates a view and waits for the agent's result. Returns the new view, or undefined if the old one could not be
+ * replaced in time.
  */
-export async function renewView(
-  hub: Hub,
+export async function recreateView(
+  hub: PlacementHubClient,
   view: KubeObject,
   { waitMs, signal }: { waitMs: number; signal: AbortSignal },
 ): Promise<ManagedClusterView | undefined> {
   const { namespace = '', name } = view.metadata;
   const end = Date.now() + waitMs;
-  await hub.kube.delete(KEYS.view(namespace, name));
+  await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
   let uid: string | undefined;
   let newest: ManagedClusterView | undefined;
-  for (let looks = 1; !signal.aborted; looks += 1) {
-    // Held by a finalizer of somebody else, the old one is still there: it proves nothing.
-    const made = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
-    if (made !== undefined && made.metadata.deletionTimestamp === undefined) {
-      uid ??= made.metadata.uid;
-      // Another has replaced it meanwhile: that one is newer than the question, too.
-      newest = made;
-      if (viewState(made) !== 'processing') return made;
+  for (let polls = 1; !signal.aborted; polls += 1) {
+    // A third-party finalizer can keep the old view around, and its result proves nothing.
+    const current = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
+    if (current !== undefined && current.metadata.deletionTimestamp === undefined) {
+      uid ??= current.metadata.uid;
+      // If another writer has replaced the view in the meantime, that one is also newer than this call.
+      newest = current;
+      if (viewState(current) !== 'processing') return current;
     } else uid = undefined;
     if (Date.now() >= end) return newest;
-    await sleep(backoffMs(LOOK, looks), undefined, { signal }).catch(() => undefined);
+    await sleep(backoffMs(POLL_BACKOFF, polls), undefined, { signal }).catch(() => undefined);
   }
   return newest;
 }

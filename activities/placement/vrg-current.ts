@@ -1,13 +1,13 @@
-/** Whether a manifest is what would be written now with the same state. Pure. */
+/** Checks whether a manifest matches what would be written now for the same replication state. Pure. */
 import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { ClusterAnswer, VrgWant } from '../../workflows/placement/contract-activities.js';
-import type { Scene } from './scene.js';
+import type { DrpcContext } from './drpc-context.js';
 import { buildVrg } from './vrg-manifest.js';
 
-/** Storage classes that the volumes of an answer use; what a cluster showed last counts too. */
-export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
+/** Returns the storage classes that a cluster's volumes use, falling back to its last known VRG. */
+export function usedStorageClassesOf(answer: ClusterAnswer | undefined): string[] {
   if (answer === undefined) return [];
   switch (answer.kind) {
     case 'Found':
@@ -21,8 +21,8 @@ export function usedClassesIn(answer: ClusterAnswer | undefined): string[] {
   }
 }
 
-/** What a manifest says of its state: what a step would want to leave it as it is. */
-export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
+/** Extracts the desired state from a manifest, that is, the `VrgWant` that would leave it unchanged. */
+export const vrgWantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
   const test = metadata.annotations?.[RAMEN_ANNOTATIONS.testFailover];
   return {
     replicationState: spec.replicationState === 'primary' ? 'primary' : 'secondary',
@@ -34,9 +34,9 @@ export const wantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
   };
 };
 
-/** The manifest as it would be written now; undefined where it cannot be built. */
-export function rebuilt(options: {
-  scene: Scene;
+/** Returns the manifest as it would be written now, or undefined if it cannot be built. */
+export function rebuildVrgManifest(options: {
+  scene: DrpcContext;
   cluster: string;
   before: VolumeReplicationGroup;
   peer: VolumeReplicationGroup | undefined;
@@ -55,14 +55,14 @@ export function rebuilt(options: {
       usedClasses,
       ...(peer !== undefined && { peer }),
     },
-    wantOf(before),
+    vrgWantOf(before),
     before.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token] ?? '',
   );
   return built.kind === 'built' ? built.vrg : undefined;
 }
 
-/** Whether two manifests have the same content; what others have added to metadata counts. */
-export const isSameManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGroup): boolean =>
+/** Whether two manifests have the same content, including labels and annotations that others added. */
+export const isSameVrgManifest = (a: VolumeReplicationGroup, b: VolumeReplicationGroup): boolean =>
   canonicalJson(contentOf(a)) === canonicalJson(contentOf(b));
 
 const contentOf = ({ metadata, spec }: VolumeReplicationGroup): unknown => ({

@@ -1,4 +1,4 @@
-/** What the functions of a definition are given. */
+/** Builds the contexts that are passed to the functions of a definition. */
 import type { Logger } from 'pino';
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Attempt, Look, Peer, Ref, Step } from '../../api/task-flow/context.js';
@@ -8,21 +8,21 @@ import type { KubeClient } from '../../kube/client.js';
 import { isConflict } from '../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
 import { listPages } from '../../kube/pages.js';
-import type { Place } from '../../workflows/task-flow/contract.js';
+import type { FlowPosition } from '../../workflows/task-flow/contract.js';
 
-/** What all contexts of a process share. */
-export interface Surroundings {
+/** Dependencies shared by all contexts in a process. */
+export interface ContextDependencies {
   kube: KubeClient;
   log: Logger;
   ownerLabel: string;
   use: <T>(peer: Peer<T>) => T;
 }
 
-/** How a look reads one namespace. */
-export type Reader = Pick<Look, 'get' | 'list' | 'shared'>;
+/** Read access to one namespace. */
+export type NamespaceReader = Pick<Look, 'get' | 'list' | 'shared'>;
 
-/** All objects of a kind, page by page. */
-export async function listAll<T extends Resource>(
+/** Lists all objects of a kind, following pagination. */
+export async function listAllPages<T extends Resource>(
   kube: KubeClient,
   type: ResourceType<T>,
   options: Parameters<typeof listPages>[2],
@@ -32,28 +32,32 @@ export async function listAll<T extends Resource>(
   return items;
 }
 
-/** Reads from the API server. */
-export const liveReader = (kube: KubeClient, namespace: string, signal: AbortSignal): Reader => ({
-  // No object has such a name, and the request would be one for a list or a subresource.
+/** Creates a reader that queries the API server directly. */
+export const createLiveReader = (
+  kube: KubeClient,
+  namespace: string,
+  signal: AbortSignal,
+): NamespaceReader => ({
+  // No object can have such a name, and the request would address a list or a subresource instead.
   get: ({ apiVersion, kind }, name) =>
     /^\.{0,2}$|\//.test(name)
       ? Promise.resolve(undefined)
       : kube.get({ apiVersion, kind, namespace, name }, { signal }),
   list: (type, labels = {}) =>
-    listAll(kube, type, {
+    listAllPages(kube, type, {
       namespace,
       signal,
       labelSelector: Object.entries(labels)
         .map((pair) => pair.join('='))
         .join(','),
     }),
-  shared: (_key, ask) => ask(),
+  shared: (_key, load) => load(),
 });
 
-/** The context of what only reads. */
-export function createLook(
-  { log, ownerLabel, use }: Surroundings,
-  reader: Reader,
+/** Creates the read-only context. */
+export function createReadContext(
+  { log, ownerLabel, use }: ContextDependencies,
+  reader: NamespaceReader,
   own: Pick<Look, 'object' | 'spec' | 'status' | 'takenUp' | 'signal'>,
 ): Look {
   const { name, namespace = '', uid = '' } = own.object.metadata;
@@ -72,7 +76,7 @@ export function createLook(
   };
 }
 
-/** A label can be copied; where there is an owner reference, that decides. */
+/** Labels can be copied, so owner references take precedence when the object has any. */
 function isChild(
   { metadata: { ownerReferences = [], labels } }: Resource,
   { metadata: { uid } }: FlowObject,
@@ -83,11 +87,11 @@ function isChild(
     : ownerReferences.some((owner) => owner.uid === uid);
 }
 
-/** The context of what has effects. */
-export function createAttempt(
-  { kube, ownerLabel }: Pick<Surroundings, 'kube' | 'ownerLabel'>,
+/** Creates the context for functions that have side effects. */
+export function createAttemptContext(
+  { kube, ownerLabel }: Pick<ContextDependencies, 'kube' | 'ownerLabel'>,
   step: Step,
-  { kind, place, beforeEffect }: { kind: Kind; place: Place; beforeEffect: () => Promise<void> },
+  { kind, place, beforeEffect }: { kind: Kind; place: FlowPosition; beforeEffect: () => Promise<void> },
 ): Attempt {
   const { object, signal } = step;
   const { name, namespace, uid = '' } = object.metadata;
@@ -95,7 +99,7 @@ export function createAttempt(
     if (!ref.name || !ref.uid)
       throw failed(
         'InvalidReference',
-        `a reference to a ${type.kind} needs a name and a uid; make it with refOf`,
+        `a reference to a ${type.kind} needs a name and a uid; create it with refOf`,
       );
     return { apiVersion: type.apiVersion, kind: type.kind, namespace, name: ref.name };
   };
@@ -106,13 +110,14 @@ export function createAttempt(
     beforeEffect,
     async ensure(type, manifest, { outlives = false } = {}) {
       const found = await step.get(type, manifest.metadata.name);
-      const called = `${type.kind} "${manifest.metadata.name}"`;
+      const displayName = `${type.kind} "${manifest.metadata.name}"`;
       if (found !== undefined) {
-        if (isGoing(found)) throw new TaskError('pending', 'Waiting', `${called} is still being deleted`);
+        if (isGoing(found))
+          throw new TaskError('pending', 'Waiting', `${displayName} is still being deleted`);
         if (isChild(found, object, ownerLabel)) return found;
         throw failed(
           'NotOurs',
-          `${called} exists and does not belong to this ${kind.kind}; remove it or use another name`,
+          `${displayName} exists and does not belong to this ${kind.kind}; remove it or use another name`,
         );
       }
       const metadata = {
@@ -141,7 +146,7 @@ export function createAttempt(
       try {
         await kube.delete(keyOf(type, ref), { uid: ref.uid, propagationPolicy: 'Background', signal });
       } catch (error) {
-        // A conflict may mean that another object has the name by now; only a look can tell.
+        // A conflict can mean that another object now has this name. Read it to find out.
         if (!isConflict(error) || (await step.get(type, ref.name))?.metadata.uid === ref.uid) throw error;
       }
     },

@@ -1,4 +1,7 @@
-/** A machine that runs engines: its folder, the runners in it, and what dead ones have left (T2.5, T7.2, T7.4). */
+/**
+ * A host is a machine that runs engines. This module manages its work directory and its runners, and recovers the data
+ * of crashed runners (T2.5, T7.2, T7.4).
+ */
 import { randomUUID } from 'node:crypto';
 import { readFile, readdir, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -9,111 +12,115 @@ import { chooseEngine, type EngineName, type FoundEngine } from '../../api/terra
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../api/terraform/operation.js';
 import type { RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
-import { exists, makePrivate, writeOnce } from '../../components/terraform/shared/durable-files.js';
+import { exists, createPrivateFolder, writeOnce } from '../../components/terraform/shared/durable-files.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { withLock } from '../../runtime/file-lock.js';
 import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
-import { folderPaths, readOrder } from '../../components/terraform/runner/folder.js';
-import { lookAtRunner, type RunnerLook } from '../../components/terraform/runner/look.js';
+import { folderPaths, readRunnerOrder } from '../../components/terraform/runner/folder.js';
+import { inspectRunner, type RunnerLiveness } from '../../components/terraform/runner/inspect-runner.js';
 import { salvage } from '../../components/terraform/runner/salvage.js';
 import { createServerClient } from '../../components/terraform/runner/server-client.js';
-import { startRunner, writeOrder } from '../../components/terraform/runner/start.js';
-import { createWaitingLine, type Patience } from './waiting-line.js';
+import { startRunner, writeRunnerOrder } from '../../components/terraform/runner/start.js';
+import { createCapacityQueue, type CapacityWaitOptions } from './capacity-queue.js';
 
-/** How a host runs engines. */
 export interface HostSettings {
-  /** Where operations have their folders, and the host its name. */
+  /** Holds the operation directories and the host ID. */
   workDir: string;
-  /** Engines that it runs at once. */
+  /** The maximum number of concurrent engines. */
   maxOperations: number;
-  /** Of its own variables, those that engines get. */
+  /** Names of the host's environment variables that are passed on to engines. */
   passEnvironment: string[];
-  /** A configuration for engines, such as one that names a mirror of providers. */
+  /** A CLI configuration file for the engines, for example to set a provider mirror. */
   cliConfigFile?: string;
   env: NodeJS.ProcessEnv;
   log: Logger;
-  /** Default: the usual ones. */
+  /** Overrides for the runner's default timings. */
   times?: Partial<RunnerTimes>;
-  /** Default: the one of the build. */
+  /** Path of the runner script. Default: the one in this build. */
   program?: string;
 }
 
-/** A host. */
-export interface Host {
-  /** Of the work folder: the same as long as that is there. */
+export interface EngineHost {
+  /** Identifies the work directory, and is stable for as long as that exists. */
   readonly id: string;
-  /** For a person. */
+  /** Display name. */
   readonly name: string;
-  /** Whether an operation has its folder here, with its order. */
+  /** Whether the operation's directory and order file exist on this host. */
   has(operation: string): Promise<boolean>;
-  /** The engine that fits, of those that this host has. */
+  /** Selects a matching engine from those installed on this host. */
   engine(wanted: { name: EngineName; version: string }): Promise<{ engine: FoundEngine } | Refusal>;
   /**
-   * Hands an operation to a runner, unless the host has as many as it may have. One that it has already it goes on with.
+   * Starts a runner for an operation, unless the host is at capacity. An operation that is already on this host is
+   * resumed.
    *
-   * @param prepare asks the server for it, once there is room
+   * @param prepare prepares the operation on the server; called once the host has capacity
    */
   start(
     operation: string,
-    prepare: () => Promise<Start | undefined>,
-    patience: Patience,
+    prepare: () => Promise<OperationStartInput | undefined>,
+    waitOptions: CapacityWaitOptions,
   ): Promise<'started' | 'full' | 'none'>;
-  /** Starts a runner where there is none yet, and brings home in the background what a dead one has left. */
-  lookAfter(operation: string): Promise<void>;
-  /** Operations that have a folder here. */
+  /**
+   * Starts the operation's runner if it has none yet. If the runner has crashed, recovers its data in the background.
+   */
+  supervise(operation: string): Promise<void>;
+  /** Lists the operations that have a directory on this host. */
   operations(): Promise<string[]>;
-  /** What has become of the runner of an operation. */
-  look(operation: string): Promise<RunnerLook['kind']>;
-  /** Brings home what a dead runner has left, and waits for that. */
-  bringHome(operation: string): Promise<void>;
+  runnerStatus(operation: string): Promise<RunnerLiveness['kind']>;
+  /** Uploads what a crashed runner left in its directory, and waits for the upload. */
+  recover(operation: string): Promise<void>;
   remove(operation: string): Promise<void>;
 }
 
-/** What an order is made from. */
-export interface Start {
+/** The inputs for a runner's order file. */
+export interface OperationStartInput {
   prepared: PreparedOperation;
   engine: FoundEngine;
   server: ServerAddress;
 }
 
-/** Two runners that are asked for within this time are one: the second would find the folder taken. */
-const AGAIN_MS = 5000;
-/** How long it is believed which engines there are. */
-const ENGINES_MS = 60_000;
-/** How long another worker of the host is waited for; then Temporal repeats the start. */
-const LOCK_MS = 20_000;
+/** Do not start another runner within this time after the last one: it would find the directory already claimed. */
+const RESTART_DELAY_MS = 5000;
+/** How long the list of installed engines is cached. */
+const ENGINE_CACHE_MS = 60_000;
+/** How long to wait for another worker on this host. After that, Temporal retries the start. */
+const LOCK_TIMEOUT_MS = 20_000;
 
-/** Opens the work folder of this host, and gives the host its name where it has none. */
-export async function openHost(settings: HostSettings): Promise<Host> {
+/** Opens this host's work directory, and assigns a host ID if there is none yet. */
+export async function openHost(settings: HostSettings): Promise<EngineHost> {
   const { workDir, maxOperations, env, log } = settings;
   const ops = join(workDir, 'ops');
-  await makePrivate(ops);
-  const id = await hostIdIn(workDir);
-  const alone = oneAtATime(join(workDir, 'start.lock'));
-  const waitInLine = createWaitingLine();
-  /** Folders stay while their plans wait for approvals, and to prove a death takes a look at all processes: once is enough. */
+  await createPrivateFolder(ops);
+  const id = await ensureHostId(workDir);
+  const exclusively = createHostLock(join(workDir, 'start.lock'));
+  const enqueue = createCapacityQueue();
+  /**
+   * Operations whose runners are known to be dead. Directories remain while plans await approval, and proving that a
+   * runner is dead requires a scan of all processes, so the result is cached.
+   */
   const dead = new Set<string>();
   const startedAt = new Map<string, number>();
   const salvaging = new Set<string>();
-  let known: { at: number; engines: Promise<FoundEngine[]> } | undefined;
+  let engineCache: { at: number; engines: Promise<FoundEngine[]> } | undefined;
 
   const folderOf = (operation: string): string => {
-    // It becomes a path.
-    if (parseOperationId(operation) === undefined) throw new Error(`${operation} is no operation`);
+    // The ID becomes part of a path, so validate it.
+    if (parseOperationId(operation) === undefined)
+      throw new Error(`${operation} is not a valid operation ID`);
     return join(ops, operation);
   };
-  const look = async (operation: string): Promise<RunnerLook['kind']> =>
-    (await lookAtRunner(folderPaths(folderOf(operation)))).kind;
-  const bringHome = (operation: string): Promise<void> => salvageFolder(folderOf(operation), log);
+  const runnerStatus = async (operation: string): Promise<RunnerLiveness['kind']> =>
+    (await inspectRunner(folderPaths(folderOf(operation)))).kind;
+  const recover = (operation: string): Promise<void> => salvageFolder(folderOf(operation), log);
   const has = (operation: string): Promise<boolean> => exists(folderPaths(folderOf(operation)).order);
   const operations = async (): Promise<string[]> =>
     (await readdir(ops)).filter((name) => parseOperationId(name) !== undefined);
 
   async function isAlive(operation: string): Promise<boolean> {
     if (dead.has(operation)) return false;
-    const kind = await look(operation);
+    const kind = await runnerStatus(operation);
     if (kind === 'dead') dead.add(operation);
-    // Its runner may be about to take it.
+    // A runner may be about to claim the directory.
     return kind === 'free' ? has(operation) : kind !== 'dead';
   }
 
@@ -125,17 +132,17 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   async function run(operation: string): Promise<void> {
     const folder = folderOf(operation);
     startedAt.set(operation, Date.now());
-    const order = await readOrder(folderPaths(folder));
+    const order = await readRunnerOrder(folderPaths(folder));
     const { program } = settings;
     await startRunner({ folder, order, env, ...(program !== undefined && { program }) });
   }
 
-  function bringHomeInBackground(operation: string): void {
+  function recoverInBackground(operation: string): void {
     if (salvaging.has(operation)) return;
     salvaging.add(operation);
-    bringHome(operation)
+    recover(operation)
       .catch((error: unknown) =>
-        log.warn({ err: error, operation }, 'what a dead runner has left is not brought home yet'),
+        log.warn({ err: error, operation }, 'cannot recover the data of a crashed runner yet'),
       )
       .finally(() => salvaging.delete(operation));
   }
@@ -145,36 +152,38 @@ export async function openHost(settings: HostSettings): Promise<Host> {
     name: hostname(),
     has,
     operations,
-    look,
-    bringHome,
+    runnerStatus,
+    recover,
     async engine(wanted) {
-      if (known === undefined || known.at < Date.now() - ENGINES_MS)
-        known = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
-      return chooseEngine(await known.engines, wanted);
+      if (engineCache === undefined || engineCache.at < Date.now() - ENGINE_CACHE_MS)
+        engineCache = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
+      return chooseEngine(await engineCache.engines, wanted);
     },
-    async start(operation, prepare, patience) {
+    async start(operation, prepare, waitOptions) {
       const admit = async (): Promise<'started' | 'full' | 'none'> => {
         if ((await countAlive()) >= maxOperations) return 'full';
         const start = await prepare();
         if (start === undefined) return 'none';
-        await writeOrder(folderOf(operation), orderOf(start, { ...settings, id }));
+        await writeRunnerOrder(folderOf(operation), buildRunnerOrder(start, { ...settings, id }));
         return 'started';
       };
-      const outcome = (await has(operation)) ? 'started' : await waitInLine(patience, () => alone(admit));
+      const outcome = (await has(operation))
+        ? 'started'
+        : await enqueue(waitOptions, () => exclusively(admit));
       if (outcome === 'started') await run(operation);
       return outcome;
     },
-    async lookAfter(operation) {
+    async supervise(operation) {
       if (!(await has(operation))) return;
-      switch (await look(operation)) {
+      switch (await runnerStatus(operation)) {
         case 'running':
           return;
         case 'free':
-          if ((startedAt.get(operation) ?? 0) < Date.now() - AGAIN_MS) await run(operation);
+          if ((startedAt.get(operation) ?? 0) < Date.now() - RESTART_DELAY_MS) await run(operation);
           return;
         case 'orphaned':
         case 'dead':
-          bringHomeInBackground(operation);
+          recoverInBackground(operation);
       }
     },
     async remove(operation) {
@@ -185,28 +194,31 @@ export async function openHost(settings: HostSettings): Promise<Host> {
   };
 }
 
-/** Takes turns with all workers that share the work folder, so that no two of them give away the same room. */
-function oneAtATime(lockFile: string): <T>(work: () => Promise<T>) => Promise<T> {
+/**
+ * Serializes work across all workers that share the work directory, so that two workers never hand out the same
+ * capacity.
+ */
+function createHostLock(lockFile: string): <T>(work: () => Promise<T>) => Promise<T> {
   let last: Promise<unknown> = Promise.resolve();
   return (work) => {
-    const done = last.then(() => withLock(lockFile, { timeoutMs: LOCK_MS }, work));
+    const done = last.then(() => withLock(lockFile, { timeoutMs: LOCK_TIMEOUT_MS }, work));
     last = done.catch(() => undefined);
     return done;
   };
 }
 
-async function hostIdIn(workDir: string): Promise<string> {
+async function ensureHostId(workDir: string): Promise<string> {
   const file = join(workDir, 'host-id');
   await writeOnce(file, randomUUID());
   return (await readFile(file, 'utf8')).trim();
 }
 
-function orderOf(
-  { prepared, engine, server }: Start,
+function buildRunnerOrder(
+  { prepared, engine, server }: OperationStartInput,
   { id, passEnvironment, cliConfigFile, times }: HostSettings & { id: string },
 ): RunnerOrder {
   const { operation, token } = prepared;
-  if (token === undefined) throw new Error(`the server gave no token for ${operation.id}`);
+  if (token === undefined) throw new Error(`the server returned no token for ${operation.id}`);
   return {
     operation,
     server,
@@ -219,9 +231,9 @@ function orderOf(
   };
 }
 
-/** With the token that is in the folder: whoever brings it home needs no more rights than its runner had. */
+/** Uses the token in the directory, so recovery needs no more permissions than the runner had. */
 async function salvageFolder(folder: string, log: Logger): Promise<void> {
-  const client = await createServerClient(await readOrder(folderPaths(folder)));
+  const client = await createServerClient(await readRunnerOrder(folderPaths(folder)));
   try {
     await salvage({ folder, client, log });
   } finally {

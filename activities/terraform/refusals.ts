@@ -1,9 +1,9 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import type { Refused } from '../../workflows/terraform/contract-activities.js';
+import type { TfRefusedAnswer } from '../../workflows/terraform/contract-activities.js';
 
-/** Refusals that no other try will change: the run is unknown, over, or asked for in a wrong way. */
-const FINAL: ReadonlySet<string> = new Set([
+/** Rejections that a retry cannot fix: the run is unknown or finished, or the request is invalid. */
+const PERMANENT_REASONS: ReadonlySet<string> = new Set([
   'UnknownOperation',
   'UnknownRequest',
   'Ended',
@@ -12,23 +12,30 @@ const FINAL: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Asks the server; a refusal that stays one ends the activity for good. What may be mended meanwhile, such as a token that is
- * not right, is tried again.
+ * Awaits a server request, and turns a permanent rejection into a non-retryable activity failure. Errors that can be
+ * fixed in the meantime, such as a wrong token, remain retryable.
  *
- * @param alsoFinal reasons that stay besides
+ * @param alsoFinal additional reasons to treat as permanent
  */
-export async function askServer<T>(
-  asked: Promise<T>,
+export async function awaitServerResponse<T>(
+  request: Promise<T>,
   alsoFinal: ReadonlySet<string> = new Set(),
 ): Promise<T> {
   try {
-    return await asked;
+    return await request;
   } catch (error) {
-    if (error instanceof ServerRefused && (FINAL.has(error.reason) || alsoFinal.has(error.reason)))
+    if (
+      error instanceof ServerRefused &&
+      (PERMANENT_REASONS.has(error.reason) || alsoFinal.has(error.reason))
+    )
       throw ApplicationFailure.nonRetryable(error.message, error.reason);
     throw error;
   }
 }
 
-/** A refusal as an answer. */
-export const refused = (reason: string, message: string): Refused => ({ kind: 'refused', reason, message });
+/** Builds a rejection that an activity returns instead of throwing. */
+export const refusedAnswer = (reason: string, message: string): TfRefusedAnswer => ({
+  kind: 'refused',
+  reason,
+  message,
+});

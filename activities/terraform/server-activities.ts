@@ -1,54 +1,57 @@
-/** Activities that ask the server alone: about the slot, which it decides about (T3.3, T3.4), and what has become of operations. */
+/**
+ * Activities that only call the server: to acquire and release the workspace slot, which the server controls (T3.3,
+ * T3.4), and to watch or revoke operations.
+ */
 import type { SlotView } from '../../api/terraform/run-pin.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
-import { askServer } from './refusals.js';
-import { refuseForeign, watchOperation, type Look } from './watch.js';
+import { awaitServerResponse } from './refusals.js';
+import { assertOperationOfRun, watchOperation, type OperationPoller } from './watch.js';
 
-/** Others may take the slot, or give it back, between a look and a grant. */
-const MAX_LOOKS = 5;
-const CHANGED: ReadonlySet<string> = new Set(['OtherTurn', 'Locked', 'NotHolder']);
+/** Another run may take or release the slot between the read and the grant. */
+const MAX_GRANT_ATTEMPTS = 5;
+const SLOT_CHANGED_REASONS: ReadonlySet<string> = new Set(['OtherTurn', 'Locked', 'NotHolder']);
 
-const NO_LOOK: Look = () => Promise.resolve();
+const NO_POLL: OperationPoller = () => Promise.resolve();
 const byId = (hostId: string): string => hostId;
 
-/** Makes them. */
 export function createServerActivities(
   server: IacServer,
 ): Pick<TfMainActivities, 'tfGrant' | 'tfRelease' | 'tfRevoke' | 'tfWatchRecord'> {
   return {
-    tfWatchRecord: (task) => watchOperation(server, task, { look: NO_LOOK, nameOf: byId }),
+    tfWatchRecord: (task) => watchOperation(server, task, { poll: NO_POLL, nameOf: byId }),
     async tfGrant({ run }) {
-      const { isReconcile } = await askServer(server.pin(run));
-      let slot = await askServer(server.slot(run));
-      for (let looks = 1; ; looks += 1) {
+      const { isReconcile } = await awaitServerResponse(server.pin(run));
+      let slot = await awaitServerResponse(server.slot(run));
+      for (let attempt = 1; ; attempt += 1) {
         if (slot.held?.kind === 'run' && slot.held.holder === run)
           return { kind: 'granted', turn: slot.turn };
-        const held = heldBack(slot, isReconcile);
+        const held = findGrantBlocker(slot, isReconcile);
         if (held !== undefined) return held;
         try {
           return { kind: 'granted', turn: (await server.grant(run, slot.turn)).turn };
         } catch (error) {
-          const hasChanged = error instanceof ServerRefused && CHANGED.has(error.reason);
-          if (!hasChanged || looks === MAX_LOOKS) return await askServer(Promise.reject(error as Error));
+          const hasChanged = error instanceof ServerRefused && SLOT_CHANGED_REASONS.has(error.reason);
+          if (!hasChanged || attempt === MAX_GRANT_ATTEMPTS)
+            return await awaitServerResponse(Promise.reject(error as Error));
         }
         slot = await server.slot(run);
       }
     },
     async tfRelease({ run, turn }) {
-      const { held } = await askServer(server.release(run, turn));
+      const { held } = await awaitServerResponse(server.release(run, turn));
       return { kind: held?.kind === 'recovery' ? 'recovery' : 'free' };
     },
     async tfRevoke({ run, operation, reason }) {
-      refuseForeign(run, operation);
+      assertOperationOfRun(run, operation);
       try {
         await server.revoke(operation, reason);
         return { kind: 'revoked' };
       } catch (error) {
         if (!(error instanceof ServerRefused)) throw error;
         if (error.reason === 'Begun') return { kind: 'begun' };
-        // It was never prepared.
+        // The operation was never prepared.
         if (error.reason === 'UnknownOperation') return { kind: 'revoked' };
         throw error;
       }
@@ -56,10 +59,10 @@ export function createServerActivities(
   };
 }
 
-/** Why a run has to wait; undefined where the slot can be taken. */
-function heldBack({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer | undefined {
+/** Returns the reason why a run must wait, or undefined if the slot is available. */
+function findGrantBlocker({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer | undefined {
   if (locked !== undefined) {
-    const message = `the workspace is locked since ${locked.since}: ${locked.reason}`;
+    const message = `the workspace has been locked since ${locked.since}: ${locked.reason}`;
     return { kind: 'held', by: 'lock', reason: 'Locked', message };
   }
   switch (held?.kind) {
@@ -68,15 +71,15 @@ function heldBack({ held, locked }: SlotView, isReconcile: boolean): GrantAnswer
     case 'recovery': {
       if (isReconcile) return undefined;
       const why = held.reason === undefined ? '' : `: ${held.reason}`;
-      const message = `the state is held for the recovery of run ${held.holder} since ${held.since}${why}`;
+      const message = `the state has been held for the recovery of run ${held.holder} since ${held.since}${why}`;
       return { kind: 'held', by: 'recovery', reason: 'NeedsReconcile', message };
     }
     case 'run': {
-      const message = `the state is held by run ${held.holder} since ${held.since}`;
+      const message = `the state has been held by run ${held.holder} since ${held.since}`;
       return { kind: 'held', by: 'run', reason: 'Queued', message };
     }
     case 'user': {
-      const message = `the state is held by somebody's engine, with lock ${held.holder}, since ${held.since}`;
+      const message = `the state has been locked by a user's engine (lock ${held.holder}) since ${held.since}`;
       return { kind: 'held', by: 'user', reason: 'StateLocked', message };
     }
   }

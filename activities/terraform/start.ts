@@ -1,17 +1,16 @@
-/** Hands operations to runners on this host (T2.5, T7.2, T7.4). */
+/** Starts operations in runners on this host (T2.5, T7.2, T7.4). */
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract-activities.js';
-import type { Host, Start } from './host.js';
+import type { EngineHost, OperationStartInput } from './host.js';
 import type { IacServer } from './iac-server.js';
-import { isOver } from './operation-news.js';
-import { refused } from './refusals.js';
-import { refuseForeign } from './watch.js';
+import { isOperationFinished } from './operation-update.js';
+import { refusedAnswer } from './refusals.js';
+import { assertOperationOfRun } from './watch.js';
 
-/** What is to be started. */
 export type StartTask = Parameters<TfExecutingActivities['tfStartOperation']>[0];
 
-/** Refusals that say that nothing is to be started. */
-export const ENDS: ReadonlySet<string> = new Set([
+/** Rejections that mean the operation must not start. */
+export const START_REJECTION_REASONS: ReadonlySet<string> = new Set([
   'UnknownOperation',
   'Begun',
   'Ended',
@@ -22,28 +21,28 @@ export const ENDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Starts an operation here, or goes on with it. What each crash leaves:
+ * Starts or resumes an operation on this host. Crash recovery:
  *
- * | The worker dies               | There is                    | Mended by                                          |
- * | ----------------------------- | --------------------------- | -------------------------------------------------- |
- * | before the order is written   | a prepared record           | the next try, here or elsewhere: `prepare` repeats |
- * | before the runner is started  | a folder with an order      | the next try here; elsewhere: the first to begin   |
- * | before it has answered        | a runner                    | the next try, which finds the folder taken         |
+ * | The worker dies before | What remains              | Repaired by                                          |
+ * | ---------------------- | ------------------------- | ---------------------------------------------------- |
+ * | writing the order      | a prepared record         | a retry on any host; `prepare` is idempotent         |
+ * | starting the runner    | a directory with an order | a retry here; elsewhere, the first to start wins     |
+ * | returning its result   | a runner                  | a retry, which finds the directory already claimed   |
  */
 export async function startOnHost(
-  { server, host }: { server: IacServer; host: Host },
+  { server, host }: { server: IacServer; host: EngineHost },
   task: StartTask,
   signal?: AbortSignal,
 ): Promise<StartAnswer> {
-  refuseForeign(task.run, task.operation);
+  assertOperationOfRun(task.run, task.operation);
   let answer: StartAnswer = { kind: 'started', hostId: host.id, host: host.name };
-  const prepare = async (): Promise<Start | undefined> => {
-    const asked = await ask(server, host, task);
-    if (asked.kind !== 'prepared') {
-      answer = asked;
+  const prepare = async (): Promise<OperationStartInput | undefined> => {
+    const result = await prepareOperation(server, host, task);
+    if (result.kind !== 'prepared') {
+      answer = result;
       return undefined;
     }
-    return asked.start;
+    return result.start;
   };
   const { since = Date.now(), waitMs = 0 } = task;
   const outcome = await host.start(task.operation, prepare, {
@@ -52,28 +51,29 @@ export async function startOnHost(
     ...(signal !== undefined && { signal }),
   });
   if (outcome !== 'full') return answer;
-  return { kind: 'full', message: `${host.name} has as many engines as it may have` };
+  return { kind: 'full', message: `${host.name} is already running its maximum number of engines` };
 }
 
-/** Asks the server for an operation. Refusals are answers. */
-async function ask(
+/** Selects an engine and prepares the operation on the server. Rejections are returned, not thrown. */
+async function prepareOperation(
   server: IacServer,
-  host: Host,
+  host: EngineHost,
   { run, operation, place }: StartTask,
-): Promise<StartAnswer | { kind: 'prepared'; start: Start }> {
+): Promise<StartAnswer | { kind: 'prepared'; start: OperationStartInput }> {
   try {
     const found = await host.engine((await server.pin(run)).engine);
-    if ('reason' in found) return refused(found.reason, found.message);
+    if ('reason' in found) return refusedAnswer(found.reason, found.message);
     const prepared = await server.prepare(operation, { executionMode: place.mode, hostId: host.id });
     const { record } = prepared;
     const other =
       record.state === 'started' && record.runner.hostId !== host.id ? record.runner.hostId : undefined;
     if (other !== undefined) return { kind: 'started', hostId: other, host: other };
-    // How it ended is told to whoever watches it.
-    if (isOver(record)) return { kind: 'started', hostId: host.id, host: host.name };
+    // The watch activity reports how the operation ended.
+    if (isOperationFinished(record)) return { kind: 'started', hostId: host.id, host: host.name };
     return { kind: 'prepared', start: { prepared, engine: found.engine, server: server.address } };
   } catch (error) {
-    if (error instanceof ServerRefused && ENDS.has(error.reason)) return refused(error.reason, error.message);
+    if (error instanceof ServerRefused && START_REJECTION_REASONS.has(error.reason))
+      return refusedAnswer(error.reason, error.message);
     throw error;
   }
 }

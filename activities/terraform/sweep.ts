@@ -1,14 +1,15 @@
-/** Looks through all operations of a host from time to time: whoever watches them may be gone (T7.4, T16.2, T16.6). */
+/** Periodically checks all operations on a host, because their watchers may no longer exist (T7.4, T16.2, T16.6). */
 import type { Logger } from 'pino';
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import type { Host } from './host.js';
+import type { EngineHost } from './host.js';
 import type { IacServer } from './iac-server.js';
-import { isOver } from './operation-news.js';
+import { isOperationFinished } from './operation-update.js';
 
 /**
- * Brings home what dead runners have left, and removes the folders of runs that are over: until then an apply may go on in
- * the folder of its plan. What the server does not know stays: it may be the only copy of a state.
+ * Recovers the data of crashed runners, and removes the directories of finished runs. Until a run finishes, its apply
+ * may reuse the directory of its plan. Directories that the server does not know are kept, because they may hold the
+ * only copy of a state.
  */
 export async function sweepHost({
   server,
@@ -16,26 +17,26 @@ export async function sweepHost({
   log,
 }: {
   server: IacServer;
-  host: Host;
+  host: EngineHost;
   log: Logger;
 }): Promise<void> {
   for (const operation of await host.operations()) {
     try {
       const { record, isRunOver } = await server.operation(operation);
-      if (!isOver(record)) await host.lookAfter(operation);
+      if (!isOperationFinished(record)) await host.supervise(operation);
       else if (isRunOver === true) await removeFolder(host, operation, record);
     } catch (error) {
       const isUnknown = error instanceof ServerRefused && error.reason === 'UnknownOperation';
-      if (!isUnknown) log.warn({ err: error, operation }, 'the folder of an operation is not looked through');
+      if (!isUnknown) log.warn({ err: error, operation }, 'cannot sweep the directory of an operation');
     }
   }
 }
 
-async function removeFolder(host: Host, operation: string, record: OperationRecord): Promise<void> {
-  const kind = await host.look(operation);
+async function removeFolder(host: EngineHost, operation: string, record: OperationRecord): Promise<void> {
+  const kind = await host.runnerStatus(operation);
   if (kind !== 'free' && kind !== 'dead') return;
-  // Its run went on without it, and it may have a state that nobody has seen (T7.5).
+  // The run continued without this operation, whose directory may hold a state that was never uploaded (T7.5).
   if (kind === 'dead' && record.state === 'lost' && record.proof.kind === 'released')
-    await host.bringHome(operation);
+    await host.recover(operation);
   await host.remove(operation);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cancelAsked } from './cancel.js';
+import { parseCancelAnnotation } from './cancel.js';
 import { ANNOTATIONS } from './group.js';
 
 it.each([
@@ -9,11 +9,11 @@ it.each([
   ['yes', undefined],
   ['false', undefined],
   ['', undefined],
-])('the cancel annotation %j asks for %s', (value, asked) => {
-  expect(cancelAsked({ [ANNOTATIONS.cancel]: value })).toBe(asked);
+])('the cancel annotation %j requests %s', (value, expected) => {
+  expect(parseCancelAnnotation({ [ANNOTATIONS.cancel]: value })).toBe(expected);
 });
 
-it('an object without the annotation asks for nothing', () => {
-  expect(cancelAsked({})).toBeUndefined();
-  expect(cancelAsked(undefined)).toBeUndefined();
+it('an object without the annotation requests no cancellation', () => {
+  expect(parseCancelAnnotation({})).toBeUndefined();
+  expect(parseCancelAnnotation(undefined)).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** From a value of unknown shape to a typed one, or to problems that name the field, the value and what is allowed. */
+/** Parses an unknown value into a typed one, or into problems that name the field, its value and what is allowed. */
 import type { z } from 'zod';
 import { isObject } from './json.js';
 import type { Problem } from './problem.js';
@@ -7,7 +7,6 @@ const MAX_DEPTH = 64;
 const MAX_NODES = 200_000;
 const MAX_PROBLEMS = 50;
 
-/** An error at a field. */
 export const error = (path: string, reason: string, message: string): Problem => ({
   severity: 'error',
   path,
@@ -15,7 +14,6 @@ export const error = (path: string, reason: string, message: string): Problem =>
   message,
 });
 
-/** A warning at a field. */
 export const warning = (path: string, reason: string, message: string): Problem => ({
   severity: 'warning',
   path,
@@ -23,16 +21,16 @@ export const warning = (path: string, reason: string, message: string): Problem 
   message,
 });
 
-/** Field path of a member. */
-export function member(path: string, key: PropertyKey): string {
+/** Appends a key or an index to a field path. */
+export function childPath(path: string, key: PropertyKey): string {
   if (typeof key === 'number') return `${path}[${key}]`;
   const name = String(key);
   if (!/^[\w-]+$/.test(name)) return `${path}[${JSON.stringify(name)}]`;
   return path === '' ? name : `${path}.${name}`;
 }
 
-/** A value for a message: short, in JSON. */
-export function show(value: unknown): string {
+/** Formats a value for a message, as truncated JSON or a short description. */
+export function formatFieldValue(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (Array.isArray(value)) return `a list of ${value.length}`;
   if (isObject(value)) return 'an object';
@@ -41,18 +39,17 @@ export function show(value: unknown): string {
 }
 
 /**
- * Refuses what no later check should walk through: more than 64 levels or 200,000 values. Iterative, as the stack is
- * what it protects. Reason `TooComplex`.
+ * Rejects a value with more than 64 levels or 200,000 values (reason `TooComplex`) before other checks traverse it. It
+ * is iterative because its purpose is to prevent stack overflows.
  */
-export function checkBounds(value: unknown, path: string): Problem[] {
+export function checkComplexity(value: unknown, path: string): Problem[] {
   let nodes = 0;
   let level: unknown[] = [value];
   for (let depth = 0; level.length > 0; depth += 1) {
     nodes += level.length;
     if (depth > MAX_DEPTH)
       return [error(path, 'TooComplex', `is nested more than ${MAX_DEPTH} levels deep; flatten it`)];
-    if (nodes > MAX_NODES)
-      return [error(path, 'TooComplex', `holds more than ${MAX_NODES} values; split it`)];
+    if (nodes > MAX_NODES) return [error(path, 'TooComplex', `has more than ${MAX_NODES} values; split it`)];
     level = level.flatMap((item): unknown[] => {
       if (Array.isArray(item)) return item as unknown[];
       return isObject(item) ? Object.values(item) : [];
@@ -61,52 +58,54 @@ export function checkBounds(value: unknown, path: string): Problem[] {
   return [];
 }
 
-/** A checked value, or what is wrong with it. */
+/** A validated value, or its problems. */
 export type Parsed<T> = { ok: true; value: T } | { ok: false; problems: Problem[] };
 
-/** Reads a value by its schema; reason `InvalidField`. */
+/** Validates a value against its schema. Problems have reason `InvalidField`. */
 export function readField<T>(schema: z.ZodType<T>, value: unknown, path: string): Parsed<T> {
-  const bounds = checkBounds(value, path);
+  const bounds = checkComplexity(value, path);
   if (bounds.length > 0) return { ok: false, problems: bounds };
   const result = schema.safeParse(value, { reportInput: true });
   if (result.success) return { ok: true, value: result.data };
   const problems = result.error.issues.slice(0, MAX_PROBLEMS).map((issue) => {
-    const where = issue.path.reduce<string>(member, path);
+    const where = issue.path.reduce<string>(childPath, path);
     return error(where, 'InvalidField', describeIssue(issue, where));
   });
   return { ok: false, problems };
 }
 
-/** The spec of an object of unknown shape. */
+/** Validates the spec of an untyped object. */
 export function readSpec<T>(schema: z.ZodType<T>, object: unknown, kind: string): Parsed<T> {
   if (!isObject(object)) {
     return {
       ok: false,
-      problems: [error('', 'InvalidField', `is ${show(object)}; must be an object of kind ${kind}`)],
+      problems: [
+        error('', 'InvalidField', `is ${formatFieldValue(object)}; must be an object of kind ${kind}`),
+      ],
     };
   }
   return readField(schema, object.spec, 'spec');
 }
 
 function describeIssue(issue: z.core.$ZodIssue, path: string): string {
-  const found = show(issue.input);
+  const found = formatFieldValue(issue.input);
   switch (issue.code) {
     case 'invalid_type':
       return issue.input === undefined
-        ? `is missing; must be ${article(issue.expected)}`
-        : `is ${found}; must be ${article(issue.expected)}`;
+        ? `is missing; must be ${describeType(issue.expected)}`
+        : `is ${found}; must be ${describeType(issue.expected)}`;
     case 'invalid_value':
-      return `is ${found}; allowed are ${issue.values.map(String).join(', ')}`;
+      return `is ${found}; must be one of ${issue.values.map(String).join(', ')}`;
     case 'invalid_format':
       return issue.format === 'regex'
-        ? `is ${found}; ${wordsOf(issue) ?? `must match ${issue.pattern}`}`
+        ? `is ${found}; ${customMessageOf(issue) ?? `must match ${issue.pattern}`}`
         : `is ${found}; must be a ${issue.format}`;
     case 'too_small':
       return sizeMessage(issue, issue.origin, 'at least', issue.minimum);
     case 'too_big':
       return sizeMessage(issue, issue.origin, 'at most', issue.maximum);
     case 'invalid_union':
-      return `is ${found}; ${wordsOf(issue) ?? 'has none of the forms that are allowed here'}`;
+      return `is ${found}; ${customMessageOf(issue) ?? 'does not match any allowed form'}`;
     case 'not_multiple_of':
     case 'unrecognized_keys':
     case 'invalid_key':
@@ -116,8 +115,8 @@ function describeIssue(issue: z.core.$ZodIssue, path: string): string {
   }
 }
 
-/** What a schema says itself about a value that does not fit; the library's own texts all begin alike. */
-const wordsOf = ({ message }: z.core.$ZodIssue): string | undefined =>
+/** Returns the schema's custom message, if it has one. Zod's default messages all start with "Invalid ". */
+const customMessageOf = ({ message }: z.core.$ZodIssue): string | undefined =>
   message.startsWith('Invalid ') ? undefined : message;
 
 function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, limit: number | bigint): string {
@@ -125,24 +124,22 @@ function sizeMessage(issue: z.core.$ZodIssue, origin: string, bound: string, lim
   if (origin === 'array' && Array.isArray(input)) {
     return input.length === 0
       ? `is empty; needs ${bound} ${limit}`
-      : `has ${input.length} entries; allowed are ${bound} ${limit}`;
+      : `has ${input.length} entries; must have ${bound} ${limit}`;
   }
   if (origin === 'string' && typeof input === 'string') {
-    return input === ''
-      ? 'is empty; must not be'
-      : `has ${input.length} characters; allowed are ${bound} ${limit}`;
+    return input === '' ? 'must not be empty' : `has ${input.length} characters; must have ${bound} ${limit}`;
   }
-  return `is ${show(input)}; must be ${bound} ${limit}`;
+  return `is ${formatFieldValue(input)}; must be ${bound} ${limit}`;
 }
 
-const ARTICLES: Record<string, string> = {
-  string: 'text',
-  int: 'a whole number',
+const TYPE_NAMES: Record<string, string> = {
+  string: 'a string',
+  int: 'an integer',
   number: 'a number',
   boolean: 'true or false',
   array: 'a list',
   object: 'an object',
-  record: 'a map of text',
+  record: 'a map of strings',
 };
 
-const article = (type: string): string => ARTICLES[type] ?? type;
+const describeType = (type: string): string => TYPE_NAMES[type] ?? type;

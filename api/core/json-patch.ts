@@ -1,8 +1,8 @@
-/** JSON patches (RFC 6902, RFC 7386) as far as it takes to tell what an override would do. */
+/** Enough of JSON patch (RFC 6902) and JSON merge patch (RFC 7386) to predict the effect of an override. */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from './json.js';
 
-/** Merges a patch into a document: null removes, lists are replaced whole. */
+/** Applies a JSON merge patch: null removes a key, and lists are replaced entirely. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isObject(patch)) return patch;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
@@ -13,35 +13,36 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
   return result;
 }
 
-/** An operation, and the place that it names. */
-export interface PatchPlace {
+/** An operation's index and the path that it refers to. */
+export interface PatchLocation {
   operation: number;
   path: string;
 }
 
 /**
- * What came of a JSON patch: the changed copy and the replaced keys that were not there, or which operation ended it and
- * the document as it was then. Clusternet v0.18 passes over a whole patch that ends with `missing`, and deploys nothing at
- * all after `test` and `index`.
+ * The result of a JSON patch. On success: the patched copy, and the keys that `replace` added because they did not
+ * exist. On failure: the operation that failed and the document at that point. Clusternet v0.18 skips the whole patch
+ * after `missing`, and deploys nothing at all after `test` or `index`.
  */
-export type Patched =
-  | { ok: true; document: unknown; added: PatchPlace[] }
-  | ({ ok: false; why: 'missing' | 'test' | 'index'; document: unknown } & PatchPlace);
+export type JsonPatchResult =
+  | { ok: true; document: unknown; added: PatchLocation[] }
+  | ({ ok: false; why: 'missing' | 'test' | 'index'; document: unknown } & PatchLocation);
 
 type Outcome = 'done' | 'added' | 'missing' | 'test' | 'index';
 
-/** Applies operations in order to a copy. Invalid operations are passed over: they are reported elsewhere. */
-export function applyJsonPatch(document: unknown, operations: readonly unknown[]): Patched {
+/** Applies operations in order to a copy. Invalid operations are skipped, because validation reports them. */
+export function applyJsonPatch(document: unknown, operations: readonly unknown[]): JsonPatchResult {
   const holder = { root: structuredClone(document) };
-  const added: PatchPlace[] = [];
+  const added: PatchLocation[] = [];
   for (const [index, operation] of operations.entries()) {
     if (!isObject(operation) || typeof operation.path !== 'string') continue;
     const { path, from } = operation;
     const outcome = applyOperation(holder, operation, path);
-    const fromThere = outcome === 'missing' && typeof from === 'string' && find(holder, from) === undefined;
-    const place = { operation: index, path: fromThere ? from : path };
-    if (outcome === 'added') added.push(place);
-    else if (outcome !== 'done') return { ok: false, why: outcome, document: holder.root, ...place };
+    const isSourceMissing =
+      outcome === 'missing' && typeof from === 'string' && find(holder, from) === undefined;
+    const location = { operation: index, path: isSourceMissing ? from : path };
+    if (outcome === 'added') added.push(location);
+    else if (outcome !== 'done') return { ok: false, why: outcome, document: holder.root, ...location };
   }
   return { ok: true, document: holder.root, added };
 }
@@ -50,7 +51,7 @@ function applyOperation(holder: Holder, operation: Record<string, unknown>, path
   const { op, value } = operation;
   switch (op) {
     case 'test':
-      if (walk(holder, namesOf(path).slice(0, -1)) === undefined) return 'missing';
+      if (walk(holder, splitPointer(path).slice(0, -1)) === undefined) return 'missing';
       return isDeepStrictEqual(find(holder, path), value) ? 'done' : 'test';
     case 'add':
     case 'replace':
@@ -74,8 +75,8 @@ interface Holder {
   root: unknown;
 }
 
-/** Names on the way to a place, from the holder on. */
-const namesOf = (path: string): string[] => [
+/** Splits a JSON pointer into keys, starting with the holder's `root`. */
+const splitPointer = (path: string): string[] => [
   'root',
   ...path
     .split('/')
@@ -92,8 +93,8 @@ function walk(from: unknown, names: readonly string[]): unknown {
   return at;
 }
 
-/** The longest start of a path that leads to a value in a document, and that value. */
-export function nearest(document: unknown, path: string): { path: string; value: unknown } {
+/** Returns the longest prefix of a path that exists in a document, and the value there. */
+export function findNearestValue(document: unknown, path: string): { path: string; value: unknown } {
   const names = path.split('/').slice(1);
   for (let length = names.length; length > 0; length -= 1) {
     const reached = `/${names.slice(0, length).join('/')}`;
@@ -103,10 +104,10 @@ export function nearest(document: unknown, path: string): { path: string; value:
   return { path: '', value: document };
 }
 
-const find = (holder: Holder, path: string): unknown => walk(holder, namesOf(path));
+const find = (holder: Holder, path: string): unknown => walk(holder, splitPointer(path));
 
 function set(holder: Holder, path: string, value: unknown, how: 'add' | 'replace'): Outcome {
-  const names = namesOf(path);
+  const names = splitPointer(path);
   const last = names.pop() ?? '';
   const parent = walk(holder, names);
   if (Array.isArray(parent)) {
@@ -122,7 +123,7 @@ function set(holder: Holder, path: string, value: unknown, how: 'add' | 'replace
 }
 
 function unset(holder: Holder, path: string): Outcome {
-  const names = namesOf(path);
+  const names = splitPointer(path);
   const last = names.pop() ?? '';
   const parent = walk(holder, names);
   if (Array.isArray(parent)) {

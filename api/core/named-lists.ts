@@ -1,54 +1,53 @@
-/** Lists whose items have names, such as containers, and what is lost of them when they are replaced as a whole. */
+/** Finds lists of named items, such as containers, and what they lose when a patch replaces them entirely. */
 import { isObject } from './json.js';
 
-/** Whether a list holds items that are told apart by name. */
-export const hasNames = (value: unknown): value is Record<string, unknown>[] =>
+/** Whether a value is a non-empty list in which every item has a name. */
+export const isNamedList = (value: unknown): value is Record<string, unknown>[] =>
   Array.isArray(value) && value.length > 0 && value.every(isNamed);
 
 const isNamed = (item: unknown): boolean =>
   isObject(item) && typeof item.name === 'string' && item.name !== '';
 
-/** A list that a JSON merge patch puts in the place of another. */
+/** A list that a JSON merge patch replaces. */
 export interface ReplacedList {
-  /** As a person writes it: `spec.template.spec.containers`. */
+  /** For example, `spec.template.spec.containers`. */
   path: string;
   names: string[];
 }
 
-/** The lists of named items in a JSON merge patch; those within such a list come with it. */
-export function namedLists(patch: unknown, path = ''): ReplacedList[] {
-  if (hasNames(patch)) return [{ path, names: patch.map(({ name }) => String(name)) }];
+/** Finds the outermost lists of named items in a JSON merge patch. */
+export function findNamedLists(patch: unknown, path = ''): ReplacedList[] {
+  if (isNamedList(patch)) return [{ path, names: patch.map(({ name }) => String(name)) }];
   if (!isObject(patch)) return [];
-  return Object.entries(patch).flatMap(([key, value]) => namedLists(value, memberPath(path, key)));
+  return Object.entries(patch).flatMap(([key, value]) => findNamedLists(value, memberPath(path, key)));
 }
 
-/** What a list has lost. */
 export interface LostItems {
   path: string;
-  /** Names of items that are not there any more. */
+  /** Names of the removed items. */
   items: string[];
-  /** Fields that the remaining items have lost, by the items' names. */
+  /** Fields removed from the remaining items, by item name. */
   fields: { item: string; fields: string[] }[];
 }
 
 /**
- * What lists of named items have lost between two states of an object.
+ * Finds what lists of named items lost between two states of an object.
  *
- * @param patch only lists that it writes are looked at
+ * @param patch only the lists that this patch writes are checked
  */
-export function lostItems(patch: unknown, before: unknown, after: unknown, path = ''): LostItems[] {
+export function findLostItems(patch: unknown, before: unknown, after: unknown, path = ''): LostItems[] {
   if (Array.isArray(patch)) {
-    const lost = hasNames(before) ? lossOf(before, after, path) : undefined;
+    const lost = isNamedList(before) ? diffNamedList(before, after, path) : undefined;
     return lost === undefined ? [] : [lost];
   }
   if (!isObject(patch) || !isObject(before)) return [];
   const now = isObject(after) ? after : {};
   return Object.entries(patch).flatMap(([key, value]) =>
-    lostItems(value, before[key], now[key], memberPath(path, key)),
+    findLostItems(value, before[key], now[key], memberPath(path, key)),
   );
 }
 
-function lossOf(
+function diffNamedList(
   before: readonly Record<string, unknown>[],
   after: unknown,
   path: string,
@@ -61,15 +60,15 @@ function lossOf(
   );
   const items = before.filter(({ name }) => !left.has(name)).map(({ name }) => String(name));
   const fields = before.flatMap((item) => {
-    const gone = left.has(item.name) ? lostFields(item, left.get(item.name), '') : [];
+    const gone = left.has(item.name) ? findLostFields(item, left.get(item.name), '') : [];
     return gone.length === 0 ? [] : [{ item: String(item.name), fields: gone }];
   });
   return items.length + fields.length === 0 ? undefined : { path, items, fields };
 }
 
-/** Fields of a value that another one lacks; changed values are no losses. */
-function lostFields(before: unknown, after: unknown, path: string): string[] {
-  if (hasNames(before)) {
+/** Returns the fields of `before` that `after` lacks. A changed value does not count as lost. */
+function findLostFields(before: unknown, after: unknown, path: string): string[] {
+  if (isNamedList(before)) {
     const left = new Map(
       (Array.isArray(after) ? (after as unknown[]) : []).map((item) => [
         isObject(item) ? item.name : undefined,
@@ -78,39 +77,40 @@ function lostFields(before: unknown, after: unknown, path: string): string[] {
     );
     return before.flatMap((item) => {
       const where = `${path}[${String(item.name)}]`;
-      return left.has(item.name) ? lostFields(item, left.get(item.name), where) : [where];
+      return left.has(item.name) ? findLostFields(item, left.get(item.name), where) : [where];
     });
   }
   if (!isObject(before)) return [];
   const now = isObject(after) ? after : {};
   return Object.entries(before).flatMap(([key, value]) => {
     const where = memberPath(path, key);
-    return Object.hasOwn(now, key) ? lostFields(value, now[key], where) : [where];
+    return Object.hasOwn(now, key) ? findLostFields(value, now[key], where) : [where];
   });
 }
 
 const MAX_LISTED = 8;
 
-/** Losses for a message: `spec.template.spec.containers lost item "sidecar", and of "web": env, ports`. */
+/** Formats losses for a message: `spec.template.spec.containers: item "sidecar"; fields of "web": env, ports`. */
 export function describeLosses(losses: readonly LostItems[]): string {
   return losses
     .map(({ path, items, fields }) => {
       const parts = [
         items.length === 0
           ? undefined
-          : `${items.length === 1 ? 'item' : 'items'} ${listed(items.map((name) => JSON.stringify(name)))}`,
-        ...fields.slice(0, MAX_LISTED).map((one) => `of ${JSON.stringify(one.item)}: ${listed(one.fields)}`),
+          : `${items.length === 1 ? 'item' : 'items'} ${formatNames(items.map((name) => JSON.stringify(name)))}`,
+        ...fields
+          .slice(0, MAX_LISTED)
+          .map((one) => `fields of ${JSON.stringify(one.item)}: ${formatNames(one.fields)}`),
       ];
       return `${path}: ${parts.filter((part) => part !== undefined).join('; ')}`;
     })
     .join(', ');
 }
 
-/** How the rest of a list is kept. */
-export const KEEP_THE_REST =
-  'patchType: strategic (for kinds of Kubernetes itself) or operation Apply keep what is not written';
+export const KEEP_OMITTED_ITEMS_HINT =
+  'to keep omitted items, use patchType: strategic (built-in kinds only) or operation Apply';
 
-function listed(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
   return `${names.slice(0, MAX_LISTED).join(', ')}${more}`;
 }

@@ -1,43 +1,43 @@
 import {
-  bounded,
-  boundedEnvironment,
-  celReason,
+  runWithCelTimeout,
+  createCelEnvironment,
+  describeCelError,
   describeValue,
   MAX_CONDITION_LENGTH,
-  whyForbidden,
-  shownCondition,
+  findForbiddenConstruct,
+  quoteCondition,
   toCel,
 } from './cel.js';
 
 const RESERVED = new Set(['object']);
 const ALLOWED =
-  'a CEL condition over object, which is null while there is none, such as object.status.phase == "Ready"';
+  'a CEL condition on object (null if it does not exist), such as object.status.phase == "Ready"';
 
-/** Whether a condition on an object holds; `why` says what keeps it from holding when it could not be judged. */
+/** Whether a condition on an object is true. `why` is the reason if it could not be evaluated. */
 export type ConditionResult = { holds: boolean; why?: string };
 
-/** What is wrong with a condition on an object, for a person; undefined when it can be evaluated. */
+/** Returns a user-facing error for an invalid condition, or undefined if it is valid. */
 export function checkObjectCondition(expression: string): string | undefined {
   const compiled = compile(expression);
   return 'error' in compiled ? compiled.error : undefined;
 }
 
 /**
- * Evaluates a condition on an object. With a field that is not there yet, or a result that is not true, it does not
+ * Evaluates a condition on an object. A missing field or any result other than true means that the condition does not
  * hold.
  *
- * @param object null while it does not exist
+ * @param object null if the object does not exist
  */
-export function judgeObject(expression: string, object: unknown): ConditionResult {
+export function evaluateObjectCondition(expression: string, object: unknown): ConditionResult {
   const compiled = compile(expression);
   if ('error' in compiled) return { holds: false, why: compiled.error };
   const context = { object: toCel(object) };
   try {
-    const value = bounded(() => compiled.evaluate(context));
+    const value = runWithCelTimeout(() => compiled.evaluate(context));
     if (typeof value === 'boolean') return { holds: value };
-    return { holds: false, why: `it gives ${describeValue(value)}; a condition must give true or false` };
+    return { holds: false, why: `it returns ${describeValue(value)}; a condition must return true or false` };
   } catch (error) {
-    return { holds: false, why: celReason(error) };
+    return { holds: false, why: describeCelError(error) };
   }
 }
 
@@ -46,23 +46,23 @@ type Compiled = { evaluate: (context: { object: unknown }) => unknown } | { erro
 function compile(expression: string): Compiled {
   if (expression.length > MAX_CONDITION_LENGTH) {
     return {
-      error: `the condition has ${expression.length} characters; allowed are ${MAX_CONDITION_LENGTH}`,
+      error: `the condition has ${expression.length} characters; the maximum is ${MAX_CONDITION_LENGTH}`,
     };
   }
-  const shown = shownCondition(expression);
+  const quoted = quoteCondition(expression);
   try {
-    const parsed = boundedEnvironment().registerVariable('object', 'dyn').parse(expression);
-    const refused = whyForbidden(parsed.ast, RESERVED);
-    if (refused !== undefined) return { error: `${shown}: ${refused}` };
+    const parsed = createCelEnvironment().registerVariable('object', 'dyn').parse(expression);
+    const forbidden = findForbiddenConstruct(parsed.ast, RESERVED);
+    if (forbidden !== undefined) return { error: `${quoted}: ${forbidden}` };
     const checked = parsed.check();
-    if (!checked.valid) return { error: `${shown}: ${celReason(checked.error)}; write ${ALLOWED}` };
+    if (!checked.valid) return { error: `${quoted}: ${describeCelError(checked.error)}; write ${ALLOWED}` };
     if (checked.type !== 'bool' && checked.type !== 'dyn') {
       return {
-        error: `${shown} gives ${checked.type ?? 'something else'}; a condition must give true or false`,
+        error: `${quoted} returns ${checked.type ?? 'something else'}; a condition must return true or false`,
       };
     }
     return { evaluate: parsed };
   } catch (error) {
-    return { error: `${shown}: ${celReason(error)}; write ${ALLOWED}` };
+    return { error: `${quoted}: ${describeCelError(error)}; write ${ALLOWED}` };
   }
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { faultsIn, shapesIn } from './shape.js';
+import { findShapeMismatches, buildShapes } from './shape.js';
 
 const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
 const SCHEMAS = {
@@ -41,13 +41,13 @@ const SCHEMAS = {
     'x-kubernetes-group-version-kind': [{ group: 'test.example', version: 'v2', kind: 'Thing' }],
   },
 };
-const shape = shapesIn(SCHEMAS, 'test.example/v1').get('Thing') ?? {};
+const shape = buildShapes(SCHEMAS, 'test.example/v1').get('Thing') ?? {};
 const faults = (object: object, isStrategic = false) =>
-  faultsIn(object, shape, { isOpen: (value) => value === 'SAMPLE', isStrategic }).map(
+  findShapeMismatches(object, shape, { isOpen: (value) => value === 'SAMPLE', isStrategic }).map(
     (fault) => `${fault.kind} ${fault.path.join('.')}`,
   );
 
-it('[F7] finds fields that a kind does not have, also in items of lists and in what holds itself', () => {
+it('finds unknown fields, including in list items and recursive schemas', () => {
   expect(
     faults({
       apiVersion: 'x',
@@ -63,7 +63,7 @@ it('[F7] finds fields that a kind does not have, also in items of lists and in w
   ]);
 });
 
-it('[F7] finds values of the wrong type', () => {
+it('finds values of the wrong type', () => {
   expect(
     faults({
       metadata: { labels: { a: 1, b: 'x' } },
@@ -79,7 +79,7 @@ it('[F7] finds values of the wrong type', () => {
   ]);
 });
 
-it('[F7] says nothing where several forms are allowed, of what is open, of nulls, and of values to come', () => {
+it('accepts union types, free-form fields, nulls and values that are not rendered yet', () => {
   expect(
     faults({
       metadata: null,
@@ -89,5 +89,5 @@ it('[F7] says nothing where several forms are allowed, of what is open, of nulls
   ).toEqual([]);
   expect(faults({ spec: { items: [{ $patch: 'delete' }] } }, true)).toEqual([]);
   expect(faults({ spec: { items: [{ $patch: 'delete' }] } })).toHaveLength(1);
-  expect(shapesIn(SCHEMAS, 'v1').size).toBe(0);
+  expect(buildShapes(SCHEMAS, 'v1').size).toBe(0);
 });

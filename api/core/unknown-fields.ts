@@ -1,25 +1,25 @@
 import { z } from 'zod';
-import { member, warning } from './fields.js';
+import { childPath, warning } from './fields.js';
 import { isObject } from './json.js';
 import type { Problem } from './problem.js';
 
 const MAX_PROBLEMS = 100;
 
-/** Schema of a field that is checked more closely than its own schema says; undefined where that counts. */
-export type CloserSchema = (field: string) => z.ZodType | undefined;
+/** Returns a stricter schema for a field, or undefined to use the field's own schema. */
+export type StricterSchemaLookup = (field: string) => z.ZodType | undefined;
 
 /**
- * Fields of a value that its schema does not have. The API server drops them without a word unless the client asks for
- * strict checks, so a misspelt field does nothing: only what is read from files can still hold them. Reason
- * `UnknownField`, warnings, at most 100.
+ * Returns up to 100 `UnknownField` warnings for fields that the schema does not declare. The API server silently prunes
+ * such fields unless the client requests strict validation, so a misspelled field has no effect. Only objects read from
+ * files can still contain them.
  *
- * @param value a checked value, or any other
+ * @param value any value, validated or not
  */
-export function unknownFieldsIn(
+export function findUnknownFields(
   schema: z.ZodType,
   value: unknown,
   path: string,
-  closer: CloserSchema = () => undefined,
+  stricterSchema: StricterSchemaLookup = () => undefined,
 ): Problem[] {
   const problems: Problem[] = [];
   const walk = (within: unknown, found: unknown, at: string): void => {
@@ -28,43 +28,44 @@ export function unknownFieldsIn(
       return walk(within.unwrap(), found, at);
     }
     if (within instanceof z.ZodArray) {
-      if (Array.isArray(found)) found.forEach((item, index) => walk(within.element, item, member(at, index)));
+      if (Array.isArray(found))
+        found.forEach((item, index) => walk(within.element, item, childPath(at, index)));
       return;
     }
     if (!isObject(found)) return;
     if (within instanceof z.ZodRecord) {
-      for (const [key, item] of Object.entries(found)) walk(within.valueType, item, member(at, key));
+      for (const [key, item] of Object.entries(found)) walk(within.valueType, item, childPath(at, key));
     }
     if (!(within instanceof z.ZodObject)) return;
     const { shape } = within;
-    // A catch-all marks a block that is stored as it is.
+    // A catch-all marks a block that is stored without pruning.
     const isOpen = within.def.catchall !== undefined;
     for (const [key, item] of Object.entries(found)) {
-      const where = member(at, key);
-      if (Object.hasOwn(shape, key)) walk(closer(key) ?? shape[key], item, where);
-      else if (!isOpen) problems.push(unknown(where, key, Object.keys(shape)));
+      const where = childPath(at, key);
+      if (Object.hasOwn(shape, key)) walk(stricterSchema(key) ?? shape[key], item, where);
+      else if (!isOpen) problems.push(unknownFieldWarning(where, key, Object.keys(shape)));
     }
   };
   walk(schema, value, path);
   return problems.slice(0, MAX_PROBLEMS);
 }
 
-function unknown(path: string, key: string, fields: readonly string[]): Problem {
+function unknownFieldWarning(path: string, key: string, fields: readonly string[]): Problem {
   const plain = (text: string): string => text.toLowerCase().replace(/[^a-z]/g, '');
   const wanted = plain(key);
   const near = fields.find(
-    (field) => plain(field) === wanted || (wanted.length > 3 && isNear(plain(field), wanted)),
+    (field) => plain(field) === wanted || (wanted.length > 3 && isOneEditApart(plain(field), wanted)),
   );
   const hint = near === undefined ? '' : `; did you mean ${near}?`;
   return warning(
     path,
     'UnknownField',
-    `is no field of this object: kubectl refuses it, and other clients drop it${hint}`,
+    `is an unknown field: kubectl rejects it, and other clients drop it${hint}`,
   );
 }
 
-/** One letter more, less, other, or two swapped. */
-function isNear(a: string, b: string): boolean {
+/** Whether two strings differ by at most one insertion, deletion, substitution or adjacent swap. */
+function isOneEditApart(a: string, b: string): boolean {
   if (Math.abs(a.length - b.length) > 1) return false;
   let at = 0;
   while (at < a.length && a[at] === b[at]) at += 1;

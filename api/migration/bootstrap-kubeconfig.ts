@@ -1,20 +1,22 @@
 import { HUB_KINDS, type HubObject, type ManagedCluster } from './hub-kinds.js';
 
-/** Reads one object of the global hub. */
-type Get = <T>(key: {
+/** Reads one object from the global hub. */
+type GetObject = <T>(key: {
   apiVersion: string;
   kind: string;
   namespace?: string;
   name: string;
 }) => Promise<T | undefined>;
 
-/** Address of a hub's API server. */
-export const urlOf = (hub: ManagedCluster | undefined): string | undefined =>
+export const hubServerUrl = (hub: ManagedCluster | undefined): string | undefined =>
   hub?.spec.managedClusterClientConfigs?.[0]?.url || undefined;
 
-/** The kubeconfig by which klusterlets register with the target (M1.6); undefined until the token is there. */
+/**
+ * Builds the kubeconfig that klusterlets use to register with the target (M1.6). Returns undefined until the token
+ * exists.
+ */
 export async function readBootstrapKubeconfig(
-  get: Get,
+  get: GetObject,
   { to, name }: { to: string; name: string },
 ): Promise<string | undefined> {
   const [hub, account, secret] = await Promise.all([
@@ -22,12 +24,12 @@ export async function readBootstrapKubeconfig(
     get<HubObject>({ ...HUB_KINDS.managedAccount, namespace: to, name }),
     get<HubObject & { data?: Record<string, string> }>({ ...HUB_KINDS.secret, namespace: to, name }),
   ]);
-  // The Secret of an earlier account of this name may still be there, with a token that is void.
-  const isOfAccount =
+  // The Secret of an earlier account with the same name may still exist, and its token is no longer valid.
+  const isOwnedByAccount =
     secret?.metadata.ownerReferences?.some(({ uid }) => uid === account?.metadata.uid) === true;
   const { token, 'ca.crt': ca } = secret?.data ?? {};
-  const server = urlOf(hub);
-  if (!isOfAccount || !token || server === undefined) return undefined;
+  const server = hubServerUrl(hub);
+  if (!isOwnedByAccount || !token || server === undefined) return undefined;
   return JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',

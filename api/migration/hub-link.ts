@@ -1,19 +1,25 @@
-/** How the global hub reaches the agent of a hub, as annotations of the hub's ManagedCluster say (M8.5, M9.3). */
+/** How the global hub reaches a hub's agent, as configured by annotations on the hub's ManagedCluster (M8.5, M9.3). */
 import type { HubObject } from './hub-kinds.js';
 import { HUB_ANNOTATIONS } from './names.js';
 
-/** `native`: tasks of Temporal. The others carry CloudEvents. */
+/** `native` uses Temporal tasks. The other transports carry CloudEvents. */
 export const TRANSPORTS = ['native', 'kafka', 'http'] as const;
-/** Layouts of CloudEvents: that of Global Hub today, and an earlier one. */
+/**
+ * CloudEvent layouts: the one that Global Hub uses today, and an earlier one (`seed`, which users write as
+ * `directional`).
+ */
 export const EVENT_PROTOCOLS = ['current', 'seed'] as const;
-/** One of {@link EVENT_PROTOCOLS}. */
 export type EventProtocol = (typeof EVENT_PROTOCOLS)[number];
 
 /** Values that the protocol annotation accepts. `directional` is stored and signed as its older name, `seed`. */
 export const PROTOCOL_NAMES = [...EVENT_PROTOCOLS, 'directional'] as const;
 
-/** The annotations with their defaults. They are checked in Validating. */
-export function linkOf(hub: HubObject | undefined): { transport: string; protocol: string; key: string } {
+/** Reads the link annotations and applies their defaults. The Validating stage checks the values. */
+export function readHubLink(hub: HubObject | undefined): {
+  transport: string;
+  protocol: string;
+  key: string;
+} {
   const annotations = hub?.metadata.annotations ?? {};
   return {
     transport: annotations[HUB_ANNOTATIONS.transport] ?? 'native',
@@ -22,17 +28,17 @@ export function linkOf(hub: HubObject | undefined): { transport: string; protoco
   };
 }
 
-/** What a voucher says about the agents of two hubs. */
-export interface Links {
-  /** The trusted keys; empty where a hub has none. */
+/** The part of a signed token that describes the agents of both hubs. */
+export interface HubLinks {
+  /** The trusted keys. A key is empty if the hub has none. */
   keys: { source: string; target: string };
-  /** Absent: the agents are native. */
+  /** Absent if the agents use the native transport. */
   events?: { transport: 'kafka' | 'http'; source: EventProtocol; target: EventProtocol };
 }
 
-/** Reads that from both hubs. */
-export function linksOf(hubs: readonly (HubObject | undefined)[]): Links {
-  const [source, target] = [linkOf(hubs[0]), linkOf(hubs[1])];
+/** Reads the links of the source and the target, in that order. */
+export function readHubLinks(hubs: readonly (HubObject | undefined)[]): HubLinks {
+  const [source, target] = [readHubLink(hubs[0]), readHubLink(hubs[1])];
   const keys = { source: source.key, target: target.key };
   const { transport } = source;
   if (transport !== 'kafka' && transport !== 'http') return { keys };

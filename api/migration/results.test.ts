@@ -1,19 +1,19 @@
 import { expect, it } from 'vitest';
-import { readResults, withResults } from './results.js';
+import { parseClusterResults, mergeClusterResults } from './results.js';
 
-it('no later write drops a cluster or a result (restart fault 2) [M1.7]', () => {
-  const begun = { a: { result: 'Pending' }, b: { result: 'Pending' }, c: { result: 'Pending' } } as const;
-  const data = withResults(withResults(undefined, begun), {
+it('a later write never drops a cluster or a result (restart fault 2) [M1.7]', () => {
+  const initial = { a: { result: 'Pending' }, b: { result: 'Pending' }, c: { result: 'Pending' } } as const;
+  const data = mergeClusterResults(mergeClusterResults(undefined, initial), {
     a: { result: 'CleanupPending' },
     b: { result: 'RolledBack' },
   });
-  expect(withResults(data, begun)).toMatchObject({
+  expect(mergeClusterResults(data, initial)).toMatchObject({
     'all-clusters': '["a","b","c"]',
     success: '["a"]',
     failure: '["b"]',
   });
 });
 
-it.each(['', '[]', '{"a":null}', '{"a":{"result":"Gone"}}'])('%j holds no results', (clusters) => {
-  expect(readResults({ clusters })).toEqual({});
+it.each(['', '[]', '{"a":null}', '{"a":{"result":"Gone"}}'])('reads no results from %j', (clusters) => {
+  expect(parseClusterResults({ clusters })).toEqual({});
 });

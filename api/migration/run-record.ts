@@ -1,24 +1,25 @@
 /**
- * Which run works for a migration (M1.2). The schema has no field for that, so the record is the message of a condition: there
- * it changes in one write with the phase, and those who may only edit the object cannot touch it. Annotations repeat it.
+ * Records which run executes a migration (M1.2). The schema has no field for this, so the record is stored in a
+ * condition's message. There it is updated atomically with the phase, and users who can edit only the object, not its
+ * status, cannot change it. Annotations hold a copy.
  */
 import { ANNOTATIONS } from '../core/group.js';
 import { MIGRATION_ANNOTATIONS } from './names.js';
 import type { Migration, MigrationCondition } from './schema.js';
-import type { EndPhase } from './stages.js';
-import type { Operation } from './voucher.js';
+import type { MigrationEndPhase } from './stages.js';
+import type { MigrationOperation } from './signed-token.js';
 
 /** The run of one epoch. */
-export interface RunRecord {
-  /** Of the migration that it was written for: a restored copy has another one. */
+export interface MigrationRunRecord {
+  /** UID of the migration that the record was written for. A restored copy has a different UID. */
   uid: string;
   epoch: number;
-  operation: Operation;
+  operation: MigrationOperation;
   from: string;
   to: string;
-  /** The phase that a further epoch returns to. */
-  endsIn?: EndPhase;
-  /** Absent until the start is confirmed; likewise the two ids of its Temporal. */
+  /** The phase that the migration returns to when a later epoch ends. */
+  endsIn?: MigrationEndPhase;
+  /** Absent until the start is confirmed, as are the Temporal cluster and namespace IDs. */
   runId?: string;
   clusterId?: string;
   namespaceId?: string;
@@ -35,39 +36,45 @@ export const RECORD_ANNOTATIONS = [
   MIGRATION_ANNOTATIONS.epoch,
 ] as const;
 
-/** A condition of a migration. */
-export const conditionOf = (
+export const findMigrationCondition = (
   { status }: Pick<Migration, 'status'>,
   type: string,
 ): MigrationCondition | undefined => status?.conditions?.find((condition) => condition.type === type);
 
-/** The condition that keeps a record. */
-export function recordCondition({
+/** Builds the condition that stores a record. */
+export function buildRunRecordCondition({
   operation,
   ...fields
-}: RunRecord): Pick<MigrationCondition, 'type' | 'status' | 'reason' | 'message'> {
+}: MigrationRunRecord): Pick<MigrationCondition, 'type' | 'status' | 'reason' | 'message'> {
   const pairs = Object.entries(fields).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key}=${value}`],
   );
   return { type: TYPE, status: 'True', reason: operation, message: pairs.join(' ') };
 }
 
-/** The record of a migration; undefined before its start, and in a copy of another one. */
-export function recordOf(migration: Migration): RunRecord | undefined {
-  const condition = conditionOf(migration, TYPE);
-  if (condition === undefined) return repeatedRecord(migration);
+/**
+ * Reads a migration's run record. Returns undefined before the migration starts, and for a copy of another migration.
+ */
+export function readMigrationRunRecord(migration: Migration): MigrationRunRecord | undefined {
+  const condition = findMigrationCondition(migration, TYPE);
+  if (condition === undefined) return readRecordFromAnnotations(migration);
   const fields = Object.fromEntries(
     condition.message.split(' ').map((pair) => pair.split('=') as [string, string]),
   );
-  const record = { ...fields, epoch: Number(fields.epoch), operation: condition.reason } as RunRecord;
+  const record = {
+    ...fields,
+    epoch: Number(fields.epoch),
+    operation: condition.reason,
+  } as MigrationRunRecord;
   return record.uid === migration.metadata.uid && record.epoch >= 1 ? record : undefined;
 }
 
 /**
- * The record from its annotations, where somebody has erased the condition. They count only past Pending, so that those who cannot
- * write status cannot make a migration live. The operation matters only for a start, which is over: it is inferred.
+ * Recovers the record from annotations if the condition was removed. The annotations count only after Pending, so that
+ * users who cannot write status cannot make a migration appear to be running. The operation is inferred, because it
+ * matters only for starting the run, which has already happened.
  */
-function repeatedRecord({ metadata, spec, status }: Migration): RunRecord | undefined {
+function readRecordFromAnnotations({ metadata, spec, status }: Migration): MigrationRunRecord | undefined {
   const { uid, annotations = {} } = metadata;
   const phase = status?.phase ?? 'Pending';
   if (phase === 'Pending' || uid === undefined || annotations[ANNOTATIONS.stamp] !== uid) return undefined;
@@ -77,7 +84,7 @@ function repeatedRecord({ metadata, spec, status }: Migration): RunRecord | unde
   const [clusterId, namespaceId] = (annotations[MIGRATION_ANNOTATIONS.temporal] ?? '')
     .split('/')
     .map((id) => id || undefined);
-  // Global Hub's own definition lets an object in without a spec.
+  // Global Hub's own CRD admits objects without a spec.
   const { from, to } = { ...spec };
   return {
     uid,

@@ -1,7 +1,7 @@
-/** Phases, their conditions, and what can become of one cluster (M1.4, M1.5, M1.7). */
+/** Migration phases, their conditions, and per-cluster results (M1.4, M1.5, M1.7). */
 
-/** In the order in which a migration passes them. */
-export const PHASES = [
+/** In the order in which a migration passes through them. */
+export const MIGRATION_PHASES = [
   'Pending',
   'Validating',
   'Initializing',
@@ -12,15 +12,13 @@ export const PHASES = [
   'Completed',
   'Failed',
 ] as const;
-/** One of {@link PHASES}. */
-export type Phase = (typeof PHASES)[number];
-/** A phase in which a migration is over. */
-export type EndPhase = 'Completed' | 'Failed';
-/** A phase with work, and with a condition of its own. */
-export type Stage = Exclude<Phase, EndPhase>;
+export type MigrationPhase = (typeof MIGRATION_PHASES)[number];
+export type MigrationEndPhase = 'Completed' | 'Failed';
+/** A phase that does work and has its own condition. */
+export type MigrationStage = Exclude<MigrationPhase, MigrationEndPhase>;
 
-/** The condition of each stage, and its reason when it is True. */
-export const STAGES = {
+/** Each stage's condition type, and the reason that the condition has when it is True. */
+export const MIGRATION_STAGES = {
   Pending: { type: 'MigrationStarted', done: 'InstanceStarted' },
   Validating: { type: 'ResourceValidated', done: 'ResourceValidated' },
   Initializing: { type: 'ResourceInitialized', done: 'ResourceInitialized' },
@@ -28,13 +26,12 @@ export const STAGES = {
   Registering: { type: 'ClusterRegistered', done: 'ClusterRegistered' },
   Rollbacking: { type: 'ResourceRolledBack', done: 'ResourceRolledBack' },
   Cleaning: { type: 'ResourceCleaned', done: 'ResourceCleaned' },
-} as const satisfies Record<Stage, { type: string; done: string }>;
+} as const satisfies Record<MigrationStage, { type: string; done: string }>;
 
-/** Whether a migration is over. */
-export const isEndPhase = (phase: string | undefined): phase is EndPhase =>
+export const isMigrationEndPhase = (phase: string | undefined): phase is MigrationEndPhase =>
   phase === 'Completed' || phase === 'Failed';
 
-/** Why Validating says no. Of several, the first in this list is shown (M3.1). */
+/** Reasons for Validating to fail. If several apply, the first in this list is reported (M3.1). */
 export const VALIDATION_REASONS = [
   'ResourceInvalid',
   'HubClusterInvalid',
@@ -42,17 +39,16 @@ export const VALIDATION_REASONS = [
   'ClusterConflict',
   'ClusterValidateFailed',
 ] as const;
-/** One of {@link VALIDATION_REASONS}. */
 export type ValidationReason = (typeof VALIDATION_REASONS)[number];
 
-/** Why a stage, a step or a cluster has failed. */
-export interface Failure {
+/** Why a stage, a step or a cluster failed. */
+export interface MigrationFailure {
   reason: ValidationReason | 'Error' | 'Timeout' | 'Cancelled';
   message: string;
 }
 
-/** What has become of a cluster. */
-export const RESULTS = [
+/** The possible outcomes for a cluster. */
+export const CLUSTER_OUTCOMES = [
   'Pending',
   'Migrated',
   'CleanupPending',
@@ -61,33 +57,32 @@ export const RESULTS = [
   'Untouched',
   'Deleted',
 ] as const;
-/** One of {@link RESULTS}. */
-export type Result = (typeof RESULTS)[number];
+export type ClusterOutcome = (typeof CLUSTER_OUTCOMES)[number];
 
-/** One cluster in the result ConfigMap. */
+/** One cluster's entry in the result ConfigMap. */
 export interface ClusterResult {
-  result: Result;
-  stage?: Stage;
+  result: ClusterOutcome;
+  stage?: MigrationStage;
   reason?: string;
   message?: string;
 }
 
-/** Results by the name of the cluster. */
+/** Results by cluster name. */
 export type ClusterResults = Record<string, ClusterResult>;
 
 /** Whether the cluster is on the target. */
 export const hasMoved = ({ result }: ClusterResult): boolean =>
   result === 'Migrated' || result === 'CleanupPending';
-/** Whether work is left for the cluster. */
-export const isPending = ({ result }: ClusterResult): boolean => result.endsWith('Pending');
+export const hasPendingWork = ({ result }: ClusterResult): boolean => result.endsWith('Pending');
 
-/** Names of the clusters that a test holds for. */
-export const namesWhere = (results: ClusterResults, test: (result: ClusterResult) => boolean): string[] =>
-  Object.entries(results).flatMap(([name, result]) => (test(result) ? [name] : []));
+export const clusterNamesWhere = (
+  results: ClusterResults,
+  test: (result: ClusterResult) => boolean,
+): string[] => Object.entries(results).flatMap(([name, result]) => (test(result) ? [name] : []));
 
 const MAX_NAMED = 5;
 
-/** The first five of a list, and how many more there are. */
-export const firstFive = (items: readonly string[], separator = ', '): string =>
+/** Joins the first five items and appends a count of the rest. */
+export const formatFirstFive = (items: readonly string[], separator = ', '): string =>
   items.slice(0, MAX_NAMED).join(separator) +
   (items.length > MAX_NAMED ? `${separator}and ${items.length - MAX_NAMED} more` : '');

@@ -1,17 +1,20 @@
-/** Whether what a VRG looks after is protected: the original's checks in their order (P10.5). Pure: bridge and activities agree on it. */
-import { listOf } from './managed-objects.js';
+/**
+ * Evaluates whether a VRG's application is protected, using Ramen's checks in Ramen's order (P10.5). Pure, so that the
+ * bridge and activities agree.
+ */
+import { objectsInList } from './managed-objects.js';
 import type { RamenCondition, VolumeReplicationGroup } from './types.js';
 
-/** What condition Protected says of a VRG. */
-export interface Protection {
+/** The Protected condition derived from a VRG. */
+export interface VrgProtection {
   ok: boolean;
   reason: 'Protected' | 'Progressing' | 'Error' | 'Unknown';
-  /** Of the first check that fails. */
+  /** The message of the first failing check. */
   message: string;
 }
 
-/** Reasons of a condition that tell of a fault, not of work under way. */
-const FAULTS = new Set([
+/** Condition reasons that indicate an error rather than work in progress. */
+const ERROR_REASONS = new Set([
   'Error',
   'UnknownError',
   'UploadError',
@@ -23,32 +26,36 @@ const FAULTS = new Set([
 ]);
 
 /**
- * Goes through the checks; the first one that fails gives reason and message.
+ * Runs the checks in order. The first failure supplies the reason and message.
  *
- * @param options.isAsync whether volumes are replicated at an interval (Regional): then a time of a group sync is awaited
+ * @param options.isAsync whether volumes are replicated on a schedule (Regional DR), in which case a group sync time is
+ *   required
  */
-export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync: boolean }): Protection {
+export function evaluateVrgProtection(
+  vrg: VolumeReplicationGroup,
+  { isAsync }: { isAsync: boolean },
+): VrgProtection {
   const { metadata, spec, status } = vrg;
   if (status === undefined) return waiting('the VRG has no status yet');
-  const conditions = listOf(status.conditions);
-  const check = (type: string, isNeeded = true): Protection | undefined => {
+  const conditions = objectsInList(status.conditions);
+  const check = (type: string, isNeeded = true): VrgProtection | undefined => {
     const found = conditions.find((condition) => condition.type === type);
-    if (found === undefined) return isNeeded ? waiting(`the VRG does not say ${type} yet`) : undefined;
+    if (found === undefined) return isNeeded ? waiting(`the VRG has no ${type} condition yet`) : undefined;
     if (found.observedGeneration !== undefined && found.observedGeneration !== metadata.generation)
-      return waiting(`${type} is of generation ${found.observedGeneration}`);
+      return waiting(`${type} is for generation ${found.observedGeneration}`);
     return found.status === 'True' ? undefined : failing(found);
   };
   const isPrimary = status.state === 'Primary';
   return (
     check('HooksReady', false) ??
     check('ClusterDataReady') ??
-    // A primary's data must be there; a secondary's must be a copy.
+    // A primary's data must be ready; a secondary's must be replicated.
     check(isPrimary ? 'DataReady' : 'DataProtected') ??
     check('DestinationInfoAvailable', false) ??
     check('NoClusterDataConflict', false) ??
-    atGeneration(vrg) ??
+    checkObservedState(vrg) ??
     (spec.replicationState === 'primary' && isAsync && hasVolumes(vrg) && !status.lastGroupSyncTime
-      ? waiting('no group of volumes has been synchronized yet')
+      ? waiting('no volume group has been synchronized yet')
       : undefined) ??
     (isPrimary ? check('ClusterDataProtected') : undefined) ?? {
       ok: true,
@@ -58,21 +65,21 @@ export function protectedOf(vrg: VolumeReplicationGroup, { isAsync }: { isAsync:
   );
 }
 
-const waiting = (message: string): Protection => ({ ok: false, reason: 'Progressing', message });
+const waiting = (message: string): VrgProtection => ({ ok: false, reason: 'Progressing', message });
 
-function failing({ type, reason, message, status }: RamenCondition): Protection {
+function failing({ type, reason, message, status }: RamenCondition): VrgProtection {
   const text = `${type}: ${message === undefined || message === '' ? reason : message}`;
-  if (FAULTS.has(reason)) return { ok: false, reason: 'Error', message: text };
+  if (ERROR_REASONS.has(reason)) return { ok: false, reason: 'Error', message: text };
   return { ok: false, reason: status === 'Unknown' ? 'Unknown' : 'Progressing', message: text };
 }
 
-function atGeneration({ metadata, spec, status }: VolumeReplicationGroup): Protection | undefined {
+function checkObservedState({ metadata, spec, status }: VolumeReplicationGroup): VrgProtection | undefined {
   if (status?.observedGeneration !== metadata.generation)
-    return waiting('the VRG has not looked at its newest spec yet');
-  const awaited = spec.replicationState === 'primary' ? 'Primary' : 'Secondary';
-  return status?.state === awaited
+    return waiting('the VRG has not observed its latest spec yet');
+  const expected = spec.replicationState === 'primary' ? 'Primary' : 'Secondary';
+  return status?.state === expected
     ? undefined
-    : waiting(`the VRG is ${status?.state ?? 'in no state yet'}, not ${awaited}`);
+    : waiting(`the VRG is ${status?.state ?? 'in no state yet'}, not ${expected}`);
 }
 
 const hasVolumes = ({ status }: VolumeReplicationGroup): boolean =>

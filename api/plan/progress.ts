@@ -9,7 +9,7 @@ import type {
   WorkflowExecutionStatus,
 } from './types.js';
 
-/** The status of a stage that has not begun. Absent lists are left out, so that idle stages stay small. */
+/** The status of a stage that has not started. Empty fields are omitted to keep idle stages small. */
 export function pendingStage(stage: StageInput): StageStatus {
   return {
     name: stage.name,
@@ -34,8 +34,8 @@ function pendingWorkflow(workflow: WorkflowInput): WorkflowExecutionStatus {
   };
 }
 
-/** A stage as it was before it began: what names and orders it stays. */
-export function pendingAgain(stage: StageStatus): StageStatus {
+/** Resets a stage's status to Pending, keeping only the fields that name and order its items. */
+export function resetStageStatus(stage: StageStatus): StageStatus {
   const { name, parallel, dependsOn, workflowExecutions } = stage;
   return {
     name,
@@ -60,7 +60,10 @@ export function pendingAgain(stage: StageStatus): StageStatus {
   };
 }
 
-/** `2/5 actions completed`: actions that have ended, however they ended (in the original: WorkflowExecutionStatus). */
+/**
+ * Formats progress as `2/5 actions completed`, counting every finished action regardless of its result
+ * (bcs-drplan-controller: WorkflowExecutionStatus).
+ */
 export function progressOf(actions: readonly ActionStatus[], total = actions.length): string {
   return `${actions.filter((action) => isTerminalItem(action.phase)).length}/${total} actions completed`;
 }
@@ -69,7 +72,7 @@ export function progressOf(actions: readonly ActionStatus[], total = actions.len
  * Counters of a run. Every stage and workflow is counted in exactly one of completed, running, pending, failed and
  * skipped, so the counters always add up to the totals (S5.22).
  */
-export function summarize(stages: readonly StageStatus[]): ExecutionSummary {
+export function summarizeStages(stages: readonly StageStatus[]): ExecutionSummary {
   const summary: ExecutionSummary = {
     totalStages: 0,
     completedStages: 0,
@@ -88,10 +91,10 @@ export function summarize(stages: readonly StageStatus[]): ExecutionSummary {
   let actions = 0;
   for (const stage of stages) {
     summary.totalStages += 1;
-    summary[`${bucket(stage.phase)}Stages`] += 1;
+    summary[`${counterPrefix(stage.phase)}Stages`] += 1;
     for (const workflow of stage.workflowExecutions ?? []) {
       summary.totalWorkflows += 1;
-      summary[`${bucket(workflow.phase)}Workflows`] += 1;
+      summary[`${counterPrefix(workflow.phase)}Workflows`] += 1;
       for (const action of workflow.actionStatuses ?? []) {
         actions += 1;
         if (isTerminalItem(action.phase)) ended += 1;
@@ -102,7 +105,7 @@ export function summarize(stages: readonly StageStatus[]): ExecutionSummary {
   return summary;
 }
 
-function bucket(phase: string): 'completed' | 'running' | 'failed' | 'skipped' | 'pending' {
+function counterPrefix(phase: string): 'completed' | 'running' | 'failed' | 'skipped' | 'pending' {
   switch (phase) {
     case 'Succeeded':
       return 'completed';
@@ -117,35 +120,35 @@ function bucket(phase: string): 'completed' | 'running' | 'failed' | 'skipped' |
   }
 }
 
-/** Why unfinished items are closed, and how. */
-export interface Closing {
+/** The time, reasons and messages with which unfinished items are closed. */
+export interface StageClosing {
   /** RFC 3339 */
   at: string;
-  /** Reason and message of an item that was running: it becomes Failed. */
+  /** Reason and message for a running item, which becomes Failed. */
   running: { reason: string; message: string };
-  /** Reason and message of an item that had not begun: it becomes Skipped. */
+  /** Reason and message for an item that has not started, which becomes Skipped. */
   pending: { reason: string; message: string };
 }
 
 /**
- * Brings every item of a stage into a terminal phase with a completion time, leaving what has ended as it is. Used where
- * a run ends without the stage's own last word.
+ * Moves every unfinished item of a stage to a terminal phase and sets completion times. Used when a run ends before the
+ * stage has reported its final status.
  */
-export function closeStage(stage: StageStatus, closing: Closing): StageStatus {
-  return close(
+export function closeStage(stage: StageStatus, closing: StageClosing): StageStatus {
+  return closeItem(
     {
       ...stage,
       workflowExecutions: stage.workflowExecutions?.map((workflow) =>
-        close(
+        closeItem(
           {
             ...workflow,
             currentAction: undefined,
             actionStatuses: workflow.actionStatuses?.map((action) =>
-              close(
+              closeItem(
                 {
                   ...action,
                   ...(action.clusterStatuses !== undefined && {
-                    clusterStatuses: action.clusterStatuses.map((cluster) => close(cluster, closing)),
+                    clusterStatuses: action.clusterStatuses.map((cluster) => closeItem(cluster, closing)),
                   }),
                 },
                 closing,
@@ -160,11 +163,11 @@ export function closeStage(stage: StageStatus, closing: Closing): StageStatus {
   );
 }
 
-function close<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus>(
+function closeItem<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus>(
   item: T,
-  closing: Closing,
+  closing: StageClosing,
 ): T {
-  // An item that a revert leaves alone is Skipped from the start, when there is no time to set yet.
+  // An item that a revert does not touch starts out as Skipped, so it has no completion time yet.
   if (isTerminalItem(item.phase)) {
     return item.completionTime === undefined ? { ...item, completionTime: closing.at } : item;
   }
@@ -178,10 +181,10 @@ function close<T extends ActionStatus | ClusterActionStatus | WorkflowExecutionS
     completionTime: closing.at,
     ...(running &&
       item.startTime !== undefined &&
-      'duration' in item && { duration: between(item.startTime, closing.at) }),
+      'duration' in item && { duration: formatElapsed(item.startTime, closing.at) }),
   };
 }
 
-/** Time between two moments, as people read it. */
-export const between = (start: string, end: string): string =>
+/** Formats the time between two timestamps as a human-readable duration. */
+export const formatElapsed = (start: string, end: string): string =>
   formatDuration(Date.parse(end) - Date.parse(start));

@@ -3,16 +3,18 @@ import type { Problem } from '../core/problem.js';
 import type { Definition, Violation } from './definition.js';
 import type { Resource } from './kind.js';
 
-/** A violation as admission and conditions report it. */
-export const problemOf = ({ path, message, reason = 'Invalid' }: Violation): Problem => ({
+/** Converts a violation to the form that admission responses and conditions use. */
+export const violationToProblem = ({ path, message, reason = 'Invalid' }: Violation): Problem => ({
   severity: 'error',
   path,
   reason,
   message,
 });
 
-/** The spec of an object with its defaults, and what is wrong with it. Admission and the worker both go by this. */
-export function checkedSpec(
+/**
+ * Returns an object's spec with defaults applied, and its validation errors. Both admission and the worker use this.
+ */
+export function parseFlowSpec(
   { kind, admission }: Definition,
   object: Resource & { spec?: unknown },
 ): { spec: unknown; problems: Problem[] } {
@@ -23,5 +25,5 @@ export function checkedSpec(
       problems: read.problems.map((problem) => ({ ...problem, reason: 'Invalid' })),
     };
   const spec = admission?.defaults?.(read.value, object.metadata) ?? read.value;
-  return { spec, problems: (admission?.validate?.(spec, object.metadata) ?? []).map(problemOf) };
+  return { spec, problems: (admission?.validate?.(spec, object.metadata) ?? []).map(violationToProblem) };
 }

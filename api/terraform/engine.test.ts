@@ -14,7 +14,7 @@ const found = [
   engine('terraform', '1.11.4', '/second'),
 ];
 
-describe('the engine of a workspace [T2.4]', () => {
+describe('engine selection for a workspace [T2.4]', () => {
   it.each([
     ['terraform', 'latest', '/terraform-1.11.4'],
     ['terraform', '1.9.8', '/terraform-1.9.8'],
@@ -24,14 +24,15 @@ describe('the engine of a workspace [T2.4]', () => {
     expect(chooseEngine(found, { name, version })).toMatchObject({ engine: { path } });
   });
 
-  it('is not found where none fits, and then it is said what there is', () => {
+  it('fails if no engine matches, and lists the available engines', () => {
     expect(chooseEngine(found.slice(0, 1), { name: 'terraform', version: '1.9' })).toEqual({
       reason: 'EngineNotFound',
       message:
-        'no terraform 1.9 from 1.1.0 on in DROVER_ENGINES or on the PATH; found: terraform 1.9.8 (/terraform-1.9.8)',
+        'cannot find terraform 1.9 (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: terraform 1.9.8 (/terraform-1.9.8)',
     });
     expect(chooseEngine([], { name: 'opentofu', version: 'latest' })).toMatchObject({
-      message: 'no opentofu from 1.1.0 on in DROVER_ENGINES or on the PATH; found: no engine',
+      message:
+        'cannot find opentofu (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: no engine',
     });
     expect(
       chooseEngine([engine('terraform', '1.0.11')], { name: 'terraform', version: 'latest' }),
@@ -39,7 +40,7 @@ describe('the engine of a workspace [T2.4]', () => {
   });
 });
 
-it('versions are in order', () => {
+it('sorts engine versions', () => {
   const inOrder = ['0.15.5', '1.0.0', '1.2.0-alpha', '1.2.0-rc2', '1.2.0-rc10', '1.2.0', '1.10.0'];
   expect([...inOrder].reverse().sort(compareEngineVersions)).toEqual(inOrder);
 });

@@ -1,29 +1,28 @@
 /**
- * Values at known places of a JSON document that is read as a stream. A state or a plan of 256 MiB is never held as a
- * whole, and never written anew: numbers that JavaScript cannot hold stay what they are (T8.5).
+ * Extracts the values at known paths from a streamed JSON document. A 256 MiB state or plan is never held in memory or
+ * serialized again, so numbers that JavaScript cannot represent stay intact (T8.5).
  */
 import { createJsonReader, type JsonReader } from './json-tokens.js';
 
 /**
- * Keys from the root to a value; `[]` is any element of a list, `{}` any field of an object.
+ * The keys from the root to a value. `[]` matches any array element, and `{}` matches any object field.
  *
  * @example ['resources', '[]', 'type']
  */
-export type JsonPlace = readonly string[];
+export type JsonPathPattern = readonly string[];
 
-/** A value that was found. */
 export interface FoundValue<Name extends string> {
   name: Name;
-  /** The index or key that stood for each `[]` and `{}`. */
+  /** The index or key that matched each `[]` and `{}`. */
   at: readonly (number | string)[];
-  /** Its first byte, and the one after its last. */
+  /** The byte offset of the value. `end` is exclusive. */
   start: number;
   end: number;
-  /** JSON of a text, number, boolean or null; undefined of a list or an object. */
+  /** The JSON text of a string, number, boolean or null. Undefined for an array or object. */
   text: string | undefined;
 }
 
-/** Where places branch. */
+/** A node in the tree of paths. */
 interface Branch {
   fields: Map<string, Branch>;
   element?: Branch;
@@ -31,35 +30,35 @@ interface Branch {
   names: string[];
 }
 
-interface Open {
+interface OpenValue {
   kind: 'list' | 'object' | 'scalar';
   start: number;
   here: readonly Branch[];
-  /** Of what is read inside it now. */
+  /** The key or index of the child that is being read. */
   key: number | string;
 }
 
 /**
- * A reader that tells of the values at some places, each when it has ended. A key that stands twice in an object is told
- * of twice.
+ * Creates a reader that reports each value at the given paths when the value ends. A duplicate key in an object is
+ * reported twice.
  */
-export function createPlaceReader<Name extends string>(
-  places: Readonly<Record<Name, JsonPlace>>,
+export function createJsonPathReader<Name extends string>(
+  paths: Readonly<Record<Name, JsonPathPattern>>,
   onValue: (found: FoundValue<Name>) => void,
 ): JsonReader {
-  const root = [branchesOf(places)];
-  const open: Open[] = [];
+  const root = [buildPathTree(paths)];
+  const open: OpenValue[] = [];
   return createJsonReader({
     valueBegins(kind, start) {
       const parent = open.at(-1);
-      const here = parent === undefined ? root : inside(parent);
+      const here = parent === undefined ? root : childBranches(parent);
       open.push({ kind, start, here, key: kind === 'list' ? -1 : '' });
       return kind === 'scalar' && here.some(({ names }) => names.length > 0);
     },
     valueEnds(end, text) {
       const { here, start } = open.pop()!;
       for (const { names } of here) {
-        for (const name of names as Name[]) onValue({ name, at: passed(places[name]), start, end, text });
+        for (const name of names as Name[]) onValue({ name, at: matchedKeys(paths[name]), start, end, text });
       }
     },
     wantsKeys: () =>
@@ -69,14 +68,14 @@ export function createPlaceReader<Name extends string>(
     },
   });
 
-  /** What stood for the marks of a place, now that the value at it has ended. */
-  function passed(place: JsonPlace): (number | string)[] {
-    return place.flatMap((key, depth) => (key === '[]' || key === '{}' ? [open[depth]!.key] : []));
+  /** Returns the keys that matched a path's wildcards. Call it when the value at the path has ended. */
+  function matchedKeys(path: JsonPathPattern): (number | string)[] {
+    return path.flatMap((key, depth) => (key === '[]' || key === '{}' ? [open[depth]!.key] : []));
   }
 }
 
-/** The branches of the value that begins inside another. */
-function inside(parent: Open): readonly Branch[] {
+/** Returns the branches that match the next child of `parent`. */
+function childBranches(parent: OpenValue): readonly Branch[] {
   if (parent.here.length === 0) return parent.here;
   if (parent.kind === 'list') {
     parent.key = Number(parent.key) + 1;
@@ -86,11 +85,11 @@ function inside(parent: Open): readonly Branch[] {
   return parent.here.flatMap(({ fields, anyField }) => [fields.get(key) ?? [], anyField ?? []].flat());
 }
 
-function branchesOf(places: Readonly<Record<string, JsonPlace>>): Branch {
+function buildPathTree(paths: Readonly<Record<string, JsonPathPattern>>): Branch {
   const root: Branch = { fields: new Map(), names: [] };
-  for (const [name, place] of Object.entries(places)) {
+  for (const [name, path] of Object.entries(paths)) {
     let at = root;
-    for (const key of place) at = branchAt(at, key);
+    for (const key of path) at = branchAt(at, key);
     at.names.push(name);
   }
   return root;

@@ -1,32 +1,32 @@
-/** What the JSON of a plan says, read as a stream: `show -json` of a saved plan (T4.4, T6.1). */
+/** A streaming reader for the `show -json` output of a saved plan (T4.4, T6.1). */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_RESOURCE_ROWS } from './bounds.js';
-import { createPlaceReader, type FoundValue } from './json-paths.js';
+import { createJsonPathReader, type FoundValue } from './json-paths.js';
 import type { Redactor } from '../core/redact.js';
 import {
-  shortAddress,
-  shownAddress,
+  shortenAddress,
+  redactAddress,
   type PlanFacts,
   type PlannedResource,
   type ResourceAction,
 } from './plan-facts.js';
 
-/** Everything but `hasChanges`, which the engine's exit code alone decides. */
+/** Omits `hasChanges`, which depends only on the engine's exit code. */
 export type PlanReading = { plan: Omit<PlanFacts, 'hasChanges'> } | Refusal;
 
-/** Looks through the JSON of a plan, chunk by chunk. */
+/** Reads plan JSON chunk by chunk. */
 export interface PlanReader {
   push(chunk: Uint8Array): boolean;
-  /** Refusal `UnknownPlanFormat` where it is no plan that is understood. */
+  /** Returns an `UnknownPlanFormat` refusal if the input is not a supported plan. */
   end(): PlanReading;
 }
 
-/** The major version of the format that is understood; minor ones only add fields. */
+/** The supported major version of the format. Minor versions only add fields. */
 const FORMAT = /^1\.\d+$/;
 const MAX_DRIFTED = 50;
 const MAX_OUTPUTS = 200;
 
-const PLACES = {
+const PATHS = {
   format: ['format_version'],
   resource: ['resource_changes', '[]'],
   address: ['resource_changes', '[]', 'address'],
@@ -39,7 +39,7 @@ const PLACES = {
   drifted: ['resource_drift', '[]', 'address'],
 } as const;
 
-/** A reader for the JSON of one plan. @param redact for the keys in addresses */
+/** @param redact applied to the instance keys in addresses */
 export function createPlanReader(redact: Redactor): PlanReader {
   const plan: Omit<PlanFacts, 'hasChanges'> = {
     add: 0,
@@ -55,7 +55,7 @@ export function createPlanReader(redact: Redactor): PlanReader {
   let resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>> = {};
   let actions: string[] = [];
   const outputs = new Set<string>();
-  const reader = createPlaceReader(PLACES, (found) => {
+  const reader = createJsonPathReader(PATHS, (found) => {
     const value = textOf(found);
     switch (found.name) {
       case 'format':
@@ -65,20 +65,20 @@ export function createPlanReader(redact: Redactor): PlanReader {
         actions.push(value ?? '');
         return;
       case 'resource':
-        count(plan, resource, actions);
+        countChange(plan, resource, actions);
         resource = {};
         actions = [];
         return;
       case 'outputAction':
-        if (value !== 'no-op' && outputs.size < MAX_OUTPUTS) outputs.add(shortAddress(String(found.at[0])));
+        if (value !== 'no-op' && outputs.size < MAX_OUTPUTS) outputs.add(shortenAddress(String(found.at[0])));
         return;
       case 'drifted':
         plan.driftedCount += 1;
-        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(shownAddress(value ?? '', redact));
+        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(redactAddress(value ?? '', redact));
         return;
       case 'address':
       case 'module':
-        if (value !== undefined) resource[found.name] = shownAddress(value, redact);
+        if (value !== undefined) resource[found.name] = redactAddress(value, redact);
         return;
       case 'mode':
       case 'type':
@@ -90,9 +90,9 @@ export function createPlanReader(redact: Redactor): PlanReader {
     push: (chunk) => reader.push(chunk),
     end() {
       const problem = reader.end();
-      if (problem !== undefined) return unknownFormat(`it is no JSON: ${problem}`);
+      if (problem !== undefined) return unknownFormat(`it is not valid JSON: ${problem}`);
       if (typeof format !== 'string' || !FORMAT.test(format)) {
-        return unknownFormat(`its format_version is ${JSON.stringify(format) ?? 'not said'}`);
+        return unknownFormat(`its format_version is ${JSON.stringify(format) ?? 'missing'}`);
       }
       return { plan: { ...plan, outputs: [...outputs] } };
     },
@@ -101,7 +101,7 @@ export function createPlanReader(redact: Redactor): PlanReader {
 
 const unknownFormat = (what: string): Refusal => ({
   reason: 'UnknownPlanFormat',
-  message: `the engine's JSON of the plan cannot be read: ${what}; understood is format_version 1.x`,
+  message: `cannot read the engine's plan JSON: ${what}; only format_version 1.x is supported`,
 });
 
 const textOf = ({ text }: FoundValue<string>): string | undefined => {
@@ -109,7 +109,7 @@ const textOf = ({ text }: FoundValue<string>): string | undefined => {
   return typeof value === 'string' ? value : undefined;
 };
 
-function count(
+function countChange(
   plan: Omit<PlanFacts, 'hasChanges'>,
   resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>>,
   actions: readonly string[],
@@ -131,7 +131,7 @@ function count(
   plan.resources.push(row);
 }
 
-/** What is done to a resource; undefined where nothing outside the state is: no-op, read, forget. */
+/** Returns undefined for actions that change no real infrastructure: no-op, read and forget. */
 function actionOf(actions: readonly string[]): ResourceAction | undefined {
   const isCreated = actions.includes('create');
   const isDeleted = actions.includes('delete');

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { readIacRequest } from './requests.js';
+import { parseIacRequest } from './requests.js';
 
 const DIGEST = 'a1b2c3d4e5f6';
 
-describe('a request is read from its annotation [T1.8]', () => {
+describe('parses a request from its annotation [T1.8]', () => {
   it.each([
     ['approve', DIGEST, { verb: 'approve', digest: DIGEST, acknowledged: [] }],
     [
@@ -26,7 +26,7 @@ describe('a request is read from its annotation [T1.8]', () => {
     ['release', 'host is gone', { verb: 'release', reason: 'host is gone' }],
     ['resolve', 'imported by hand', { verb: 'resolve', reason: 'imported by hand' }],
   ])('%s: %s', (verb, text, request) => {
-    expect(readIacRequest(verb, text)).toEqual({ kind: 'request', request });
+    expect(parseIacRequest(verb, text)).toEqual({ kind: 'request', request });
   });
 
   it.each([
@@ -41,12 +41,12 @@ describe('a request is read from its annotation [T1.8]', () => {
     ['trigger', 'app=maybe'],
     ['cancel', 'yes'],
     ['kill', ' '],
-  ])('a bad one is refused with what is allowed: %s: %j', (verb, text) => {
-    const read = readIacRequest(verb, text);
-    expect(read).toMatchObject({ kind: 'bad', message: expect.stringContaining('allowed is') as string });
+  ])('rejects an invalid request and shows the expected form: %s: %j', (verb, text) => {
+    const read = parseIacRequest(verb, text);
+    expect(read).toMatchObject({ kind: 'bad', message: expect.stringContaining('; expected ') as string });
   });
 
-  it('nothing else can be asked for', () => {
-    expect(readIacRequest('admission', 'x')).toMatchObject({ kind: 'bad' });
+  it('rejects an unknown verb', () => {
+    expect(parseIacRequest('admission', 'x')).toMatchObject({ kind: 'bad' });
   });
 });

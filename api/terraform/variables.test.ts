@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Variable } from './operation-terms.js';
-import { hclText, refuseVariableName, secretTexts, variableFiles } from './variables.js';
+import { toHclString, validateVariableName, collectSecretValues, renderVariableFiles } from './variables.js';
 
 const variable = (over: Partial<Variable>): Variable => ({
   key: 'x',
@@ -11,7 +11,7 @@ const variable = (over: Partial<Variable>): Variable => ({
   ...over,
 });
 
-describe('names of environment variables [T5.4]', () => {
+describe('environment variable names [T5.4]', () => {
   it.each([
     ...['PATH', 'HOME', 'TMPDIR', 'LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'TF_IN_AUTOMATION', 'TF_INPUT'],
     ...[
@@ -24,42 +24,42 @@ describe('names of environment variables [T5.4]', () => {
     ],
     ...['TF_LOG', 'TF_LOG_PATH', 'TF_ENCRYPTION', 'TF_REATTACH_PROVIDERS', 'TF_STATE_PERSIST_INTERVAL'],
     ...['LD_PRELOAD', 'DYLD_INSERT_LIBRARIES', 'NODE_OPTIONS', 'node_options'],
-  ])('%s is refused, with all that are', (key) => {
-    const refusal = refuseVariableName({ key, variableType: 'environment' });
+  ])('rejects %s and lists the reserved names', (key) => {
+    const refusal = validateVariableName({ key, variableType: 'environment' });
     expect(refusal).toEqual({
       reason: 'InvalidVariable',
-      message: expect.stringContaining('refused are PATH'),
+      message: expect.stringContaining('the reserved names are PATH'),
     });
-    expect(refusal?.message).toContain(`environment variable ${key} is`);
+    expect(refusal?.message).toContain(`environment variable ${key} cannot be set`);
   });
 
   it.each(['AWS_REGION', 'TF_VAR_region', 'HTTPS_PROXY', '_x', 'PATHS'])('%s is allowed', (key) => {
-    expect(refuseVariableName({ key, variableType: 'environment' })).toBeUndefined();
+    expect(validateVariableName({ key, variableType: 'environment' })).toBeUndefined();
   });
 
-  it.each(['', '1A', 'A-B', 'A=B', 'A B', 'A\0', 'É'])('%j is no name', (key) => {
-    expect(refuseVariableName({ key, variableType: 'environment' })?.message).toContain(
-      'does not begin with a digit',
+  it.each(['', '1A', 'A-B', 'A=B', 'A B', 'A\0', 'É'])('%j is not a valid name', (key) => {
+    expect(validateVariableName({ key, variableType: 'environment' })?.message).toContain(
+      'must not start with a digit',
     );
   });
 });
 
-describe('names of terraform variables', () => {
+describe('Terraform variable names', () => {
   it.each(['region', 'größe', 'a-b', '_x', 'PATH'])('%s is allowed', (key) => {
-    expect(refuseVariableName({ key, variableType: 'terraform' })).toBeUndefined();
+    expect(validateVariableName({ key, variableType: 'terraform' })).toBeUndefined();
   });
 
-  it.each(['', '1a', 'a b', 'a=1\nb', 'count', 'for_each', 'version'])('%j is refused', (key) => {
-    expect(refuseVariableName({ key, variableType: 'terraform' })?.reason).toBe('InvalidVariable');
+  it.each(['', '1a', 'a b', 'a=1\nb', 'count', 'for_each', 'version'])('%j is rejected', (key) => {
+    expect(validateVariableName({ key, variableType: 'terraform' })?.reason).toBe('InvalidVariable');
   });
 });
 
-it('texts are written so that they stay what they are', () => {
-  expect(hclText('a"b\\n${c}%{d}$${e}\n\u0007')).toBe('"a\\"b\\\\n$${c}%%{d}$$${e}\\n\\u0007"');
+it('escapes strings so that HCL reads them literally', () => {
+  expect(toHclString('a"b\\n${c}%{d}$${e}\n\u0007')).toBe('"a\\"b\\\\n$${c}%%{d}$$${e}\\n\\u0007"');
 });
 
-it('the files of variables have those of terraform alone, each expression by itself', () => {
-  const files = variableFiles([
+it('writes only Terraform variables to files, with one file per expression', () => {
+  const files = renderVariableFiles([
     variable({ key: 'a', value: '${x}' }),
     variable({ key: 'b', value: '[1,\n2]', valueFormat: 'hcl' }),
     variable({ key: 'C', variableType: 'environment' }),
@@ -67,9 +67,9 @@ it('the files of variables have those of terraform alone, each expression by its
   expect(files).toEqual(['b = (\n[1,\n2]\n)\n', 'a = "$${x}"\n']);
 });
 
-it('secrets are the sensitive values, their lines, and the texts in expressions [T5.5]', () => {
+it('treats sensitive values, their lines and the strings in their expressions as secrets [T5.5]', () => {
   expect(
-    secretTexts([
+    collectSecretValues([
       variable({ value: 'open' }),
       variable({ value: 'shut', sensitive: true }),
       variable({ value: '{ a = "in\\"ner", b = "$${x}" }', valueFormat: 'hcl', sensitive: true }),

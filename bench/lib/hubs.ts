@@ -2,28 +2,31 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client } from '@temporalio/client';
-import { openHubs, type HubControl } from '../../local/hubs/control.js';
+import { openSimulatedHubs, type HubControl } from '../../local/hubs/control.js';
 import { hubPaths } from '../../local/hubs/records.js';
 import { down, up, type ChildCommand } from '../../local/index.js';
-import { nodeProgram } from '../../local/node-program.js';
+import { buildNodeCommand } from '../../local/node-program.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState, type HubsOptions, type ProcessRecord } from '../../local/state.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { usageOf } from './processes.js';
-import { writesOf } from './own-writes.js';
+import { readProcessUsage } from './processes.js';
+import { countApiWrites } from './own-writes.js';
 import { sum } from './statistics.js';
 import { connectTemporal } from './system.js';
 
-/** CPU seconds so far, the agents' successful writes, and the larger peak of their memory. */
+/** Cumulative CPU seconds, the agents' successful writes, and the highest peak memory of any agent. */
 type HubUsage = Record<'temporal' | 'bridge and worker' | 'agents' | 'writes' | 'agentPeakMiB', number>;
 
-/** Hubs that are measured. */
+/** The hubs under measurement. */
 export interface BenchHubs extends HubControl {
   temporal: Client;
   usage(): Promise<HubUsage>;
 }
 
-/** Brings up a global hub with hubs for one piece of work. @param env of bridge and worker */
+/**
+ * Starts a global hub with its hubs, runs `work`, and removes them.
+ * @param env environment variables for the bridge and the worker
+ */
 export async function withHubs<T>(
   hubs: HubsOptions,
   env: Record<string, string>,
@@ -32,7 +35,7 @@ export async function withHubs<T>(
   const dataDir = await mkdtemp(join(tmpdir(), 'drover-bench-hubs-'));
   const quietly = { dataDir, progress: () => undefined };
   const program = (name: 'crd-bridge' | 'worker'): ChildCommand => {
-    const command = nodeProgram(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
+    const command = buildNodeCommand(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
     return { ...command, env: { ...command.env, ...env } };
   };
   try {
@@ -46,9 +49,9 @@ export async function withHubs<T>(
     });
     const { client, connection } = await connectTemporal(endpoints);
     return await work({
-      ...(await openHubs(dataDir)),
+      ...(await openSimulatedHubs(dataDir)),
       temporal: client,
-      usage: () => usageIn(dataDir, hubs.names),
+      usage: () => readHubUsage(dataDir, hubs.names),
     }).finally(() => void connection.close());
   } finally {
     await down({ ...quietly, graceMs: 0 });
@@ -56,18 +59,20 @@ export async function withHubs<T>(
   }
 }
 
-async function usageIn(dataDir: string, names: string[]): Promise<HubUsage> {
+async function readHubUsage(dataDir: string, names: string[]): Promise<HubUsage> {
   const paths = dataPaths(dataDir);
   const { temporal, bridge, worker } = (await readState(paths.state))?.processes ?? {};
   const hubs = await Promise.all(names.map((name) => readState(hubPaths(paths, name).state)));
   const agents = hubs.map((hub) => hub?.processes.hubAgent);
   const read = (records: (ProcessRecord | undefined)[], what: 'cpuSeconds' | 'peakMiB'): Promise<number[]> =>
-    Promise.all(records.map(async (record) => (await usageOf(record?.pid ?? 0))?.[what] ?? Number.NaN));
+    Promise.all(
+      records.map(async (record) => (await readProcessUsage(record?.pid ?? 0))?.[what] ?? Number.NaN),
+    );
   return {
     temporal: sum(await read([temporal], 'cpuSeconds')),
     'bridge and worker': sum(await read([bridge, worker], 'cpuSeconds')),
     agents: sum(await read(agents, 'cpuSeconds')),
     agentPeakMiB: Math.max(...(await read(agents, 'peakMiB'))),
-    writes: await writesOf(hubs.map((hub) => `http://127.0.0.1:${hub?.ports.hubAgent}`)),
+    writes: await countApiWrites(hubs.map((hub) => `http://127.0.0.1:${hub?.ports.hubAgent}`)),
   };
 }

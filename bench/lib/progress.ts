@@ -1,24 +1,24 @@
-/** Tells a person what goes on. */
-export interface Progress {
-  /** A line that stays. */
-  say(text: string): void;
-  /** Something that takes a while: shown again and again until `end`. `done` gives how much of it is over. */
+/** Reports progress to the user. */
+export interface BenchProgress {
+  /** Prints a permanent line. */
+  print(text: string): void;
+  /** Starts a long step, which is shown repeatedly until `end` is called. `done` returns its progress. */
   begin(text: string, done?: () => string): { end(): void };
 }
 
-/** Without a terminal a long step is told of only this often, in milliseconds. */
-const QUIET_MS = 10_000;
+/** Without a terminal, a long step is reported only this often, in milliseconds. */
+const NON_TTY_INTERVAL_MS = 10_000;
 const REDRAW_MS = 500;
 
-/** Progress on standard error: one line that is redrawn on a terminal, else a line now and then. */
-export function createProgress(stream: NodeJS.WriteStream): Progress {
+/** Writes progress to a stream: one redrawn line on a terminal, and otherwise a periodic line. */
+export function createProgress(stream: NodeJS.WriteStream): BenchProgress {
   const drawn = { width: 0 };
   const clear = (): void => {
     if (drawn.width > 0) stream.write(`\r${' '.repeat(drawn.width)}\r`);
     drawn.width = 0;
   };
   return {
-    say(text) {
+    print(text) {
       clear();
       stream.write(`${text}\n`);
     },
@@ -37,7 +37,7 @@ export function createProgress(stream: NodeJS.WriteStream): Progress {
           stream.write(cut);
           drawn.width = cut.length;
         },
-        stream.isTTY ? REDRAW_MS : QUIET_MS,
+        stream.isTTY ? REDRAW_MS : NON_TTY_INTERVAL_MS,
       );
       return {
         end() {
@@ -49,9 +49,9 @@ export function createProgress(stream: NodeJS.WriteStream): Progress {
   };
 }
 
-/** Runs `work` while it is told of. */
-export async function during<T>(
-  progress: Progress,
+/** Runs `work` and shows it as a progress step. */
+export async function withProgressStep<T>(
+  progress: BenchProgress,
   text: string,
   work: () => Promise<T>,
   done?: () => string,

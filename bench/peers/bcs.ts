@@ -1,30 +1,26 @@
 import { API_VERSION } from '../../api/core/group.js';
-import { drKinds, planOf } from './dr-objects.js';
+import { drKindsPeer, buildBenchPlan } from './dr-objects.js';
 import { hasKind } from './peer.js';
 import type { Peer } from './peer.js';
 
-/** The controller that the DR kinds come from, or any other that carries them out as it does. */
-export function bcs(): Peer {
+/** The adapter for bcs-drplan-controller, which the DR kinds come from, or any compatible controller. */
+export function createBcsPeer(): Peer {
   return {
-    ...drKinds,
+    ...drKindsPeer,
     name: 'bcs',
-    title: 'original controller of the DR kinds',
+    title: 'bcs-drplan-controller',
     async missing(kube) {
-      const [original, ours] = await Promise.all([
+      const [hasDrCrds, hasDrover] = await Promise.all([
         hasKind(kube, API_VERSION, 'DRPlanExecution'),
         hasKind(kube, API_VERSION, 'DRPolicy'),
       ]);
       return [
-        ...(original
-          ? []
-          : ['the definitions of its kinds are not installed: apply those that come with it']),
-        ...(ours
-          ? [
-              'Drover is installed in this cluster and would carry its executions out: use a cluster of its own',
-            ]
+        ...(hasDrCrds ? [] : ['its CRDs are not installed: apply the CRDs that it ships with']),
+        ...(hasDrover
+          ? ['Drover is installed in this cluster and would run its executions: use a separate cluster']
           : []),
       ];
     },
-    plan: (run) => [planOf(run)],
+    plan: (run) => [buildBenchPlan(run)],
   };
 }

@@ -1,21 +1,23 @@
 import { API_VERSION } from '../../api/core/group.js';
-import { drKinds, executionOf, planOf } from './dr-objects.js';
+import { drKindsPeer, buildBenchExecution, buildBenchPlan } from './dr-objects.js';
 import { hasKind } from './peer.js';
 import type { Peer } from './peer.js';
 
-/** Drover itself. */
-export function drover(options: { serviceAccount?: string }): Peer {
+/** The adapter for Drover. */
+export function createDroverPeer(options: { serviceAccount?: string }): Peer {
   const { serviceAccount } = options;
   return {
-    ...drKinds,
+    ...drKindsPeer,
     name: 'drover',
     title: 'Drover',
     async missing(kube) {
       return (await hasKind(kube, API_VERSION, 'DRPolicy'))
         ? []
-        : ['its definitions are not installed: kubectl apply -f deploy/crds'];
+        : ['its CRDs are not installed: kubectl apply -f deploy/crds'];
     },
-    run: (run) => executionOf(run, run.plan === undefined ? {} : { rerun: 'Allowed' }),
-    plan: (run) => [planOf(run, serviceAccount === undefined ? {} : { serviceAccountName: serviceAccount })],
+    run: (run) => buildBenchExecution(run, run.plan === undefined ? {} : { rerun: 'Allowed' }),
+    plan: (run) => [
+      buildBenchPlan(run, serviceAccount === undefined ? {} : { serviceAccountName: serviceAccount }),
+    ],
   };
 }

@@ -1,29 +1,29 @@
-import { bcs } from './bcs.js';
-import { drover } from './drover.js';
-import { kubevela } from './kubevela.js';
+import { createBcsPeer } from './bcs.js';
+import { createDroverPeer } from './drover.js';
+import { createKubeVelaPeer } from './kubevela.js';
 import type { Peer } from './peer.js';
 
 /** Controllers that can be measured. */
 export const PEERS = ['drover', 'bcs', 'kubevela'] as const;
 export type PeerName = (typeof PEERS)[number];
 
-/** What the adapters are told. */
+/** Options for the adapters. */
 export interface PeerOptions {
-  /** Drover: account that actions act as. */
+  /** For Drover: the service account that actions run as. */
   serviceAccount?: string;
-  /** KubeVela: step definition of a call. */
+  /** For KubeVela: the step definition that makes a call. */
   step?: string;
   stepNamespace?: string;
 }
 
-/** The adapter of a controller. */
-export function peerOf(name: PeerName, options: PeerOptions): Peer {
+/** Creates the adapter for a controller. */
+export function createPeer(name: PeerName, options: PeerOptions): Peer {
   switch (name) {
     case 'drover':
-      return drover(options);
+      return createDroverPeer(options);
     case 'bcs':
-      return bcs();
+      return createBcsPeer();
     case 'kubevela':
-      return kubevela(options);
+      return createKubeVelaPeer(options);
   }
 }

@@ -3,10 +3,10 @@ import { executionSpecSchema } from '../../api/plan/schema/execution.js';
 import { planSpecSchema } from '../../api/plan/schema/plan.js';
 import { workflowSpecSchema } from '../../api/plan/schema/workflow.js';
 import type { KubeObject } from '../../kube/object.js';
-import { bcs } from './bcs.js';
-import { drover } from './drover.js';
-import { PEERS, peerOf } from './index.js';
-import { kubevela } from './kubevela.js';
+import { createBcsPeer } from './bcs.js';
+import { createDroverPeer } from './drover.js';
+import { PEERS, createPeer } from './index.js';
+import { createKubeVelaPeer } from './kubevela.js';
 import { callPath, delayQuery } from './peer.js';
 import type { PlannedRun } from './peer.js';
 
@@ -20,11 +20,11 @@ const planned = (shape: PlannedRun['shape']): PlannedRun => ({
 const specOf = (object: KubeObject | undefined): unknown => object?.['spec'];
 const withStatus = (status: unknown): KubeObject => ({ metadata: { name: 'run-7' }, status });
 
-describe('the DR kinds', () => {
+describe('Drover and bcs-drplan-controller peers', () => {
   const run = planned({ stages: 3, actions: 3, delay: 1000 });
 
-  it('are objects that the schemas accept', () => {
-    const peer = drover({ serviceAccount: 'runner' });
+  it('build objects that the schemas accept', () => {
+    const peer = createDroverPeer({ serviceAccount: 'runner' });
     const [workflow] = peer.shared(run);
     const [plan] = peer.plan(run);
     expect(workflowSpecSchema.safeParse(specOf(workflow)).error).toBeUndefined();
@@ -33,8 +33,8 @@ describe('the DR kinds', () => {
     expect(specOf(plan)).toMatchObject({ serviceAccountName: 'runner' });
   });
 
-  it('make a stage wait for the one before it, and tell the workflow which one it is', () => {
-    const [plan] = bcs().plan(run);
+  it('make each stage depend on the previous one and pass the stage index to the workflow', () => {
+    const [plan] = createBcsPeer().plan(run);
     expect(specOf(plan)).toEqual({
       failurePolicy: 'Stop',
       globalParams: [{ name: 'run', value: 'run-7' }],
@@ -55,8 +55,8 @@ describe('the DR kinds', () => {
     });
   });
 
-  it('spell out what the original adds only by its webhook, and try nothing twice', () => {
-    const [workflow] = bcs().shared(run);
+  it('set the defaults that bcs-drplan-controller adds only in its webhook, and disable retries', () => {
+    const [workflow] = createBcsPeer().shared(run);
     const { actions, failurePolicy } = specOf(workflow) as { actions: unknown[]; failurePolicy: string };
     expect(failurePolicy).toBe('FailFast');
     expect(actions).toHaveLength(3);
@@ -72,27 +72,27 @@ describe('the DR kinds', () => {
     });
   });
 
-  it('use nothing in the original controller that only Drover knows', () => {
+  it('use no Drover-only fields with bcs-drplan-controller', () => {
     const again = { ...run, name: 'run-7-r1', plan: 'run-7' };
-    expect(specOf(bcs().run(again))).toEqual({ planRef: 'run-7', operationType: 'Execute' });
-    expect(specOf(drover({}).run(again))).toEqual({
+    expect(specOf(createBcsPeer().run(again))).toEqual({ planRef: 'run-7', operationType: 'Execute' });
+    expect(specOf(createDroverPeer({}).run(again))).toEqual({
       planRef: 'run-7',
       operationType: 'Execute',
       rerun: 'Allowed',
     });
-    expect(specOf(bcs().plan(run)[0])).not.toHaveProperty('serviceAccountName');
+    expect(specOf(createBcsPeer().plan(run)[0])).not.toHaveProperty('serviceAccountName');
   });
 
-  it('share a workflow among the runs of a variant only', () => {
+  it('share a workflow only among runs of the same variant', () => {
     const name = (variant: number): string | undefined =>
-      drover({}).shared({ ...run, variant })[0]?.metadata.name;
+      createDroverPeer({}).shared({ ...run, variant })[0]?.metadata.name;
     expect(name(1)).not.toBe(name(2));
-    const [plan] = drover({}).plan({ ...run, variant: 2 });
+    const [plan] = createDroverPeer({}).plan({ ...run, variant: 2 });
     expect(JSON.stringify(plan)).toContain(`"name":"${name(2)}"`);
   });
 
-  it('wait for the workflow before the plan, as the original judges a plan once only', () => {
-    const { sharedAccepted, accepted } = bcs();
+  it('wait for the workflow before the plan, because bcs-drplan-controller validates a plan only once', () => {
+    const { sharedAccepted, accepted } = createBcsPeer();
     expect(sharedAccepted?.type.kind).toBe('DRWorkflow');
     expect(accepted?.type.kind).toBe('DRPlan');
     for (const acceptance of [sharedAccepted!, accepted!]) {
@@ -110,10 +110,10 @@ describe('the DR kinds', () => {
     ['Running', 'running'],
     [undefined, 'running'],
   ])('read phase %s as %s', (phase, expected) => {
-    expect(bcs().phase(withStatus({ phase }))).toBe(expected);
+    expect(createBcsPeer().phase(withStatus({ phase }))).toBe(expected);
   });
 
-  it('count what an ended execution shows as going on', () => {
+  it('count the steps that a finished execution still shows as running', () => {
     const status = {
       phase: 'Canceled',
       stageStatuses: [
@@ -125,12 +125,12 @@ describe('the DR kinds', () => {
         },
       ],
     };
-    expect(bcs().openSteps(withStatus(status))).toBe(2);
-    expect(bcs().openSteps(withStatus({}))).toBeUndefined();
+    expect(createBcsPeer().openSteps(withStatus(status))).toBe(2);
+    expect(createBcsPeer().openSteps(withStatus({}))).toBeUndefined();
   });
 
-  it('are cancelled by the annotation', () => {
-    expect(drover({}).cancel(withStatus({}))).toEqual({
+  it('cancel with the annotation', () => {
+    expect(createDroverPeer({}).cancel(withStatus({}))).toEqual({
       kind: 'merge',
       patch: { metadata: { annotations: { 'dr.bkbcs.tencent.com/cancel': 'true' } } },
     });
@@ -139,7 +139,7 @@ describe('the DR kinds', () => {
 
 describe('KubeVela', () => {
   it('has one step for one call', () => {
-    const run = kubevela({}).run(planned({ stages: 1, actions: 1 }));
+    const run = createKubeVelaPeer({}).run(planned({ stages: 1, actions: 1 }));
     expect(run).toMatchObject({ apiVersion: 'core.oam.dev/v1alpha1', kind: 'WorkflowRun' });
     expect(specOf(run)).toEqual({
       workflowSpec: {
@@ -154,8 +154,10 @@ describe('KubeVela', () => {
     });
   });
 
-  it('has a group for a stage, and calls by the step definition that was chosen', () => {
-    const run = kubevela({ step: 'request-long' }).run(planned({ stages: 2, actions: 2, delay: 10_000 }));
+  it('uses one step group per stage, and the selected step definition for calls', () => {
+    const run = createKubeVelaPeer({ step: 'request-long' }).run(
+      planned({ stages: 2, actions: 2, delay: 10_000 }),
+    );
     const { steps } = (specOf(run) as { workflowSpec: { steps: { type: string; subSteps: unknown[] }[] } })
       .workflowSpec;
     expect(steps.map(({ type }) => type)).toEqual(['step-group', 'step-group']);
@@ -166,8 +168,10 @@ describe('KubeVela', () => {
     });
   });
 
-  it('has no form for workflows inside of a stage', () => {
-    expect(() => kubevela({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(/no workflows/);
+  it('rejects several workflows in a stage', () => {
+    expect(() => createKubeVelaPeer({}).run(planned({ stages: 1, workflows: 2, actions: 1 }))).toThrow(
+      /does not support several workflows/,
+    );
   });
 
   it.each([
@@ -178,20 +182,20 @@ describe('KubeVela', () => {
     ['terminated', 'cancelled'],
     [undefined, 'running'],
   ])('reads status %s as %s', (status, expected) => {
-    expect(kubevela({}).phase(withStatus({ status }))).toBe(expected);
+    expect(createKubeVelaPeer({}).phase(withStatus({ status }))).toBe(expected);
   });
 
-  it('counts steps and their parts that are shown as going on', () => {
+  it('counts steps and substeps that are still shown as running', () => {
     const steps = [
       { phase: 'succeeded', subSteps: [{ phase: 'succeeded' }] },
       { phase: 'running', subSteps: [{ phase: 'running' }, {}] },
     ];
-    expect(kubevela({}).openSteps(withStatus({ steps }))).toBe(3);
+    expect(createKubeVelaPeer({}).openSteps(withStatus({ steps }))).toBe(3);
   });
 
-  it('is told to end by its status', () => {
+  it('cancels a run by patching its status', () => {
     const required = { finished: false, mode: {}, status: '' };
-    const patchOf = (status: unknown): unknown => kubevela({}).cancel(withStatus(status));
+    const patchOf = (status: unknown): unknown => createKubeVelaPeer({}).cancel(withStatus(status));
     expect(patchOf(undefined)).toEqual({
       kind: 'merge',
       subresource: 'status',
@@ -204,11 +208,11 @@ describe('KubeVela', () => {
   });
 });
 
-it('knows every controller by its name', () => {
-  for (const name of PEERS) expect(peerOf(name, {}).name).toBe(name);
+it('finds every peer by name', () => {
+  for (const name of PEERS) expect(createPeer(name, {}).name).toBe(name);
 });
 
-it('writes delays as the recorder reads them', () => {
+it('formats delays and call paths as the recorder expects', () => {
   expect(delayQuery({ stages: 1, actions: 1 })).toBe('');
   expect(delayQuery({ stages: 1, actions: 1, delay: 2000 })).toBe('?delay=2000');
   expect(delayQuery({ stages: 1, actions: 1, delay: [3000, 7000] })).toBe('?delay=3000-7000');

@@ -1,23 +1,22 @@
 import type { Style } from '../../client/cli/core/render/style.js';
-import { table } from '../../client/cli/core/render/table.js';
+import { renderTextTable } from '../../client/cli/core/render/table.js';
 import { ratio } from '../lib/statistics.js';
-import { TARGETS } from '../targets.js';
-import type { Results, ScenarioResult, Summary } from './results.js';
-import { judge } from './verdict.js';
+import { BENCH_TARGETS } from '../targets.js';
+import type { BenchResults, ScenarioResult, FigureSummary } from './results.js';
+import { evaluateTarget } from './verdict.js';
 
 /** A change below this is noise on a shared machine. */
 const NOISE = 0.05;
 
-/** What the report is made with. */
 export interface ReportOptions {
   style: Style;
-  /** Shows every figure, not only those that matter most. */
+  /** Shows every figure, not only the main ones. */
   all: boolean;
-  earlier?: Results;
+  earlier?: BenchResults;
 }
 
-/** A measurement as lines of text. */
-export function reportLines(results: Results, options: ReportOptions): string[] {
+/** Formats the results as lines of text. */
+export function formatBenchReport(results: BenchResults, options: ReportOptions): string[] {
   const { versions, machine } = results;
   const { bold, dim } = options.style;
   return [
@@ -40,38 +39,38 @@ export function reportLines(results: Results, options: ReportOptions): string[] 
   ];
 }
 
-function scenarioLines(results: Results, scenario: ScenarioResult, options: ReportOptions): string[] {
+function scenarioLines(results: BenchResults, scenario: ScenarioResult, options: ReportOptions): string[] {
   const { style, all, earlier } = options;
   const before = earlier?.scenarios.find((other) => other.scenario === scenario.scenario);
   const sizes = Object.entries(scenario.sizes).map(([name, value]) => `${name} ${value}`);
   const { load } = scenario;
   const shown = scenario.figures.filter(({ detail }) => all || detail !== true);
   const rows = shown.map((figure) => {
-    const verdict = judge(TARGETS, results, scenario, figure);
+    const verdict = evaluateTarget(BENCH_TARGETS, results, scenario, figure);
     const color = { met: style.good, missed: style.bad, excused: style.warn };
     return [
       figure.name,
-      `${number(figure.median)}${figure.unit === '' ? '' : ` ${figure.unit}`}`,
-      figure.values.length > 1 ? `${number(figure.min)} - ${number(figure.max)}` : '',
-      ...(earlier === undefined ? [] : [comparison(figure, before, style)]),
+      `${formatFigureValue(figure.median)}${figure.unit === '' ? '' : ` ${figure.unit}`}`,
+      figure.values.length > 1 ? `${formatFigureValue(figure.min)} - ${formatFigureValue(figure.max)}` : '',
+      ...(earlier === undefined ? [] : [formatComparison(figure, before, style)]),
       verdict === undefined ? '' : color[verdict.kind](verdict.text),
     ];
   });
   const header = [
     'figure',
     'median',
-    'least - most',
+    'min - max',
     ...(earlier === undefined ? [] : ['vs earlier']),
     'target',
   ];
   return [
     `${style.bold(scenario.scenario)} ${style.dim(
-      `(${[...sizes, `${scenario.repetitions}x`, `load ${load.before} before, ${load.mean} mean, ${load.max} most`].join(', ')})`,
+      `(${[...sizes, `${scenario.repetitions}x`, `load ${load.before} before, ${load.mean} mean, ${load.max} max`].join(', ')})`,
     )}`,
-    ...table(header, rows).map((line) => `  ${line}`),
+    ...renderTextTable(header, rows).map((line) => `  ${line}`),
     ...scenario.notes.map((note) => style.warn(`  ! ${note}`)),
     ...(earlier !== undefined && before !== undefined && !sameSizes(before, scenario)
-      ? [style.warn('  ! the earlier measurement had other sizes')]
+      ? [style.warn('  ! the earlier measurement used different sizes')]
       : []),
   ];
 }
@@ -79,20 +78,24 @@ function scenarioLines(results: Results, scenario: ScenarioResult, options: Repo
 const sameSizes = (one: ScenarioResult, other: ScenarioResult): boolean =>
   Object.keys({ ...one.sizes, ...other.sizes }).every((name) => one.sizes[name] === other.sizes[name]);
 
-/** How a figure stands to the earlier one: `0.82x`. */
-export function comparison(figure: Summary, before: ScenarioResult | undefined, style: Style): string {
+/** Formats a figure relative to the earlier measurement, such as `0.82x`. */
+export function formatComparison(
+  figure: FigureSummary,
+  before: ScenarioResult | undefined,
+  style: Style,
+): string {
   const earlier = before?.figures.find(({ name }) => name === figure.name);
   if (earlier === undefined) return '';
   if (earlier.median === figure.median) return style.dim('same');
   const times = ratio(figure.median, earlier.median);
-  if (times === undefined) return `was ${number(earlier.median)}`;
+  if (times === undefined) return `was ${formatFigureValue(earlier.median)}`;
   const text = `${times.toFixed(2)}x`;
   if (figure.better === undefined || Math.abs(times - 1) < NOISE) return style.dim(text);
   return times < 1 === (figure.better === 'lower') ? style.good(text) : style.bad(text);
 }
 
-/** Three digits that matter. */
-export function number(value: number): string {
+/** Formats a value with about three significant digits. */
+export function formatFigureValue(value: number): string {
   if (!Number.isFinite(value)) return '-';
   const size = Math.abs(value);
   if (size >= 100) return value.toFixed(0);

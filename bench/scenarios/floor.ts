@@ -9,28 +9,31 @@ import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { FLOOR } from '../floor/contract.js';
 import type { FloorInput } from '../floor/contract.js';
 import type { Bench, Scenario } from '../lib/bench.js';
-import { timesOf } from '../lib/figures.js';
+import { latencyFigures } from '../lib/figures.js';
 import type { Figure } from '../lib/figures.js';
-import { forAll, within } from '../lib/load.js';
-import { during } from '../lib/progress.js';
-import { usageOf } from '../lib/processes.js';
+import { forEachConcurrently, withBenchTimeout } from '../lib/load.js';
+import { withProgressStep } from '../lib/progress.js';
+import { readProcessUsage } from '../lib/processes.js';
 
 const SHAPES = [
   { name: '1x1', stages: 1, actions: 1, share: 1 },
   { name: '3x3', stages: 3, actions: 3, share: 1 / 3 },
 ];
-/** Processes that an empty run uses, by the names that they are given. */
+/** The names of the system's processes that an empty run uses. */
 const ENGINE: ReadonlySet<string> = new Set(['temporal', 'postgres']);
 const WARM_UP = 5;
 const READY_MS = 120_000;
 
-export const floor: Scenario = {
+export const floorScenario: Scenario = {
   name: 'floor',
   summary: 'empty runs: the same workflows and activities in Temporal, no work and no Kubernetes',
   sizes: {
-    runs: { value: 300, meaning: 'runs of 1x1 at once; of 3x3 a third of it; a sixth of each one at a time' },
-    waiting: { value: 20, meaning: 'runs of 1x1 at once whose activity waits' },
-    'wait-ms': { value: 2000, meaning: 'milliseconds that it waits' },
+    runs: {
+      value: 300,
+      meaning: 'concurrent 1x1 runs; a third as many 3x3; a sixth of each run sequentially',
+    },
+    waiting: { value: 20, meaning: 'concurrent 1x1 runs whose activity waits' },
+    'wait-ms': { value: 2000, meaning: 'how long the activity waits, in milliseconds' },
   },
   needs: 'temporal',
   async run(bench) {
@@ -53,7 +56,7 @@ interface Workers {
 
 async function startWorkers(bench: Bench): Promise<Workers> {
   const { temporal } = bench.system;
-  if (temporal === undefined) throw new Error('no Temporal is named');
+  if (temporal === undefined) throw new Error('no Temporal address is configured');
   const folder = await mkdtemp(join(tmpdir(), 'drover-floor-'));
   const bundle = join(folder, 'bundle.js');
   const children: Record<string, ChildProcess> = {};
@@ -66,7 +69,7 @@ async function startWorkers(bench: Bench): Promise<Workers> {
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    await during(bench.progress, 'starting workers for empty runs', async () => {
+    await withProgressStep(bench.progress, 'starting workers for empty runs', async () => {
       const { code } = await bundleWorkflowCode({
         workflowsPath: fileURLToPath(new URL('../floor/workflows.js', import.meta.url)),
         logger: new DefaultLogger('ERROR'),
@@ -79,12 +82,12 @@ async function startWorkers(bench: Bench): Promise<Workers> {
         });
         children[role] = child;
         const ended = once(child, 'exit').then(([code]) => {
-          throw new Error(`the worker of empty runs ended with ${String(code)}`);
+          throw new Error(`the worker for empty runs exited with ${String(code)}`);
         });
         ended.catch(() => undefined);
-        await within(
+        await withBenchTimeout(
           READY_MS,
-          () => 'the worker of empty runs is not ready',
+          () => 'the worker for empty runs did not become ready',
           Promise.race([once(child, 'message'), ended]),
         );
       }
@@ -107,14 +110,18 @@ async function measureShape(
   const { name } = shape;
   const many = Math.max(3, Math.round(bench.size('runs') * shape.share));
   const few = Math.max(3, Math.round(many / 6));
-  await startEmpty(bench, shape, { count: WARM_UP, parallel: 1, text: `${name}, warming up` });
-  const single = await startEmpty(bench, shape, { count: few, parallel: 1, text: `${name}, one at a time` });
+  await executeEmptyRuns(bench, shape, { count: WARM_UP, parallel: 1, text: `${name}, warming up` });
+  const single = await executeEmptyRuns(bench, shape, {
+    count: few,
+    parallel: 1,
+    text: `${name}, one at a time`,
+  });
   const engine = Object.entries(await bench.system.pids()).filter(([name]) => ENGINE.has(name));
   const pids = { ...workers.pids, ...Object.fromEntries(engine) };
   const before = await cpuOf(pids);
   const own = process.cpuUsage();
   const begun = performance.now();
-  await startEmpty(bench, shape, { count: many, parallel: many, text: `${name}, ${many} at once` });
+  await executeEmptyRuns(bench, shape, { count: many, parallel: many, text: `${name}, ${many} at once` });
   const seconds = (performance.now() - begun) / 1000;
   const used = process.cpuUsage(own);
   const after = await cpuOf(pids);
@@ -125,7 +132,7 @@ async function measureShape(
     (after[process] ?? 0) - (before[process] ?? 0) + (process === 'bridge' ? client : 0),
   ]);
   return [
-    ...timesOf(name, single),
+    ...latencyFigures(name, single),
     { name: `${name} throughput`, value: (many / seconds) * 60, unit: 'runs/min', better: 'higher' },
     ...(cpu.length === 0
       ? []
@@ -146,14 +153,14 @@ async function measureShape(
   ];
 }
 
-/** What scenario `concurrency` does, beneath. */
+/** The empty-run baseline for the `concurrency` scenario. */
 async function measureWaiting(bench: Bench): Promise<Figure> {
   const count = bench.size('waiting');
   const begun = performance.now();
-  await startEmpty(
+  await executeEmptyRuns(
     bench,
     { stages: 1, actions: 1, waitMs: bench.size('wait-ms') },
-    { count, parallel: count, text: `${count} at once that wait` },
+    { count, parallel: count, text: `${count} concurrent waiting runs` },
   );
   return {
     name: 'waiting, all ended after',
@@ -165,30 +172,32 @@ async function measureWaiting(bench: Bench): Promise<Figure> {
 
 async function cpuOf(pids: Record<string, number>): Promise<Record<string, number>> {
   const read = await Promise.all(
-    Object.entries(pids).map(async ([name, pid]) => [name, (await usageOf(pid))?.cpuSeconds] as const),
+    Object.entries(pids).map(
+      async ([name, pid]) => [name, (await readProcessUsage(pid))?.cpuSeconds] as const,
+    ),
   );
   return Object.fromEntries(read.filter((entry): entry is [string, number] => entry[1] !== undefined));
 }
 
-/** Milliseconds of each run from its start to its result. */
-async function startEmpty(
+/** Executes empty runs and returns the milliseconds from each start to its result. */
+async function executeEmptyRuns(
   bench: Bench,
   { stages, actions, waitMs = 0 }: Omit<FloorInput, 'waitMs'> & { waitMs?: number },
   options: { count: number; parallel: number; text: string },
 ): Promise<number[]> {
   const client = bench.system.temporal?.client;
-  if (client === undefined) throw new Error('no Temporal is named');
+  if (client === undefined) throw new Error('no Temporal address is configured');
   const times: number[] = [];
   const stamp = `floor-${Date.now()}`;
   const input: FloorInput = { stages, actions, waitMs };
-  await during(
+  await withProgressStep(
     bench.progress,
     options.text,
     () =>
-      within(
+      withBenchTimeout(
         120_000 + options.count * 5000,
-        () => `only ${times.length} of ${options.count} empty runs have ended`,
-        forAll(
+        () => `only ${times.length} of ${options.count} empty runs finished`,
+        forEachConcurrently(
           Array.from({ length: options.count }, (_, index) => index),
           async (index) => {
             const begun = performance.now();

@@ -1,34 +1,35 @@
 import type { Scenario } from '../lib/bench.js';
-import { during } from '../lib/progress.js';
+import { withProgressStep } from '../lib/progress.js';
 import { measureCallbacks } from '../terraform/callbacks.js';
-import { measureIdle } from '../terraform/idle.js';
-import { measureCancel, measureRuns } from '../terraform/runs.js';
-import { openSite } from '../terraform/site.js';
+import { measureIdleWorkspaces } from '../terraform/idle.js';
+import { measureTerraformCancel, measureTerraformRuns } from '../terraform/runs.js';
+import { openTerraformBench } from '../terraform/terraform-bench.js';
 import { measureStates } from '../terraform/states.js';
 
-export const terraform: Scenario = {
+export const terraformScenario: Scenario = {
   name: 'terraform',
-  summary: 'Terraform runs: what is added to the engine, cancels, states, results of tasks, idle workspaces',
+  summary:
+    'Terraform runs: overhead over the engine, cancellation, state storage, run task results, idle workspaces',
   sizes: {
-    runs: { value: 10, meaning: 'runs of each sort, one after the other' },
-    callbacks: { value: 1000, meaning: 'results of run tasks that come' },
-    rate: { value: 100, meaning: 'results a second' },
-    workspaces: { value: 1000, meaning: 'workspaces at rest' },
-    seconds: { value: 60, meaning: 'seconds of rest that are measured' },
+    runs: { value: 10, meaning: 'sequential runs of each type' },
+    callbacks: { value: 1000, meaning: 'run task results to send' },
+    rate: { value: 100, meaning: 'results per second' },
+    workspaces: { value: 1000, meaning: 'idle workspaces' },
+    seconds: { value: 60, meaning: 'seconds to measure while idle' },
   },
   needs: 'embedded',
   fresh: true,
   once: true,
   async run(bench) {
     const { progress } = bench;
-    const site = await openSite(bench);
+    const site = await openTerraformBench(bench);
     try {
       return [
-        ...(await during(progress, 'planning and applying', () => measureRuns(site))),
-        ...(await during(progress, 'cancelling plans', () => measureCancel(site))),
-        ...(await during(progress, 'storing states', () => measureStates(site))),
+        ...(await withProgressStep(progress, 'planning and applying', () => measureTerraformRuns(site))),
+        ...(await withProgressStep(progress, 'cancelling plans', () => measureTerraformCancel(site))),
+        ...(await withProgressStep(progress, 'storing states', () => measureStates(site))),
         ...(await measureCallbacks(bench)),
-        ...(await during(progress, 'workspaces at rest', () => measureIdle(site))),
+        ...(await withProgressStep(progress, 'measuring idle workspaces', () => measureIdleWorkspaces(site))),
       ];
     } finally {
       await site.close();

@@ -5,15 +5,15 @@ import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { Scenario } from '../lib/bench.js';
 import type { Figure } from '../lib/figures.js';
-import { execute, expectSuccess, prepareRuns } from '../lib/load.js';
-import { measured } from '../lib/measure.js';
-import { during } from '../lib/progress.js';
+import { executeRuns, expectSuccess, prepareRuns } from '../lib/load.js';
+import { measureCosts } from '../lib/measure.js';
+import { withProgressStep } from '../lib/progress.js';
 
 type Written = KubeObject & { status?: DRPlanExecutionStatus };
 type Write = (kube: KubeClient, object: Written, mark: string) => Promise<Written>;
 
-/** The same change, an action and the message of the run, told in two ways. */
-const WAYS: Record<string, Write> = {
+/** Two ways to write the same change, which updates one action and the run's message. */
+const WRITE_METHODS: Record<string, Write> = {
   'changed fields': (kube, object, mark) => {
     const status = object.status ?? {};
     return kube.patch<Written>(
@@ -29,11 +29,11 @@ const WAYS: Record<string, Write> = {
     kube.replace({ ...object, status: marked(object.status ?? {}, mark) }, { subresource: 'status' }),
 };
 
-export const writes: Scenario = {
+export const writesScenario: Scenario = {
   name: 'writes',
-  summary: 'a status written field by field or whole, and what that costs the API server',
+  summary: "the API server's cost of patching status fields compared with replacing the whole status",
   sizes: {
-    writes: { value: 1000, meaning: 'writes of each way, one after another' },
+    writes: { value: 1000, meaning: 'sequential writes per method' },
     stages: { value: 3, meaning: 'stages of the execution that is written' },
     actions: { value: 3, meaning: 'actions of each stage' },
   },
@@ -41,11 +41,15 @@ export const writes: Scenario = {
     const count = bench.size('writes');
     const shape = { stages: bench.size('stages'), actions: bench.size('actions') };
     const planned = await prepareRuns(bench, { shape, count: 1 });
-    const ended = await execute(bench, planned, { parallel: 1, limitMs: 300_000, text: 'one run first' });
+    const ended = await executeRuns(bench, planned, {
+      parallel: 1,
+      limitMs: 300_000,
+      text: 'creating one execution',
+    });
     expectSuccess(bench, ended);
     const [last] = ended;
     if (last === undefined) throw new Error('the run did not end');
-    // An execution that has ended is nobody's business any more: only these writes touch it.
+    // No controller writes to a finished execution, so only these writes touch it.
     let object: Written = last.object;
     const figures: Figure[] = [
       {
@@ -54,13 +58,17 @@ export const writes: Scenario = {
         unit: 'KiB',
       },
     ];
-    for (const [way, write] of Object.entries(WAYS)) {
-      const { figures: found } = await during(bench.progress, `${count} writes, ${way}`, () =>
-        measured(bench, { prefix: `${way},`, runs: count, per: 'a write', ownWrites: count }, async () => {
-          for (let each = 0; each < count; each += 1) {
-            object = await write(bench.system.kube, object, `${way} ${each}`);
-          }
-        }),
+    for (const [method, write] of Object.entries(WRITE_METHODS)) {
+      const { figures: found } = await withProgressStep(bench.progress, `${count} writes, ${method}`, () =>
+        measureCosts(
+          bench,
+          { prefix: `${method},`, runs: count, per: 'a write', ownWrites: count },
+          async () => {
+            for (let each = 0; each < count; each += 1) {
+              object = await write(bench.system.kube, object, `${method} ${each}`);
+            }
+          },
+        ),
       );
       figures.push(...found);
     }

@@ -1,18 +1,18 @@
-/** What help and pages show is what works: every example is read by the command line itself. */
+/** Parses every example in the help texts and the manual with the CLI itself. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
 import { parseAllDocuments } from 'yaml';
 import { describe, expect, it } from 'vitest';
 import type { DRPlan } from '../../api/plan/types.js';
-import { guardPassThrough } from './core/arguments.js';
-import { commandLine } from './testing/command-line.js';
-import type { CommandLine } from './testing/command-line.js';
+import { separateKubectlArguments } from './core/arguments.js';
+import { createTestCli } from './testing/command-line.js';
+import type { TestCli } from './testing/command-line.js';
 
-/** The command line without what it does. */
-function build(): CommandLine & { performed: string[] } {
+/** Builds a CLI that records commands instead of running them. */
+function build(): TestCli & { performed: string[] } {
   const performed: string[] = [];
-  const line = commandLine({
+  const line = createTestCli({
     perform: (command) => {
       performed.push(command.name());
       return Promise.resolve();
@@ -21,8 +21,8 @@ function build(): CommandLine & { performed: string[] } {
   return { ...line, performed };
 }
 
-/** What help says of a command and of all below it. */
-async function helpOf(path: readonly string[]): Promise<string> {
+/** Returns the help text of a command. */
+async function readHelp(path: readonly string[]): Promise<string> {
   const { program, written } = build();
   await program.parseAsync([...path, '--help'], { from: 'user' }).catch((error: unknown) => {
     if (!(error instanceof CommanderError)) throw error;
@@ -30,8 +30,8 @@ async function helpOf(path: readonly string[]): Promise<string> {
   return written.join('');
 }
 
-/** Lines of shell that call the command line, whole also where they go on in the next one. */
-function linesOf(text: string): string[] {
+/** Extracts the shell lines that call the CLI, joining continuation lines. */
+function extractCommandLines(text: string): string[] {
   return text
     .replaceAll(/\\\n\s*/g, '')
     .split('\n')
@@ -39,8 +39,8 @@ function linesOf(text: string): string[] {
     .filter((line) => line !== undefined);
 }
 
-/** Arguments of a line, as a shell makes them: quotes, no comment, no redirection. */
-function argumentsOf(line: string): string[] {
+/** Splits a line into arguments as a shell does: handles quotes, and drops comments and redirections. */
+function splitArguments(line: string): string[] {
   const words = [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(
     ([, double, single, plain]) => double ?? single ?? plain ?? '',
   );
@@ -57,36 +57,40 @@ const shellBlocks = (page: string): string =>
     .map(([, text]) => text)
     .join('\n');
 
-const pathsBelow = (command: CommandLine['program'], path: readonly string[] = []): string[][] =>
+const listCommandPaths = (command: TestCli['program'], path: readonly string[] = []): string[][] =>
   command.commands.flatMap((below) => {
     const here = [...path, below.name()];
-    return [here, ...pathsBelow(below, here)];
+    return [here, ...listCommandPaths(below, here)];
   });
-const commandPaths = pathsBelow(build().program);
+const commandPaths = listCommandPaths(build().program);
 const examples: [string, string][] = [];
 for (const path of [[], ...commandPaths]) {
-  const [, shown = ''] = (await helpOf(path)).split('Examples:');
-  examples.push(...linesOf(shown).map((line): [string, string] => [`help of ${path.join(' ')}`, line]));
+  const [, shown = ''] = (await readHelp(path)).split('Examples:');
+  examples.push(
+    ...extractCommandLines(shown).map((line): [string, string] => [`help of ${path.join(' ')}`, line]),
+  );
 }
 for (const page of pages) {
-  examples.push(...linesOf(shellBlocks(page)).map((line): [string, string] => [page, line]));
+  examples.push(...extractCommandLines(shellBlocks(page)).map((line): [string, string] => [page, line]));
 }
 
 const switchover = parseAllDocuments(readFileSync('examples/switchover/20-plan.yaml', 'utf8'))
   .map((document) => document.toJS() as DRPlan | null)
   .find((object) => object?.kind === 'DRPlan');
 
-describe('[F23] an example', () => {
-  it('stands in every help and on the pages', () => {
+describe('CLI examples', () => {
+  it('are found in the help texts and the manual', () => {
     expect(examples.length).toBeGreaterThan(60);
   });
 
-  it.each(examples)('of %s is a command line that there is: drover %s', async (_, line) => {
+  it.each(examples)('in %s parse as a valid command: drover %s', async (_, line) => {
     const { program, written, performed } = build();
-    const words = argumentsOf(line);
-    await program.parseAsync(guardPassThrough(program, words), { from: 'user' }).catch((error: unknown) => {
-      throw new Error(`drover ${words.join(' ')}: ${String(error)}; ${written.join('')}`);
-    });
+    const words = splitArguments(line);
+    await program
+      .parseAsync(separateKubectlArguments(program, words), { from: 'user' })
+      .catch((error: unknown) => {
+        throw new Error(`drover ${words.join(' ')}: ${String(error)}; ${written.join('')}`);
+      });
     expect(performed).toHaveLength(1);
     for (const file of words.filter((word) => word.startsWith('examples/') || word.startsWith('deploy/')))
       expect(existsSync(file), file).toBe(true);

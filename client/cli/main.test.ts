@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { main } from './main.js';
 
-async function failing(...args: string[]): Promise<{ written: string; exitCode: unknown }> {
+async function runFailingCommand(...args: string[]): Promise<{ written: string; exitCode: unknown }> {
   let written = '';
   const stream = {
     isTTY: true,
@@ -23,9 +23,9 @@ async function failing(...args: string[]): Promise<{ written: string; exitCode: 
   return { written, exitCode: process.exitCode };
 }
 
-it('a failure is told without colours where none are wanted, wherever that is said [F24]', async () => {
-  const coloured = await failing('get', 'pods');
-  expect(coloured).toMatchObject({
+it('prints an error without colors, wherever --no-color appears', async () => {
+  const colored = await runFailingCommand('get', 'pods');
+  expect(colored).toMatchObject({
     written: expect.stringContaining('\x1b[31merror:') as string,
     exitCode: 64,
   });
@@ -33,8 +33,8 @@ it('a failure is told without colours where none are wanted, wherever that is sa
     ['--no-color', 'get', 'pods'],
     ['get', 'pods', '--no-color'],
   ]) {
-    const { written } = await failing(...args);
-    expect(written).toMatch(/^error: "pods" is none of/);
+    const { written } = await runFailingCommand(...args);
+    expect(written).toMatch(/^error: unknown kind "pods"; expected one of/);
     expect(written).not.toContain('\x1b');
   }
 });

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { programName } from './core/program-name.js';
-import { commandLine } from './testing/command-line.js';
+import { createTestCli } from './testing/command-line.js';
 
 /** Not `workflows`: running workflows compare their messages with earlier ones, so a new wording can break a replay. */
 const SHIPPED_CODE = 'activities api client components crd-bridge demo kube local runtime worker'.split(' ');
 
-/** Lines that are no comments, as `file:line: text`. */
+/** Non-comment lines, as `file:line: text`. */
 const lines = SHIPPED_CODE.flatMap((dir) =>
   readdirSync(dir, { recursive: true, encoding: 'utf8' })
     .filter((file) => /(?<!\.test)\.ts$/.test(file))
@@ -42,7 +42,7 @@ describe('messages', () => {
   it('name an example by a path that works from another directory', async () => {
     const example = resolve('examples/minimal/plan.yaml');
     vi.spyOn(process, 'cwd').mockReturnValue(join(tmpdir(), 'elsewhere'));
-    const { program, written } = commandLine();
+    const { program, written } = createTestCli();
     await expect(program.parseAsync(['--help'], { from: 'user' })).rejects.toMatchObject({ exitCode: 0 });
     expect(written.join('')).toContain(example);
   });

@@ -1,22 +1,22 @@
 import type { Client } from '@temporalio/client';
 import { decodeMapFromPayloads } from '@temporalio/common/internal/internal-non-workflow';
-import type { Call } from './calls.js';
-import { toMemo } from './run-description.js';
+import type { TemporalCall } from './calls.js';
+import { toRunMemo } from './run-description.js';
 import type { RunMemo } from './run-description.js';
 
 const PAGE = 200;
 
 /**
- * Open workflows of a type whose id begins with a prefix. A memo that does not open, as where somebody else has started the
- * workflow, is left out: it must not keep others from being found. Eventually consistent.
+ * Lists the open workflows of a type whose ID starts with a prefix. Eventually consistent. A memo that cannot be
+ * decoded, for example because another client started the workflow, is omitted so that it does not break the listing.
  */
-export async function* listOpen(
+export async function* listOpenWorkflows(
   client: Client,
-  call: Call,
+  call: TemporalCall,
   { workflowType, idPrefix }: { workflowType: string; idPrefix: string },
 ): AsyncGenerator<{ workflowId: string; memo: RunMemo | undefined }> {
   const { loadedDataConverter, namespace } = client.options;
-  // By id, not by attribute: ids are there even where attributes could not be registered.
+  // Filter by ID instead of by search attribute: that also works where the attributes could not be registered.
   const query = `WorkflowType = '${workflowType}' AND ExecutionStatus = 'Running' AND WorkflowId STARTS_WITH '${idPrefix}'`;
   let nextPageToken: Uint8Array | undefined;
   do {
@@ -31,8 +31,8 @@ export async function* listOpen(
     for (const { execution, memo } of page.executions) {
       const workflowId = execution?.workflowId ?? '';
       if (!workflowId.startsWith(idPrefix)) continue;
-      const opened = await decodeMapFromPayloads(loadedDataConverter, memo?.fields).catch(() => undefined);
-      yield { workflowId, memo: toMemo(opened) };
+      const decoded = await decodeMapFromPayloads(loadedDataConverter, memo?.fields).catch(() => undefined);
+      yield { workflowId, memo: toRunMemo(decoded) };
     }
     ({ nextPageToken } = page);
   } while (nextPageToken.length > 0);

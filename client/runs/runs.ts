@@ -1,25 +1,29 @@
-/**
- * A typed handle on runs: all that Drover asks of Temporal about them goes through here.
- */
+/** A typed handle on runs. All of Drover's Temporal calls about runs go through it. */
 import { QueryNotRegisteredError, WorkflowNotFoundError } from '@temporalio/client';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { listOpen } from './list-open.js';
+import { listOpenWorkflows } from './list-open.js';
 import { describeRun } from './run-description.js';
 import type { RunDescription, RunMemo } from './run-description.js';
-import { createOrigins } from './origin.js';
-import type { Origins, RunRef } from './origin.js';
-import { readInput, readInputEncoding } from './run-input.js';
+import { createWorkflowOrigins } from './origin.js';
+import type { WorkflowOrigins, RunRef } from './origin.js';
+import { readWorkflowInput, readInputEncoding } from './run-input.js';
 import { createSettlements } from './settlements.js';
 import type { Settlements } from './settlements.js';
-import { callsOf, isServiceError, orNone, startOnce, unlessGone } from './calls.js';
+import {
+  createTemporalCall,
+  isTemporalServiceError,
+  ignoreWorkflowNotFound,
+  startWorkflowOnce,
+  sendIfRunning,
+} from './calls.js';
 import type { SignalResult, StartResult } from './calls.js';
 import { findPollers } from './pollers.js';
 import type { Pollers } from './pollers.js';
-import { createStageStories } from './stage-stories.js';
+import { createStageHistoryReader } from './stage-history-reader.js';
 import type { StageRef } from './stage-history.js';
-import type { StageActions } from './stage-stories.js';
+import type { StageActions } from './stage-history-reader.js';
 import { readTemporalIdentity } from './temporal-identity.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 import { SIGNALS, taskQueues } from '../../workflows/core/contract.js';
@@ -38,7 +42,7 @@ import type {
   RunResult,
   StageResult,
 } from '../../workflows/plan/contract.js';
-import type { Unfinished } from '../../workflows/plan/contract-bridge.js';
+import type { UnfinishedWork } from '../../workflows/plan/contract-bridge.js';
 
 export type { Pollers } from './pollers.js';
 export type { RunBuild } from './run-build.js';
@@ -47,9 +51,9 @@ export type { RunDescription, RunMemo } from './run-description.js';
 /** Values of the search attributes of a run. */
 export type RunAttributes = Partial<Record<(typeof SEARCH_ATTRIBUTES)[number], string>>;
 
-/** Starts, watches and stops runs. Every method throws the client library's errors for a Temporal that is unreachable. */
+/** Starts, inspects and stops runs. Every method throws the Temporal client's errors if Temporal is unreachable. */
 export interface Runs {
-  /** Starts a run; idempotent by its id: one that runs, or has ended, is not started again. */
+  /** Starts a run. Idempotent by workflow ID: a running or closed run is not started again. */
   start(request: {
     workflowId: string;
     input: RunInput;
@@ -59,81 +63,82 @@ export interface Runs {
     summary?: string;
   }): Promise<StartResult>;
   /**
-   * Strongly consistent. Undefined when Temporal knows no run of that id (any more).
+   * Strongly consistent. Undefined if the run is not found, which includes runs deleted by retention.
    *
-   * @param options.withStages also looks whether tasks of running stages wait for a worker or fail; one call for each
-   * of at most five stages
-   * @param options.runId of one run of the id; absent = the newest
+   * @param options.withStages also checks running stages for waiting or failing tasks, with one call each for up to
+   *   five stages
+   * @param options.runId defaults to the latest run of the workflow ID
    */
   describe(
     workflowId: string,
     options?: { withStages?: boolean; runId?: string },
   ): Promise<RunDescription | undefined>;
   /**
-   * Describes a workflow that a run has started, such as a stage. Somebody else's workflow under its id is not taken for it:
-   * then the newest that the history of the run shows. Undefined where the run has started none.
+   * Describes a child workflow of a run, such as a stage. If a foreign workflow has taken the ID, describes the latest
+   * child in the run's history instead. Undefined if the run has not started the child.
    *
-   * @param run without a run id: the run that is open under the workflow id
+   * @param run without a run ID, the open run of the workflow ID
    */
   describeChild(run: StageRef, workflowId: string): Promise<RunDescription | undefined>;
-  /** Sends signal `cancel`: the run stops, settles what runs and ends Cancelled. */
+  /** Sends the `cancel` signal. The run stops, settles its running actions and ends as Cancelled. */
   signalCancel(workflowId: string, request: CancelRequest): Promise<SignalResult>;
-  /** Asks Temporal to cancel: the same end by the platform's own way. */
+  /** Requests cancellation through Temporal's own mechanism, with the same outcome. */
   requestCancel(workflowId: string): Promise<SignalResult>;
   /**
-   * Ends a run, or a stage, without asking it. Temporal asks the stages of a run to cancel; nobody settles what a stage had
-   * begun: see {@link Runs.settlements}.
+   * Terminates a run or a stage. Temporal cancels the stages of a terminated run. The actions of a terminated stage are
+   * not settled: see {@link Runs.settlements}.
    *
    * @param reason shown in Temporal
    */
   terminate(workflowId: string, reason: string): Promise<SignalResult>;
-  /** Answers a stage that waits for a person. */
+  /** Resolves a stage that is paused for a user's decision. */
   resolve(
     workflowId: string,
     signal: 'retry' | 'skip' | 'abort',
     resolution: Resolution,
   ): Promise<SignalResult>;
-  /** Hands a person's answer to the stage whose approval it is for. */
+  /** Sends a user's answer to the stage that is waiting for the approval. */
   answer(workflowId: string, answer: ApprovalAnswer): Promise<SignalResult>;
-  /** Tells a stage, or its rollback, to look at its nested executions. */
-  look(workflowId: string): Promise<SignalResult>;
+  /** Sends the refresh signal, which makes a stage or its rollback check its nested executions. */
+  signalRefresh(workflowId: string): Promise<SignalResult>;
   /**
-   * Asks the run itself how far it is; needs a worker, for a closed run too. Undefined when none answers in time.
+   * Queries the run's progress. This needs a worker, even for a closed run. Undefined if no worker responds in time.
    *
    * @param options.timeoutMs default 5 s
-   * @param options.runId of one run of the id; absent = the newest
+   * @param options.runId defaults to the latest run of the workflow ID
    */
   progress(
     workflowId: string,
     options?: { timeoutMs?: number; runId?: string },
   ): Promise<RunProgress | undefined>;
-  /** Waits for the end of a run. Rejects when it was terminated, timed out or failed by a bug. */
+  /** Waits for a run to end. Rejects if the run was terminated, timed out, or failed because of a bug. */
   result(workflowId: string, runId?: string): Promise<RunResult>;
-  /** Result of a stage, or of its rollback, that has completed. */
+  /** The result of a completed stage or rollback. */
   stageResult(stage: StageRef): Promise<StageResult>;
   /**
-   * Actions that a stage, or its rollback, has begun, and how those that have ended did, by its history: all that is left of
-   * one that was ended from outside before it could report. Empty where Temporal knows no such workflow.
+   * Reads from the history which actions a stage or its rollback started, and the outcomes of the finished ones. This
+   * is the only record of a stage that was terminated before it could report. Empty if the workflow is not found.
    */
-  told(stage: StageRef): Promise<StageActions>;
+  readStageActions(stage: StageRef): Promise<StageActions>;
   /**
-   * What a stage, or its rollback, has begun and not ended, by its history. Without the bodies of the actions: they are in
-   * the run's snapshot. Empty where Temporal knows no such workflow.
+   * Reads from the history which actions a stage or its rollback started but did not finish. Action bodies are omitted
+   * because they are in the run's snapshot. Empty if the workflow is not found.
    */
-  unfinished(stage: StageRef): Promise<Unfinished>;
-  /** What a run was given. Undefined where Temporal knows no such run. */
+  unfinished(stage: StageRef): Promise<UnfinishedWork>;
+  /** Undefined if the run is not found. */
   input(workflowId: string, runId?: string): Promise<RunInput | undefined>;
-  /** How that is written, such as `json/plain` or `binary/zlib`. Undefined where Temporal knows no such run. */
+  /** The encoding of the input, such as `json/plain` or `binary/zlib`. Undefined if the run is not found. */
   inputEncoding(workflowId: string): Promise<string | undefined>;
-  /** Who takes tasks for a cluster, by its id. */
+  /** The processes that poll the task queues of the cluster with this ID. */
   pollers(cluster: string): Promise<Pollers[]>;
-  /** What is done about stages that were ended from outside with their run. */
+  /** Settles stages that were terminated together with their run. */
   settlements: Settlements;
-  /** Where workflows come from. */
-  origins: Origins;
-  /** Which Temporal answers now: that it does not know a run means something only for runs started in it. */
-  where(): Promise<TemporalIdentity>;
-  /** Open runs of a workflow type whose id begins with the prefix. Eventually consistent. */
+  origins: WorkflowOrigins;
+  /**
+   * Identifies the connected Temporal. "Not found" is only meaningful for runs that were started in the same Temporal.
+   */
+  readIdentity(): Promise<TemporalIdentity>;
+  /** Lists the open runs of a workflow type whose ID starts with the prefix. Eventually consistent. */
   listOpen(of: {
     workflowType: string;
     idPrefix: string;
@@ -142,19 +147,19 @@ export interface Runs {
 
 const QUERY_TIMEOUT_MS = 5_000;
 
-/** A handle over a client; the caller owns and closes its connection. */
+/** The caller owns the client's connection and closes it. */
 export function createRuns(client: Client): Runs {
-  const call = callsOf(client);
-  const stories = createStageStories(client, call);
-  const origins = createOrigins(client, call);
+  const call = createTemporalCall(client);
+  const histories = createStageHistoryReader(client, call);
+  const origins = createWorkflowOrigins(client, call);
 
   async function send(workflowId: string, signal: string, argument: unknown): Promise<SignalResult> {
-    return unlessGone(() => call(() => client.workflow.getHandle(workflowId).signal(signal, argument)));
+    return sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).signal(signal, argument)));
   }
 
   return {
     start: ({ workflowId, input, memo, attributes, summary }) =>
-      startOnce(client, call, WORKFLOW_TYPES.execution, {
+      startWorkflowOnce(client, call, WORKFLOW_TYPES.execution, {
         workflowId,
         taskQueue: taskQueues(input.run.cluster).worker,
         args: [input],
@@ -172,22 +177,22 @@ export function createRuns(client: Client): Runs {
       const found = await describeRun(client, call, workflowId);
       if (found === undefined || (await isChild(origins, run, found.parent))) return found;
       const { runId } = run;
-      const own = await orNone(() => origins.newestChild({ ...run, runId }, workflowId));
+      const own = await ignoreWorkflowNotFound(() => origins.newestChild({ ...run, runId }, workflowId));
       return own && describeRun(client, call, workflowId, { runId: own.runId });
     },
     signalCancel: (workflowId, request) => send(workflowId, SIGNALS.cancel, request),
     requestCancel: (workflowId) =>
-      unlessGone(() => call(() => client.workflow.getHandle(workflowId).cancel())),
+      sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).cancel())),
     terminate: (workflowId, reason) =>
-      unlessGone(() => call(() => client.workflow.getHandle(workflowId).terminate(reason))),
-    input: (workflowId, runId) => readInput<RunInput>(client, { workflowId, runId }),
+      sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).terminate(reason))),
+    input: (workflowId, runId) => readWorkflowInput<RunInput>(client, { workflowId, runId }),
     inputEncoding: (workflowId) => readInputEncoding(client, { workflowId }),
     pollers: (cluster) => findPollers(client, cluster),
     settlements: createSettlements(client, call),
     resolve: (workflowId, signal, resolution) => send(workflowId, PLAN_SIGNALS[signal], resolution),
     answer: (workflowId, answer) =>
       send(stageWorkflowId(workflowId, Number(answer.at.split('/', 1)[0])), PLAN_SIGNALS.answer, answer),
-    look: (workflowId) => send(workflowId, SIGNALS.look, undefined),
+    signalRefresh: (workflowId) => send(workflowId, SIGNALS.look, undefined),
     async progress(workflowId, options) {
       try {
         return await call(
@@ -197,7 +202,7 @@ export function createRuns(client: Client): Runs {
       } catch (error) {
         if (error instanceof WorkflowNotFoundError || error instanceof QueryNotRegisteredError)
           return undefined;
-        if (isServiceError(error)) return undefined;
+        if (isTemporalServiceError(error)) return undefined;
         throw error;
       }
     },
@@ -205,18 +210,22 @@ export function createRuns(client: Client): Runs {
       client.workflow.getHandle(workflowId, runId).result() as Promise<RunResult>,
     stageResult: ({ workflowId, runId }) =>
       call(() => client.workflow.getHandle(workflowId, runId).result() as Promise<StageResult>),
-    told: (stage) => stories.actions(stage),
-    unfinished: (stage) => stories.unfinished(stage),
+    readStageActions: (stage) => histories.actions(stage),
+    unfinished: (stage) => histories.unfinished(stage),
     origins,
-    where: () =>
+    readIdentity: () =>
       call(() => readTemporalIdentity(client.connection.workflowService, client.options.namespace)),
-    listOpen: (of) => listOpen(client, call, of),
+    listOpen: (of) => listOpenWorkflows(client, call, of),
   };
 }
 
-/** Whether a workflow was started by a run, or by one of which the run is a reset. */
-async function isChild(origins: Origins, run: StageRef, parent: RunRef | undefined): Promise<boolean> {
+/** Whether a workflow's parent is the given run, or the run that it was reset from. */
+async function isChild(
+  origins: WorkflowOrigins,
+  run: StageRef,
+  parent: RunRef | undefined,
+): Promise<boolean> {
   if (parent?.workflowId !== run.workflowId) return false;
   const { workflowId, runId } = run;
-  return runId === undefined || origins.areOneChain(parent, { workflowId, runId });
+  return runId === undefined || origins.areSameChain(parent, { workflowId, runId });
 }

@@ -1,44 +1,44 @@
-/** Reads from its history what a stage, or its rollback, can no longer report itself. */
+/** Reads from the history what a stage, or its rollback, can no longer report itself. */
 import type { Client } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
 import { decodeFromPayloadsAtIndex } from '@temporalio/common/internal/internal-non-workflow';
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';
-import { wholeOutputs } from '../../api/plan/undo/lean-outputs.js';
+import { expandOutputs } from '../../api/plan/undo/lean-outputs.js';
 import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';
-import type { NestedTask, Unfinished } from '../../workflows/plan/contract-bridge.js';
-import type { Settled } from '../../workflows/plan/contract-updates.js';
-import { historyPages } from './history-pages.js';
+import type { NestedTask, UnfinishedWork } from '../../workflows/plan/contract-bridge.js';
+import type { SettledAction } from '../../workflows/plan/contract-updates.js';
+import { readHistoryPages } from './history-pages.js';
 
 type IPayload = temporal.api.common.v1.IPayload;
 
-/** Activities that have an effect, by name. */
+/** Names of the activities that have side effects. */
 const EFFECTS = new Set<string>(ACTION_ACTIVITIES);
 const NESTED = 'nestedPlan';
 const SETTLE = 'settle';
-/** Actions beyond this are left out, and so stay interrupted, of unknown effect. */
+/** Actions beyond this size are omitted. They are then reported as interrupted, with an unknown effect. */
 const MAX_CHARACTERS = 1_000_000;
 
-/** A stage, or its rollback; without a run id, the newest of its workflow id. */
+/** A stage or its rollback. Without a run ID, the latest run of the workflow ID. */
 export interface StageRef {
   workflowId: string;
   runId?: string | undefined;
 }
 
-/** What was scheduled, and its result if it has completed. */
+/** A scheduled activity, with its result if it has completed. */
 interface Scheduled {
   type: string;
   input: unknown;
   completed?: { result: () => Promise<unknown> };
 }
 
-/** What a stage has begun, and what became of it. */
-export interface StageStory {
-  /** Positions of every action that was begun, in the order of their beginning. */
+/** The actions that a stage started, and their outcomes. */
+export interface StageHistory {
+  /** Positions of all started actions, in start order. */
   begun: { workflow: number; action: number }[];
-  /** Outcomes of actions whose activity has completed; without those per cluster, which end as a whole. */
-  ended: Settled[];
-  /** Without the bodies of the actions: they are in the run's snapshot. */
-  unfinished: Unfinished;
+  /** Outcomes of the actions whose activity completed. Excludes per-cluster actions, which finish as a whole. */
+  ended: SettledAction[];
+  /** Action bodies are omitted because they are in the run's snapshot. */
+  unfinished: UnfinishedWork;
 }
 
 /**
@@ -46,32 +46,32 @@ export interface StageStory {
  *
  * @throws WorkflowNotFoundError
  */
-export async function readStage(client: Client, stage: StageRef): Promise<StageStory> {
-  const begun: StageStory['begun'] = [];
+export async function readStageHistory(client: Client, stage: StageRef): Promise<StageHistory> {
+  const begun: StageHistory['begun'] = [];
   const actions = new Map<string, ActionTask | undefined>();
   const plans = new Map<string, ActionTask | undefined>();
-  const ended: Settled[] = [];
-  const room = { tasks: MAX_CHARACTERS, outcomes: MAX_CHARACTERS };
-  const fits = (what: keyof typeof room, value: unknown): boolean => {
-    room[what] -= JSON.stringify(value).length;
-    return room[what] >= 0;
+  const ended: SettledAction[] = [];
+  const budget = { tasks: MAX_CHARACTERS, outcomes: MAX_CHARACTERS };
+  const fits = (what: keyof typeof budget, value: unknown): boolean => {
+    budget[what] -= JSON.stringify(value).length;
+    return budget[what] >= 0;
   };
-  const fitting = (task: ActionTask): ActionTask | undefined => {
+  const takeIfFits = (task: ActionTask): ActionTask | undefined => {
     const lean = withoutBody(task);
     return fits('tasks', lean) ? lean : undefined;
   };
   for await (const { type, input, completed } of scheduledNewestFirst(client, stage)) {
     if (type === NESTED) {
       const { task } = input as NestedTask;
-      if (!plans.has(keyOf(task))) plans.set(keyOf(task), fitting(task));
+      if (!plans.has(keyOf(task))) plans.set(keyOf(task), takeIfFits(task));
     } else if (EFFECTS.has(type) || type === SETTLE) {
       const task = input as ActionTask;
       if (type !== SETTLE) begun.push({ workflow: task.at.workflow, action: task.at.action });
-      // What comes later of the same action is about the same effect: its settling, or a person's retry.
+      // A later activity of the same action concerns the same effect: it is a settle or a manual retry.
       if (actions.has(keyOf(task))) continue;
-      actions.set(keyOf(task), completed === undefined ? fitting(task) : undefined);
-      if (completed === undefined || task.at.cluster !== undefined || room.outcomes < 0) continue;
-      const outcome = whole((await completed.result()) as ActionOutcome);
+      actions.set(keyOf(task), completed === undefined ? takeIfFits(task) : undefined);
+      if (completed === undefined || task.at.cluster !== undefined || budget.outcomes < 0) continue;
+      const outcome = withFullOutputs((await completed.result()) as ActionOutcome);
       const { workflow, action } = task.at;
       if (fits('outcomes', outcome)) ended.push({ workflow, action, outcome });
     }
@@ -92,21 +92,21 @@ function withoutBody({ body: _, ...task }: ActionTask): ActionTask {
   return task;
 }
 
-function whole(outcome: ActionOutcome): ActionOutcome {
+function withFullOutputs(outcome: ActionOutcome): ActionOutcome {
   if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
   const { same, outputs, ...rest } = outcome;
-  return { ...rest, outputs: wholeOutputs({ outputs, ...(same !== undefined && { same }) }) };
+  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
 }
 
 /**
- * Reads backwards: the end of an activity is known before its beginning is met, and only results of activities that ran at
- * the same time are held.
+ * Reads the history backward, so an activity's completion comes before its scheduling. Only the results of activities
+ * that ran concurrently are held in memory.
  */
 async function* scheduledNewestFirst(client: Client, stage: StageRef): AsyncGenerator<Scheduled> {
   const decode = (payloads: IPayload[] | null | undefined): Promise<unknown> =>
     decodeFromPayloadsAtIndex<unknown>(client.options.loadedDataConverter, 0, payloads);
   const completed = new Map<string, IPayload[] | null | undefined>();
-  for await (const events of historyPages(client, { ...stage, newestFirst: true })) {
+  for await (const events of readHistoryPages(client, { ...stage, newestFirst: true })) {
     for (const { eventId, activityTaskCompletedEventAttributes: done, ...event } of events) {
       if (done) completed.set(String(done.scheduledEventId), done.result?.payloads);
       const scheduled = event.activityTaskScheduledEventAttributes;

@@ -1,27 +1,27 @@
-/** A handle on workflows of all kinds: what a controller asks of Temporal, whatever its workflows do. */
+/** A handle on workflows of any type, for the Temporal calls that all controllers need. */
 import { WorkflowNotFoundError, WorkflowUpdateFailedError, WorkflowUpdateStage } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { callsOf, orNone, startOnce, unlessGone } from './calls.js';
-import { standstillOf } from './pending-tasks.js';
-import { readInput } from './run-input.js';
+import { createTemporalCall, ignoreWorkflowNotFound, startWorkflowOnce, sendIfRunning } from './calls.js';
+import { findStallCause } from './pending-tasks.js';
+import { readWorkflowInput } from './run-input.js';
 import type { SignalResult, StartResult } from './calls.js';
 
-/** What is kept beside a workflow in Temporal, so that its owner is known without its history. */
+/** The Temporal memo of a workflow. It identifies the workflow's owner without reading the history. */
 export interface ObjectMemo {
   namespace: string;
   name: string;
   uid: string;
 }
 
-/** What Temporal says about a workflow. */
+/** A workflow as Temporal describes it. */
 export interface WorkflowDescription {
-  /** Its present run. */
+  /** The current run. */
   runId: string;
-  /** The run that it began with: continuing as new and a reset do not change it. */
+  /** The first run of the chain. Continue-as-new and resets do not change it. */
   firstRunId: string;
-  /** Why it does not go on although it is open and has a worker. */
-  standstill?: string | undefined;
+  /** Why the workflow is stalled although it is open and has a worker. */
+  stallCause?: string | undefined;
   state: 'Running' | 'Completed' | 'Closed';
   type: string;
   taskQueue: string;
@@ -29,20 +29,15 @@ export interface WorkflowDescription {
   closeTime?: Date;
 }
 
-/** What became of an Update. */
 export type UpdateResult =
   | { kind: 'accepted' }
-  /** It knows no such Update, or its code has refused it. */
+  /** The workflow has no such Update handler, or rejected the Update. */
   | { kind: 'failed'; message: string }
   | { kind: 'notRunning' };
 
-/**
- * Starts, watches and signals workflows. Methods throw the client library's errors for a Temporal that is unreachable.
- *
- * Seam: Temporal Schedules that an entity owns are kept through this handle too.
- */
+/** Starts, inspects and signals workflows. Methods throw the Temporal client's errors if Temporal is unreachable. */
 export interface Workflows {
-  /** Starts a workflow; idempotent by its id: one that runs, or has ended, is not started again. */
+  /** Starts a workflow. Idempotent by workflow ID: a running or closed workflow is not started again. */
   start(request: {
     type: string;
     workflowId: string;
@@ -55,29 +50,29 @@ export interface Workflows {
     attributes?: Record<string, string>;
   }): Promise<StartResult>;
   /**
-   * Strongly consistent. Undefined when Temporal knows no workflow of that id (any more).
+   * Strongly consistent. Undefined if the workflow is not found, which includes workflows deleted by retention.
    *
-   * @param runId of one run of the id; absent = the newest
+   * @param runId defaults to the latest run of the workflow ID
    */
   describe(workflowId: string, runId?: string): Promise<WorkflowDescription | undefined>;
   signal(workflowId: string, name: string, argument?: unknown): Promise<SignalResult>;
   /**
-   * Asks a workflow for something by an Update, until it has taken it up: from then on it is in its history. The same id is the
-   * same Update, however often it is sent. Rejects when no worker takes it in time.
+   * Sends an Update and waits until it is accepted, which records it in the history. Idempotent by Update ID. Rejects
+   * if no worker picks it up in time.
    */
   update(workflowId: string, update: { id: string; name: string; argument: unknown }): Promise<UpdateResult>;
-  /** What a run was given; anybody may have started it. Undefined where Temporal does not know it. */
+  /** The input of a run, which any client may have started. Undefined if the run is not found. */
   input(workflowId: string, runId: string): Promise<unknown>;
-  /** Result of a workflow that has completed. */
+  /** The result of a completed workflow. */
   result(workflowId: string): Promise<unknown>;
 }
 
-/** A handle over a client; the caller owns and closes its connection. */
+/** The caller owns the client's connection and closes it. */
 export function createWorkflows(client: Client): Workflows {
-  const call = callsOf(client);
+  const call = createTemporalCall(client);
   return {
     start: ({ type, workflowId, taskQueue, input, memo, summary, attributes }) =>
-      startOnce(client, call, type, {
+      startWorkflowOnce(client, call, type, {
         workflowId,
         taskQueue,
         args: [input],
@@ -91,12 +86,12 @@ export function createWorkflows(client: Client): Workflows {
         ...(summary !== undefined && { staticSummary: summary }),
       }),
     describe: (workflowId, runId) =>
-      orNone(async () => {
+      ignoreWorkflowNotFound(async () => {
         const found = await call(() => client.workflow.getHandle(workflowId, runId).describe());
         const { status, startTime, closeTime, raw, taskQueue, type } = found;
         return {
           runId: found.runId,
-          standstill: status.name === 'RUNNING' ? await call(() => standstillOf(client, found)) : undefined,
+          stallCause: status.name === 'RUNNING' ? await call(() => findStallCause(client, found)) : undefined,
           firstRunId: raw.workflowExecutionInfo?.firstRunId ?? found.runId,
           state: status.name === 'RUNNING' ? 'Running' : status.name === 'COMPLETED' ? 'Completed' : 'Closed',
           startTime,
@@ -106,7 +101,7 @@ export function createWorkflows(client: Client): Workflows {
         };
       }),
     signal: (workflowId, name, argument) =>
-      unlessGone(() => call(() => client.workflow.getHandle(workflowId).signal(name, argument))),
+      sendIfRunning(() => call(() => client.workflow.getHandle(workflowId).signal(name, argument))),
     async update(workflowId, { id, name, argument }) {
       try {
         const handle = client.workflow.getHandle(workflowId);
@@ -120,7 +115,7 @@ export function createWorkflows(client: Client): Workflows {
         return { kind: 'failed', message: error.cause?.message ?? error.message };
       }
     },
-    input: (workflowId, runId) => readInput(client, { workflowId, runId }),
+    input: (workflowId, runId) => readWorkflowInput(client, { workflowId, runId }),
     result: (workflowId) => call(() => client.workflow.getHandle(workflowId).result()),
   };
 }

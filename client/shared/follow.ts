@@ -5,51 +5,49 @@ import type { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { listAndWatch } from '../../kube/list-and-watch.js';
 
-/** What following an object reports. */
-export type Followed<T> =
+/** An event from watching one object. */
+export type FollowedObjectEvent<T> =
   | { kind: 'state'; object: T }
-  /** It was deleted, or another one has its name now. */
+  /** The object was deleted, or replaced by another with the same name. */
   | { kind: 'deleted' }
-  /** The API server does not answer; tried again until it does. */
+  /** The API server is not responding. The watch retries until it does. */
   | { kind: 'unreachable'; message: string };
 
-/** Kind of an object. */
-type TypeOf = Pick<KubeObject, 'apiVersion' | 'kind'>;
+type ObjectType = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
-/** First and longest wait before the API server is asked again after it failed. */
+/** Initial and maximum delay before retrying after an API server failure. */
 const BACKOFF = { minMs: 250, maxMs: 5000 };
 
-/** What following an execution reports. */
-export type FollowEvent =
+export type FollowedExecutionEvent =
   | { kind: 'state'; execution: DRPlanExecution }
-  | Exclude<Followed<DRPlanExecution>, { kind: 'state' }>;
+  | Exclude<FollowedObjectEvent<DRPlanExecution>, { kind: 'state' }>;
 
-/** The states of one execution: {@link followObject}. */
-export async function* follow(
+/** {@link followObject} for one execution. */
+export async function* followExecution(
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
   signal: AbortSignal,
-): AsyncGenerator<FollowEvent> {
+): AsyncGenerator<FollowedExecutionEvent> {
   const type = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
   for await (const event of followObject<DRPlanExecution>(kube, { ...key, type }, signal))
     yield event.kind === 'state' ? { kind: 'state', execution: event.object } : event;
 }
 
 /**
- * The states of one object, from the present one on, until it is deleted or the signal aborts. Broken and expired
- * watches are opened again; an unreachable API server is reported once for each outage.
+ * Yields the current state of one object and every later state, until it is deleted or the signal aborts. Broken and
+ * expired watches are reopened. An unreachable API server is reported once per outage.
  *
- * @throws KubeError for what waiting does not mend, such as 403.
+ * @throws KubeError for errors that a retry cannot fix, such as 403
  */
 export async function* followObject<T extends { metadata: { uid?: string; resourceVersion?: string } }>(
   kube: KubeClient,
-  { type, ...key }: { type: Required<TypeOf>; namespace: string; name: string; uid?: string },
+  { type, ...key }: { type: Required<ObjectType>; namespace: string; name: string; uid?: string },
   signal: AbortSignal,
-): AsyncGenerator<Followed<T>> {
+): AsyncGenerator<FollowedObjectEvent<T>> {
   const selection = { namespace: key.namespace, fieldSelector: `metadata.name=${key.name}`, signal };
   let uid = key.uid;
   let lastVersion: string | undefined;
-  let isOut = false;
+  let isUnreachable = false;
   const steps = listAndWatch({
     read: async () => {
       const { items, metadata } = await kube.list<T>(type, selection);
@@ -61,9 +59,9 @@ export async function* followObject<T extends { metadata: { uid?: string; resour
   });
   for await (const step of steps) {
     if (step.kind === 'failed') {
-      // A watch that breaks off is usual; only when the list fails too is the server out.
-      if (step.during === 'watch' || isOut) continue;
-      isOut = true;
+      // Watches break routinely. The server counts as unreachable only if the list also fails.
+      if (step.during === 'watch' || isUnreachable) continue;
+      isUnreachable = true;
       yield { kind: 'unreachable', message: (step.error as KubeError).message };
       continue;
     }
@@ -81,7 +79,7 @@ export async function* followObject<T extends { metadata: { uid?: string; resour
       yield { kind: 'deleted' };
       return;
     }
-    isOut = false;
+    isUnreachable = false;
     if (found.metadata.resourceVersion === lastVersion) continue;
     lastVersion = found.metadata.resourceVersion;
     yield { kind: 'state', object: { ...type, ...found } };

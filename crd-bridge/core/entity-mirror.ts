@@ -4,37 +4,38 @@ import type { Sealer } from '../../api/core/seal.js';
 import type { Workflows } from '../../client/runs/workflows.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
-import type { EntitySaid, RecordUpdate } from '../../workflows/core/contract-entity.js';
+import type { EntityMessage, RecordUpdate } from '../../workflows/core/contract-entity.js';
 import { sealedEntity } from '../../workflows/core/sealed-entity.js';
-import { createBatches } from './batches.js';
+import { createWriteBatcher } from './batches.js';
 import type { EntityKind } from './entity.js';
-import type { MirrorRow } from './mirror-endpoint.js';
+import type { MirrorHandler } from './mirror-endpoint.js';
 import type { Services } from './services.js';
-import { createFirstRuns } from '../../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../../runtime/first-runs.js';
 
-/** What a kind says about laying updates into its status. */
+/** Defines how a kind merges updates into its status. */
 export interface EntityProjection<T extends Cacheable> {
-  /** The status with an update laid into it. Pure; undefined where nothing changes. */
+  /** Merges an update into the status. Pure. Returns undefined if nothing changes. */
   merge(object: T, update: unknown): object | undefined;
-  /** Newest update that the status shows of a speaker. */
-  mark(object: T, speaker: string): Mark | undefined;
-  /** The status with that mark. Pure. */
-  withMark(status: object, speaker: string, mark: Mark): object;
-  /** Labels and annotations that its workflow may write. */
+  /** The position of the latest update from this source that the status reflects. */
+  mark(object: T, source: string): UpdateMark | undefined;
+  /** Returns the status with that position recorded. Pure. */
+  withMark(status: object, source: string, mark: UpdateMark): object;
+  /** Whether the workflow may write this label or annotation. */
   recordable(key: string): boolean;
-  /** Throws, to be tried again, while nothing may be written. */
+  /** Throws a retryable error while writes are not allowed. */
   admit?(): void;
-  /** An update is in status: the time for its Events. After a lost answer it is called again. */
-  written?(object: T, said: MirrorEnvelope): void;
+  /**
+   * Called once an update is in the status, to emit its Events. It is called again if the activity's response is lost.
+   */
+  written?(object: T, envelope: MirrorEnvelope): void;
 }
 
-/** Place of an update in the order of those of one speaker. */
-export interface Mark {
+/** The position of an update among the updates from one source. */
+export interface UpdateMark {
   epoch: number;
   sequence: number;
 }
 
-/** What it is built from. */
 export interface EntityMirrorOptions<T extends Cacheable> extends Pick<
   Services,
   'kube' | 'mutex' | 'writer'
@@ -44,101 +45,105 @@ export interface EntityMirrorOptions<T extends Cacheable> extends Pick<
   cache: Informer<T>;
   workflows: Workflows;
   verify: Sealer['verify'];
-  /** The workflow that asks, as Temporal states it; undefined where none does. */
+  /** The calling workflow according to Temporal, if there is one. */
   caller: () => { workflowId: string; runId: string } | undefined;
 }
 
-/** A workflow speaks before its epoch is in status; Temporal tries again in a moment. */
+/** A workflow sent an update before its epoch was recorded. Temporal retries the activity shortly. */
 class NotRecordedError extends Error {
   override readonly name = 'NotRecordedError';
 }
 
 /**
- * How the workflows of a kind of entities get into status. The one who speaks must carry the bridge's seal, be the
- * workflow that the seal names, and belong to the chain of runs that the bridge itself has recorded: an input that was
- * copied out of a history and started again speaks for nobody.
+ * Mirrors the updates of an entity kind's workflows into status. The caller must present the bridge's seal, be the
+ * workflow that the seal names, and belong to the chain of runs that the bridge recorded. A workflow started with an
+ * input copied from a history is therefore rejected.
  */
 export function createEntityMirror<T extends Cacheable>(
   options: EntityMirrorOptions<T>,
-): Omit<MirrorRow, 'heard'> {
+): Omit<MirrorHandler, 'noteUpdate'> {
   const { cache, kind, projection, mutex, writer } = options;
-  const vouch = createEntityVouching(options);
+  const verifyCaller = createCallerVerifier(options);
   const keyOf = ({ object }: MirrorEnvelope): string => `${cache.kind} ${object.namespace}/${object.name}`;
 
-  /** A lower epoch and a sequence that status has seen are dropped; an end is final. */
-  function isOutdated(object: T, { epoch, speaker, sequence }: MirrorEnvelope): boolean {
+  /** Drops updates from an older epoch, updates already in the status, and all updates once the entity has ended. */
+  function isOutdated(object: T, { epoch, speaker: source, sequence }: MirrorEnvelope): boolean {
     const { recorded, over } = kind.view(object);
     if (over || (recorded?.epoch ?? 0) > epoch) return true;
-    const mark = projection.mark(object, speaker);
+    const mark = projection.mark(object, source);
     return mark !== undefined && (mark.epoch > epoch || (mark.epoch === epoch && mark.sequence >= sequence));
   }
 
-  /** Lays updates that are in order into status. */
+  /** Merges the updates that are not outdated into the status. */
   function project(object: T, updates: readonly MirrorEnvelope[]): object | undefined {
     let current = object;
-    for (const said of updates) {
-      if (isOutdated(current, said)) continue;
-      const { epoch, speaker, sequence, update } = said;
+    for (const envelope of updates) {
+      if (isOutdated(current, envelope)) continue;
+      const { epoch, speaker: source, sequence, update } = envelope;
       const status = projection.merge(current, update) ?? current.status ?? {};
-      current = { ...current, status: projection.withMark(status, speaker, { epoch, sequence }) };
+      current = { ...current, status: projection.withMark(status, source, { epoch, sequence }) };
     }
     return current === object ? undefined : current.status;
   }
 
-  const batch = createBatches<MirrorEnvelope>({
+  const batch = createWriteBatcher<MirrorEnvelope>({
     mutex,
     write: (updates) => writeStatus(options, updates, project),
   });
   const inOrder = async (updates: readonly MirrorEnvelope[]): Promise<void> => {
-    for (const said of updates) await batch(keyOf(said), said);
+    for (const envelope of updates) await batch(keyOf(envelope), envelope);
   };
 
   return {
     kind: cache.kind,
-    vouch: (said) => vouch(said).then(() => projection.admit?.()),
-    mirror: (said) => inOrder([...earlierOf(said), contentOf(said)]),
-    async record(said) {
-      await inOrder(earlierOf(said));
-      const { labels, annotations, status } = contentOf(said).update as RecordUpdate;
-      await mutex.run(keyOf(said), async () => {
+    verify: (envelope) => verifyCaller(envelope).then(() => projection.admit?.()),
+    mirror: (envelope) => inOrder([...earlierOf(envelope), contentOf(envelope)]),
+    async record(envelope) {
+      await inOrder(earlierOf(envelope));
+      const { labels, annotations, status } = contentOf(envelope).update as RecordUpdate;
+      await mutex.run(keyOf(envelope), async () => {
         if (labels !== undefined || annotations !== undefined) {
-          await writer.metadata(cache, said.object, (object) => {
-            if (isOutdated(object, said)) return undefined;
+          await writer.metadata(cache, envelope.object, (object) => {
+            if (isOutdated(object, envelope)) return undefined;
             const { metadata } = object;
             return {
-              ...(labels !== undefined && { labels: laid(metadata.labels, labels, projection) }),
+              ...(labels !== undefined && { labels: mergeRecordable(metadata.labels, labels, projection) }),
               ...(annotations !== undefined && {
-                annotations: laid(metadata.annotations, annotations, projection),
+                annotations: mergeRecordable(metadata.annotations, annotations, projection),
               }),
             };
           });
         }
         if (status === undefined) return;
-        await writeStatus(options, [{ ...said, update: status }], project, { confirm: true });
+        await writeStatus(options, [{ ...envelope, update: status }], project, { confirm: true });
       });
     },
-    release: (said) =>
-      mutex.run(keyOf(said), async () => {
-        await writer.metadata(cache, said.object, (object) => {
+    release: (envelope) =>
+      mutex.run(keyOf(envelope), async () => {
+        await writer.metadata(cache, envelope.object, (object) => {
           const finalizers = object.metadata.finalizers ?? [];
           const { deleting, recorded } = kind.view(object);
-          // The object may have been given to a later epoch, which has not retired it.
-          if (!deleting || (recorded?.epoch ?? 0) !== said.epoch) return undefined;
+          // A later epoch may have taken over the object without having retired it yet.
+          if (!deleting || (recorded?.epoch ?? 0) !== envelope.epoch) return undefined;
           return { finalizers: finalizers.filter((name) => name !== kind.finalizer) };
         });
       }),
   };
 }
 
-const contentOf = (said: MirrorEnvelope): MirrorEnvelope => ({
-  ...said,
-  update: (said.update as EntitySaid).content,
+const contentOf = (envelope: MirrorEnvelope): MirrorEnvelope => ({
+  ...envelope,
+  update: (envelope.update as EntityMessage).content,
 });
 
-const earlierOf = (said: MirrorEnvelope): MirrorEnvelope[] =>
-  ((said.update as EntitySaid).earlier ?? []).map(({ sequence, update }) => ({ ...said, sequence, update }));
+const earlierOf = (envelope: MirrorEnvelope): MirrorEnvelope[] =>
+  ((envelope.update as EntityMessage).earlier ?? []).map(({ sequence, update }) => ({
+    ...envelope,
+    sequence,
+    update,
+  }));
 
-/** Writes updates of one object, and tells the kind of them. */
+/** Writes the updates of one object and notifies the kind. */
 async function writeStatus<T extends Cacheable>(
   { cache, projection, writer }: EntityMirrorOptions<T>,
   updates: readonly MirrorEnvelope[],
@@ -148,11 +153,11 @@ async function writeStatus<T extends Cacheable>(
   const [first] = updates;
   if (first === undefined) return;
   const result = await writer.status(cache, first.object, (object) => project(object, updates), how);
-  if (result.kind !== 'gone') for (const said of updates) projection.written?.(result.object, said);
+  if (result.kind !== 'gone') for (const envelope of updates) projection.written?.(result.object, envelope);
 }
 
-/** Keys that the kind does not let its workflow write are left as they are. */
-function laid(
+/** Merges label or annotation changes. Keys that the workflow may not write are left unchanged. */
+function mergeRecordable(
   present: Record<string, string> | undefined,
   changes: Record<string, string | null>,
   { recordable }: Pick<EntityProjection<never>, 'recordable'>,
@@ -164,11 +169,11 @@ function laid(
   return Object.fromEntries([...kept, ...set]);
 }
 
-function createEntityVouching<T extends Cacheable>(
+function createCallerVerifier<T extends Cacheable>(
   options: Pick<EntityMirrorOptions<T>, 'cache' | 'caller' | 'kind' | 'kube' | 'verify' | 'workflows'>,
-): (said: MirrorEnvelope) => Promise<void> {
+): (envelope: MirrorEnvelope) => Promise<void> {
   const { cache, kind, workflows } = options;
-  const firstRunOf = createFirstRuns(workflows);
+  const firstRunOf = createFirstRunIdResolver(workflows);
 
   async function objectOf({ namespace, name, uid }: MirrorEnvelope['object']): Promise<T | undefined> {
     const cached = cache.get(namespace, name);
@@ -178,35 +183,36 @@ function createEntityVouching<T extends Cacheable>(
     return live?.metadata.uid === uid ? live : undefined;
   }
 
-  return async (said) => {
-    const entity = isObject(said.update) ? (said.update as Partial<EntitySaid>).entity : undefined;
-    const refuse = (why: string): never => {
-      throw ApplicationFailure.nonRetryable(`${said.kind} ${said.object.name}: ${why}`, 'NotSealed');
+  return async (envelope) => {
+    const entity = isObject(envelope.update) ? (envelope.update as Partial<EntityMessage>).entity : undefined;
+    const reject = (why: string): never => {
+      throw ApplicationFailure.nonRetryable(`${envelope.kind} ${envelope.object.name}: ${why}`, 'NotSealed');
     };
-    if (!isObject(entity)) return refuse('an update without the identity of its workflow');
+    if (!isObject(entity)) return reject('the update does not identify its workflow');
     const checked = await options.verify('entity', sealedEntity(entity), entity.seal);
     if (checked.kind === 'unknownKey')
-      throw ApplicationFailure.retryable(`no key "${checked.keyId}" here yet`, 'SealKeyUnknown');
-    const { object, epoch } = said;
+      throw ApplicationFailure.retryable(`seal key "${checked.keyId}" is not loaded yet`, 'SealKeyUnknown');
+    const { object, epoch } = envelope;
     const isOwn =
-      entity.kind === said.kind &&
+      entity.kind === envelope.kind &&
       entity.uid === object.uid &&
       entity.name === object.name &&
       entity.namespace === object.namespace &&
       entity.epoch === epoch;
-    if (checked.kind !== 'sealed' || !isOwn) return refuse('the seal is wrong');
-    const asking = options.caller();
-    if (asking?.workflowId !== entity.workflowId)
-      return refuse(`"${asking?.workflowId ?? ''}" is another workflow`);
+    if (checked.kind !== 'sealed' || !isOwn) return reject('the seal is invalid');
+    const callerRun = options.caller();
+    if (callerRun?.workflowId !== entity.workflowId)
+      return reject(`"${callerRun?.workflowId ?? ''}" is not the workflow that the seal names`);
     const found = await objectOf(object);
-    // What is gone is written nowhere, whoever speaks.
+    // Nothing is written to a deleted object, so the caller needs no further checks.
     if (found === undefined) return;
     const { recorded } = kind.view(found);
     if (recorded === undefined || recorded.epoch < epoch)
       throw new NotRecordedError(`epoch ${epoch} of ${object.namespace}/${object.name} is not recorded yet`);
-    // What it says would be dropped, and what it does is no longer wanted.
-    if (recorded.epoch > epoch) return refuse(`epoch ${epoch} is over; ${recorded.epoch} looks after it`);
-    if ((await firstRunOf(asking)) !== recorded.firstRunId)
-      refuse(`run ${asking.runId} does not descend from the one that the bridge has started`);
+    // The caller's updates would be dropped, and its work is no longer wanted.
+    if (recorded.epoch > epoch)
+      return reject(`epoch ${epoch} has been superseded by epoch ${recorded.epoch}`);
+    if ((await firstRunOf(callerRun)) !== recorded.firstRunId)
+      reject(`run ${callerRun.runId} does not descend from the run that the bridge started`);
   };
 }

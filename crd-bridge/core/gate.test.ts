@@ -2,36 +2,36 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { createGate } from './gate.js';
 
-function setup(looks: (string | undefined | Error)[]) {
-  const told: string[] = [];
+function setup(checkResults: (string | undefined | Error)[]) {
+  const logged: string[] = [];
   let last: string | undefined | Error;
-  const say = (_: object, message: string): void => void told.push(message);
+  const record = (_: object, message: string): void => void logged.push(message);
   const gate = createGate({
-    look: () => {
-      last = looks.length > 0 ? looks.shift() : last;
+    check: () => {
+      last = checkResults.length > 0 ? checkResults.shift() : last;
       return last instanceof Error ? Promise.reject(last) : Promise.resolve(last);
     },
     openMs: 5,
     closedMs: 5,
-    log: { debug: say, info: say, warn: say, error: say },
+    log: { debug: record, info: record, warn: record, error: record },
   });
   const abort = new AbortController();
-  return { gate, told, abort, run: () => gate.run(abort.signal) };
+  return { gate, told: logged, abort, run: () => gate.run(abort.signal) };
 }
 
-it('is closed until a look has found nothing, tells so once, and opens by itself', async () => {
-  const { gate, told, abort, run } = setup(['it runs', 'it runs', undefined]);
+it('stays closed until a check passes, logs the reason once, and opens automatically', async () => {
+  const { gate, told: logged, abort, run } = setup(['it runs', 'it runs', undefined]);
   let opened = 0;
   gate.onOpen(() => {
     opened += 1;
   });
-  expect(gate.closed()).toContain('not looked yet');
+  expect(gate.closed()).toContain('has not checked yet');
   const running = run();
   await gate.whenOpen();
   expect(gate.closed()).toBeUndefined();
   await sleep(20);
   expect(opened).toBe(1);
-  expect(told).toEqual(['nothing is begun: it runs', 'nothing is in the way: executions may begin']);
+  expect(logged).toEqual(['not starting executions: it runs', 'start checks passed: executions may start']);
   abort.abort();
   await running;
 });
@@ -46,7 +46,7 @@ it('closes again when the other controller comes back', async () => {
   await running;
 });
 
-it('neither opens nor closes by a look that fails, and says why it stays closed', async () => {
+it('keeps its state when a check fails, and reports why it stays closed', async () => {
   const shut = setup([new Error('forbidden')]);
   const first = shut.run();
   await sleep(20);

@@ -3,43 +3,40 @@ import type { RunMemo, Runs } from '../../client/runs/runs.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { CancelRequest } from '../../workflows/core/contract.js';
 import type { Log } from './log.js';
-import { pause } from './pause.js';
+import { sleepUnlessAborted } from './pause.js';
 import type { Services } from './services.js';
 
-/** Asks a workflow whose object is gone to end. */
+/** Asks an orphaned workflow to stop. */
 type Stop = (workflowId: string, why: CancelRequest, memo: RunMemo) => Promise<SignalResult>;
 
-/** What the sweep is made of. */
 export interface OrphanSweepOptions {
   runs: Pick<Runs, 'listOpen'> & { stop: Stop };
-  /** Type of the runs in Temporal. */
   workflowType: string;
-  /** Prefix of the ids of all runs of this cluster; no other run is ever touched. */
+  /** The ID prefix of all runs of this cluster. No other run is ever touched. */
   idPrefix: string;
-  /** Whether the cache holds the object; if so, the API server is not asked. */
+  /** Whether the object is in the cache. If it is, the API server is not queried. */
   isKnown: (memo: RunMemo) => boolean;
-  /** Asks the API server itself. Rejects when it does not answer. */
+  /** Queries the API server. Rejects if it does not respond. */
   exists: (memo: RunMemo) => Promise<boolean>;
-  /** Time between two sweeps, in milliseconds. */
   intervalMs: number;
-  /** Least time between the two looks that must both find nothing. */
+  /** Minimum time between the two checks that must both find the object missing. */
   confirmMs: number;
   /**
-   * How many objects have gone so far; for kinds whose workflows stay open, so that a sweep lists them all. While it does not
-   * rise, only every tenth sweep is made.
+   * The number of objects deleted so far. Set it for kinds whose workflows stay open, where a sweep lists all of them.
+   * While the number is unchanged, only every tenth sweep runs.
    */
-  departures?: (() => number) | undefined;
+  deletions?: (() => number) | undefined;
   log: Log;
   now?: () => number;
 }
 
 /** Cancels runs whose object is gone. */
 export interface OrphanSweep {
-  /** Looks at every open run. */
+  /** Checks every open run. */
   sweep(): Promise<void>;
-  /** Looks again at those runs whose object was not there, once the time between the two looks has passed. */
+  /** Rechecks the runs whose object was missing, once the confirmation delay has passed. */
   confirm(): Promise<void>;
-  /** Sweeps at once and then at intervals, and confirms in between, until the signal aborts. Never rejects. */
+  /** Sweeps immediately and then periodically, confirming in between, until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
@@ -47,21 +44,21 @@ const QUIET_INTERVALS = 10;
 
 interface Missing {
   memo: RunMemo;
-  /** When to look again, in milliseconds since the epoch. */
+  /** When to recheck, in Unix milliseconds. */
   confirmAt: number;
 }
 
 /**
- * A run outlives its object when the finalizer was removed by force. It is cancelled, never terminated, so that it
- * settles what it has begun; and only after two live answers, some time apart, that the object does not exist: a
- * restored API server or a stale cache must not stop a failover.
+ * A run outlives its object if the finalizer was removed by force. The run is cancelled, never terminated, so that it
+ * settles its actions. That requires two live reads, some time apart, that both find no object: a restored API server
+ * or a stale cache must not stop a failover.
  */
 export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
   const { runs, log } = options;
   const now = options.now ?? Date.now;
   const missing = new Map<string, Missing>();
 
-  async function look(workflowId: string, memo: RunMemo): Promise<void> {
+  async function check(workflowId: string, memo: RunMemo): Promise<void> {
     try {
       if (options.isKnown(memo) || (await options.exists(memo))) {
         missing.delete(workflowId);
@@ -72,19 +69,15 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
       else if (now() >= known.confirmAt) await cancel(workflowId, known);
     } catch (error) {
       missing.delete(workflowId);
-      log.warn({ workflowId, err: error }, 'could not check whose run this is');
+      log.warn({ workflowId, err: error }, "could not check whether the run's object exists");
     }
   }
 
-  /** Stays on the list until the run has closed, so that a cancel that was lost is sent again. */
+  /** The run stays on the list until it has closed, so that a lost cancel is sent again. */
   async function cancel(workflowId: string, known: Missing): Promise<void> {
     const { memo } = known;
     const object = `${memo.namespace}/${memo.name}`;
-    const sent = await runs.stop(
-      workflowId,
-      { via: 'Delete', reason: `${object} does not exist any more` },
-      memo,
-    );
+    const sent = await runs.stop(workflowId, { via: 'Delete', reason: `${object} no longer exists` }, memo);
     log.warn({ workflowId, object, uid: memo.uid, sent }, 'cancelled an orphaned run');
     if (sent === 'notRunning') missing.delete(workflowId);
     else known.confirmAt = now() + options.intervalMs;
@@ -94,23 +87,23 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
     const seen = new Set<string>();
     for await (const { workflowId, memo } of runs.listOpen(options)) {
       seen.add(workflowId);
-      if (memo !== undefined) await look(workflowId, memo);
+      if (memo !== undefined) await check(workflowId, memo);
     }
     for (const workflowId of missing.keys()) if (!seen.has(workflowId)) missing.delete(workflowId);
   }
 
   async function confirm(): Promise<void> {
     for (const [workflowId, { memo, confirmAt }] of [...missing])
-      if (now() >= confirmAt) await look(workflowId, memo);
+      if (now() >= confirmAt) await check(workflowId, memo);
   }
 
-  let swept: { at: number; departures: number | undefined } | undefined;
+  let swept: { at: number; deletions: number | undefined } | undefined;
   async function sweepUnlessQuiet(): Promise<void> {
-    const [at, departures] = [now(), options.departures?.()];
-    const isQuiet = departures !== undefined && departures === swept?.departures && missing.size === 0;
+    const [at, deletions] = [now(), options.deletions?.()];
+    const isQuiet = deletions !== undefined && deletions === swept?.deletions && missing.size === 0;
     if (isQuiet && at < (swept?.at ?? 0) + QUIET_INTERVALS * options.intervalMs) return;
     await sweep();
-    swept = { at, departures };
+    swept = { at, deletions };
   }
 
   return {
@@ -127,25 +120,25 @@ export function createOrphanSweep(options: OrphanSweepOptions): OrphanSweep {
         }
         await confirm();
         const next = Math.min(sweepAt, ...[...missing.values()].map(({ confirmAt }) => confirmAt));
-        await pause(Math.max(0, next - now()), signal);
+        await sleepUnlessAborted(Math.max(0, next - now()), signal);
       }
     },
   };
 }
 
 /**
- * The search for orphans of the kind of a row.
+ * Creates the orphan sweep for a controller's kind.
  *
- * @param options.stop asks a workflow whose object is gone to end (default: cancels its run)
+ * @param options.stop asks an orphaned workflow to stop (default: cancels its run)
  */
-export function orphansOf(
+export function createKindOrphanSweep(
   { config, kube, log, runs }: Pick<Services, 'config' | 'kube' | 'log' | 'runs'>,
-  options: Pick<OrphanSweepOptions, 'departures' | 'idPrefix' | 'workflowType'> & {
+  options: Pick<OrphanSweepOptions, 'deletions' | 'idPrefix' | 'workflowType'> & {
     cache: Pick<Informer, 'apiVersion' | 'get' | 'kind'>;
     stop?: Stop;
   },
 ): OrphanSweep {
-  const { cache, departures, idPrefix, workflowType, stop } = options;
+  const { cache, deletions, idPrefix, workflowType, stop } = options;
   const { apiVersion, kind } = cache;
   return createOrphanSweep({
     runs: {
@@ -154,7 +147,7 @@ export function orphansOf(
     },
     workflowType,
     idPrefix,
-    departures,
+    deletions,
     isKnown: ({ namespace, name, uid }) => cache.get(namespace, name)?.metadata.uid === uid,
     exists: async ({ namespace, name, uid }) => {
       const object = await kube.get<Cacheable>({ apiVersion, kind, namespace, name });

@@ -1,7 +1,7 @@
 /**
- * What people ask for at an object, by an annotation `<group>/<verb>: <arguments>`. Admission asks for the right, takes the
- * annotation off and records it, with who asked and when, in `<group>/requests`, which nobody else may write. Each record is
- * sealed for its object, so that one which was written past admission is none.
+ * Users make manual requests with an annotation `<group>/<verb>: <arguments>`. Admission checks the permission, removes
+ * the annotation, and records the request with its user and time in `<group>/requests`, which users cannot write. Each
+ * record is sealed for its object, so a record that bypassed admission is ignored.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { isObject, parseJson } from '../../api/core/json.js';
@@ -11,48 +11,47 @@ import type { Workflows } from '../../client/runs/workflows.js';
 import { subjectOf } from './access.js';
 import type { Subject } from './access.js';
 import type { Delivery } from './kind.js';
-import { refusedBy } from './review.js';
+import { forbiddenResponse } from './review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from './review.js';
 
-/** A request as it was recorded. */
+/** A recorded request. */
 export interface RequestRecord {
   id: string;
   verb: string;
-  /** The annotation's value, as it was written. */
+  /** The annotation's original value. */
   text: string;
   user: string;
   groups: string[];
-  /** When admission has seen it. */
+  /** When the request was admitted. */
   at: string;
 }
 
-/** What may be asked for at objects of a kind. */
+/** The requests that a kind supports. */
 export interface RequestRules {
-  /** Annotations begin with it and a slash. */
+  /** The annotation prefix, without the slash. */
   group: string;
   verbs: readonly string[];
 }
 
-/** A person's words about a request, to be judged before it is recorded. */
-export interface AskedFor {
+/** A user's request before it is validated and recorded. */
+export interface RequestedAction {
   verb: string;
   text: string;
 }
 
-/** Newest requests that an object keeps. */
+/** An object keeps only this many of its latest requests. */
 const MAX_RECORDS = 50;
-/** Longest value of a request. */
+/** Maximum length of a request's value. */
 const MAX_TEXT = 2000;
-/** A person may be in hundreds of groups, and an object keeps fifty records. */
+/** A user can be in hundreds of groups, and an object keeps fifty records. */
 const MAX_GROUPS = 40;
 
-/** Annotation of a verb. */
 export const requestAnnotation = ({ group }: Pick<RequestRules, 'group'>, verb: string): string =>
   `${group}/${verb}`;
-/** Annotation that the records stand in. */
+/** The annotation that holds the records. */
 export const recordsAnnotation = ({ group }: Pick<RequestRules, 'group'>): string => `${group}/requests`;
 
-/** What a review makes of the annotations about requests; undefined values are removed. */
+/** The annotation changes that admission makes for requests. An undefined value removes the annotation. */
 export type RequestStamps =
   | { kind: 'stamps'; stamps: Record<string, string | undefined> }
   | { kind: 'refused'; response: ReviewResponse };
@@ -60,7 +59,7 @@ export type RequestStamps =
 /**
  * Turns new requests into records.
  *
- * @param options.check why a request cannot be meant, or may not be made; asked for each new one
+ * @param options.check called for each new request; returns a refusal if the request is invalid or not permitted
  */
 export async function stampRequests(
   request: ReviewRequest,
@@ -68,7 +67,7 @@ export async function stampRequests(
   options: {
     rules: RequestRules;
     sealer: Pick<Sealer, 'seal'>;
-    check: (asked: AskedFor, subject: Subject) => Promise<Refusal | undefined>;
+    check: (requested: RequestedAction, subject: Subject) => Promise<Refusal | undefined>;
     now?: () => Date;
   },
 ): Promise<RequestStamps> {
@@ -76,24 +75,24 @@ export async function stampRequests(
   const records = recordsAnnotation(rules);
   const { annotations = {} } = object.metadata;
   const before = request.oldObject?.metadata.annotations ?? {};
-  const asked = askedFor(rules, annotations, before);
-  if (asked.length === 0) return { kind: 'stamps', stamps: { [records]: before[records] } };
+  const requested = findNewRequests(rules, annotations, before);
+  if (requested.length === 0) return { kind: 'stamps', stamps: { [records]: before[records] } };
   const { uid } = request.oldObject?.metadata ?? {};
   if (uid === undefined) {
     return refuse({
       reason: 'RequestRefused',
-      message: `${requestAnnotation(rules, asked[0]?.verb ?? '')} asks for something at an object that is there: create it first, then annotate it`,
+      message: `${requestAnnotation(rules, requested[0]?.verb ?? '')} can only be set on an existing object: create the object first, then annotate it`,
     });
   }
   const subject = subjectOf(request);
   const stamps: Record<string, string | undefined> = {};
   const list = readList(before[records]);
-  for (const { verb, text } of asked) {
+  for (const { verb, text } of requested) {
     const refusal =
       text.length > MAX_TEXT
         ? {
             reason: 'RequestRefused',
-            message: `${requestAnnotation(rules, verb)} has ${text.length} characters; allowed are ${MAX_TEXT}`,
+            message: `${requestAnnotation(rules, verb)} has ${text.length} characters; the maximum is ${MAX_TEXT}`,
           }
         : await check({ verb, text }, subject);
     if (refusal !== undefined) return refuse(refusal);
@@ -111,35 +110,38 @@ export async function stampRequests(
   return { kind: 'stamps', stamps: { ...stamps, [records]: JSON.stringify(list.slice(-MAX_RECORDS)) } };
 }
 
-const refuse = (refusal: Refusal): RequestStamps => ({ kind: 'refused', response: refusedBy(refusal) });
+const refuse = (refusal: Refusal): RequestStamps => ({
+  kind: 'refused',
+  response: forbiddenResponse(refusal),
+});
 
-function askedFor(
+function findNewRequests(
   rules: RequestRules,
   annotations: Readonly<Record<string, string>>,
   before: Readonly<Record<string, string>>,
-): AskedFor[] {
+): RequestedAction[] {
   return rules.verbs.flatMap((verb) => {
     const key = requestAnnotation(rules, verb);
     const text = annotations[key];
-    // What stood there before was written while nobody looked, maybe by somebody else.
+    // An unchanged annotation was written without admission, possibly by a different user.
     return text === undefined || text === before[key] ? [] : [{ verb, text }];
   });
 }
 
 /**
- * The records of an object with one that the bridge makes itself; undefined where it is there already.
+ * Returns an object's annotations with a request from the bridge itself added. Undefined if it is already recorded.
  *
- * @param asked.id the same id is the same request
+ * @param asked.id identifies the request
  */
 export function withRequest(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
-  asked: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
+  requested: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
   { rules, sealer }: { rules: RequestRules; sealer: Pick<Sealer, 'seal'> },
 ): Record<string, string> | undefined {
   const records = recordsAnnotation(rules);
   const list = readList(annotations[records]);
-  if (list.some(({ id }) => id === asked.id)) return undefined;
-  const record: RequestRecord = { ...asked, groups: [] };
+  if (list.some(({ id }) => id === requested.id)) return undefined;
+  const record: RequestRecord = { ...requested, groups: [] };
   list.push({ ...record, seal: sealer.seal('request', sealed(uid ?? '', record)) });
   return { ...annotations, [records]: JSON.stringify(list.slice(-MAX_RECORDS)) };
 }
@@ -163,21 +165,21 @@ const sealed = (uid: string, { id, verb, text, user, groups, at }: RequestRecord
   request: { id, verb, text, user, groups, at },
 });
 
-/** Requests of an object, and what of it nobody vouches for. */
+/** An object's verified and unverified requests. */
 export interface FoundRequests {
   /** Oldest first. */
   requests: RequestRecord[];
-  /** Annotations that ask for something and were never admitted. */
-  unverified: AskedFor[];
+  /** Request annotations that never went through admission. */
+  unverified: RequestedAction[];
 }
 
-/** Name of whoever asked for what nobody has verified. */
+/** The user name recorded for an unverified request. */
 export const UNVERIFIED_USER = '(not verified)';
 
 /**
  * Reads the requests of an object.
  *
- * @param options.allowUnverified lets an annotation count that no admission has seen
+ * @param options.allowUnverified also accepts annotations that did not go through admission
  */
 export async function readRequests(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
@@ -189,59 +191,63 @@ export async function readRequests(
     const checked = await sealer.verify('request', sealed(uid ?? '', record), seal);
     if (checked.kind === 'sealed') requests.push(record);
   }
-  const unverified = askedFor(rules, annotations, {});
+  const unverified = findNewRequests(rules, annotations, {});
   if (!allowUnverified) return { requests, unverified };
-  const taken = takenFrom({ uid, annotations }, rules).map((one) => ({ ...one, groups: [], at: '' }));
-  return { requests: [...requests, ...taken], unverified: [] };
+  const derived = deriveUnverifiedRequests({ uid, annotations }, rules).map((one) => ({
+    ...one,
+    groups: [],
+    at: '',
+  }));
+  return { requests: [...requests, ...derived], unverified: [] };
 }
 
-/** Ids of requests that stand at an object, without asking whether they are sealed: enough to tell its workflow of them. */
+/** Lists an object's requests without verifying their seals, which is enough to notify its workflow. */
 export function requestIds(
   { uid, annotations = {} }: { uid?: string; annotations?: Record<string, string> },
   options: { rules: RequestRules; allowUnverified: boolean },
 ): { id: string; verb: string; user: string }[] {
   const { rules, allowUnverified } = options;
   const recorded = readList(annotations[recordsAnnotation(rules)]);
-  return [...recorded, ...(allowUnverified ? takenFrom({ uid, annotations }, rules) : [])];
+  return [...recorded, ...(allowUnverified ? deriveUnverifiedRequests({ uid, annotations }, rules) : [])];
 }
 
 /**
- * What annotations ask for that no admission has seen. The same annotation is the same request until it is recorded; the same
- * words after that are another one.
+ * Derives requests from annotations that did not go through admission. An annotation keeps the same request ID until it
+ * is recorded. After that, the same text is a new request.
  */
-function takenFrom(
+function deriveUnverifiedRequests(
   { uid, annotations }: { uid: string | undefined; annotations: Record<string, string> },
   rules: RequestRules,
 ): Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user'>[] {
   const kept = readList(annotations[recordsAnnotation(rules)]);
-  return askedFor(rules, annotations, {}).map(({ verb, text }) => {
+  return findNewRequests(rules, annotations, {}).map(({ verb, text }) => {
     const before = kept.filter(
       (one) => one.user === UNVERIFIED_USER && one.verb === verb && one.text === text,
     ).length;
-    const words = [uid, verb, text, ...(before === 0 ? [] : [String(before)])].join('\n');
-    const id = createHash('sha256').update(words).digest('hex').slice(0, 32);
+    const hashInput = [uid, verb, text, ...(before === 0 ? [] : [String(before)])].join('\n');
+    const id = createHash('sha256').update(hashInput).digest('hex').slice(0, 32);
     return { id, verb, text, user: UNVERIFIED_USER };
   });
 }
 
 /**
- * Annotations of an object with a request recorded that no admission has seen, and taken off, as admission would: so that
- * somebody else can ask for the same. Undefined where that was done before.
+ * Records an unverified request and removes its annotation, as admission would, so that the same request can be made
+ * again. Returns the new annotations, or undefined if the request is already recorded.
  */
-export function withUnverified(
+export function withUnverifiedRequest(
   object: { uid?: string; annotations?: Record<string, string> },
-  asked: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
+  requested: Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user' | 'at'>,
   options: { rules: RequestRules; sealer: Pick<Sealer, 'seal'> },
 ): Record<string, string> | undefined {
-  const annotations = withRequest(object, asked, options);
+  const annotations = withRequest(object, requested, options);
   if (annotations === undefined) return undefined;
-  const key = requestAnnotation(options.rules, asked.verb);
+  const key = requestAnnotation(options.rules, requested.verb);
   return Object.fromEntries(
-    Object.entries(annotations).filter(([name, text]) => name !== key || text !== asked.text),
+    Object.entries(annotations).filter(([name, text]) => name !== key || text !== requested.text),
   );
 }
 
-/** One Update for each request, under its id, until the workflow has taken it up: its history has it then. */
+/** Sends one Update per request, with the request's ID, until the workflow accepts it into its history. */
 export const requestDeliveries = (
   workflows: Pick<Workflows, 'update'>,
   update: string,

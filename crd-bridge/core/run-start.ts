@@ -1,4 +1,4 @@
-/** The start of a run: its turn, what comes before it, its record. */
+/** Starts a run: waits for a slot, prepares the start, and records the run. */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { readTraceContext } from '../../api/core/trace-context.js';
 import type { Cacheable } from '../../kube/informer.js';
@@ -6,104 +6,109 @@ import { droverAttributes, NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { PreparedRun, RunView } from './kind.js';
 import { mayBeStarting, POLL_WHILE_STARTING_MS } from './run-context.js';
 import { keyOf } from './object-ref.js';
-import type { RunContext } from './run-context.js';
+import type { RunReconcileContext } from './run-context.js';
 
-/** After this long, the status shows what keeps a start waiting (S5.7). */
-const TELL_AFTER_MS = 4_000;
+/** After this long, the status reports why a start is waiting (S5.7). */
+const REPORT_AFTER_MS = 4_000;
 
-/** Starts the run of an object that has none, or waits for its turn. @returns after how many milliseconds to look again */
+/**
+ * Starts the run of an object that has none, or waits for a slot.
+ *
+ * @returns the requeue delay in milliseconds, if any
+ */
 export async function startRun<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   view: RunView,
 ): Promise<number | undefined> {
-  const { kind, memoryOf, room, runs } = context;
+  const { kind, memoryOf, limiter, runs } = context;
   const workflowId = kind.workflowId(object);
-  let goesOn = view.goesOn;
-  if (view.cancel !== undefined && (await kind.isCancelVouched?.(object)) !== false) {
-    // Status may lag behind a start that was interrupted: only Temporal knows that nothing runs.
+  let isContinuation = view.isContinuation;
+  if (view.cancel !== undefined && (await kind.isCancelVerified?.(object)) !== false) {
+    // The status may lag behind an interrupted start. Only Temporal can confirm that no run exists.
     const found = await runs.describe(workflowId);
     if (found === undefined) {
       if (!(await mayBeStarting(context, object))) await kind.cancelBeforeStart(object, view.cancel);
-      // Look again in either case: an object that has ended costs nothing to look at.
+      // Requeue in either case. Reconciling a finished object costs nothing.
       return POLL_WHILE_STARTING_MS;
     }
-    goesOn = true;
+    isContinuation = true;
   }
   const uid = object.metadata.uid ?? '';
   if (context.isFirst?.(uid) === false) {
-    const left = waitForOther(context, object, goesOn);
-    if (left > 0) return left;
-    // In a burst the other is not gone but busy. Queued here too, the object would be started by both at the same moment.
-    if (!goesOn && !room.hasRoomFor(uid)) return OTHERS_TURN_MS;
+    const remainingMs = waitForPeer(context, object, isContinuation);
+    if (remainingMs > 0) return remainingMs;
+    // In a burst, the other replica is busy rather than dead. If the object were queued here too, both replicas would
+    // start it at the same moment.
+    if (!isContinuation && !limiter.hasSlotFor(uid)) return PEER_TURN_MS;
   }
-  if (!goesOn && !room.enter(uid, keyOf(object))) return awaitTurn(context, object);
+  if (!isContinuation && !limiter.acquire(uid, keyOf(object))) return waitForSlot(context, object);
   const memory = memoryOf(object);
   delete memory.waitingSince;
-  delete memory.waitingSaid;
-  return whileTelling(context, object, () => begin(context, object, workflowId));
+  delete memory.isWaitReported;
+  return reportIfSlow(context, object, () => begin(context, object, workflowId));
 }
 
-/** How long another bridge is left alone with a start that is its turn. */
-const OTHERS_TURN_MS = 2_000;
+/** How long to leave a start to the replica that goes first. */
+const PEER_TURN_MS = 2_000;
 
-/** @returns how many milliseconds the other one still has: to begin, and as many again to finish what it has begun */
-function waitForOther<T extends Cacheable>(
-  { memoryOf, now }: RunContext<T>,
+/** @returns the other replica's remaining time in milliseconds. It gets one period to begin and another to finish. */
+function waitForPeer<T extends Cacheable>(
+  { memoryOf, now }: RunReconcileContext<T>,
   object: T,
-  goesOn: boolean,
+  isContinuation: boolean,
 ): number {
   const memory = memoryOf(object);
-  if (memory.left?.goesOn !== goesOn) memory.left = { since: now(), goesOn };
-  return memory.left.since + OTHERS_TURN_MS - now();
+  if (memory.left?.isContinuation !== isContinuation) memory.left = { since: now(), isContinuation };
+  return memory.left.since + PEER_TURN_MS - now();
 }
 
-/** The room wakes the object when its turn comes; until then its status shows what it waits for. */
-async function awaitTurn<T extends Cacheable>(
-  { kind, memoryOf, now, room }: RunContext<T>,
+/** The start limiter enqueues the object when a slot is free. Until then, the status reports the wait. */
+async function waitForSlot<T extends Cacheable>(
+  { kind, memoryOf, now, limiter }: RunReconcileContext<T>,
   object: T,
 ): Promise<number | undefined> {
   const memory = memoryOf(object);
   memory.waitingSince ??= now();
-  const left = memory.waitingSince + TELL_AFTER_MS - now();
-  if (left > 0) return left;
-  // Written only once: each write brings the object up again, and the number that waits has changed by then.
-  if (memory.waitingSaid === true) return undefined;
+  const remainingMs = memory.waitingSince + REPORT_AFTER_MS - now();
+  if (remainingMs > 0) return remainingMs;
+  // Write only once: each write enqueues the object again, and the number of waiting objects has changed by then.
+  if (memory.isWaitReported === true) return undefined;
   await kind.held(
     object,
     'WaitingForTurn',
-    `${room.waiting} ${kind.words.several} wait for their turn: workers have not taken up yet what was started before; it starts by itself, and can be cancelled at once`,
+    `${limiter.waiting} ${kind.words.several} are queued because workers have not picked up earlier runs yet; this one starts automatically and can be cancelled immediately`,
   );
-  memory.waitingSaid = true;
+  memory.isWaitReported = true;
   return undefined;
 }
 
-/** Shows in the status that a step hangs, as a call to an unreachable Temporal does, before the step fails. */
-async function whileTelling<T extends Cacheable, R>(
-  { kind }: RunContext<T>,
+/** Reports in the status that a step is slow, such as a call to an unreachable Temporal, before the step times out. */
+async function reportIfSlow<T extends Cacheable, R>(
+  { kind }: RunReconcileContext<T>,
   object: T,
   step: () => Promise<R>,
 ): Promise<R> {
-  let telling: Promise<void> | undefined;
+  let reporting: Promise<void> | undefined;
   const timer = setTimeout(() => {
-    telling = kind
-      .held(object, 'Starting', 'its start takes long: Temporal or the API server has not answered yet')
+    reporting = kind
+      .held(object, 'Starting', 'the start is slow: Temporal or the API server has not responded yet')
       .catch(() => undefined);
-  }, TELL_AFTER_MS);
+  }, REPORT_AFTER_MS);
   try {
     return await step();
   } finally {
     clearTimeout(timer);
-    await telling;
+    await reporting;
   }
 }
 
 async function begin<T extends Cacheable>(
-  context: RunContext<T>,
+  context: RunReconcileContext<T>,
   object: T,
   workflowId: string,
 ): Promise<number | undefined> {
-  const { kind, room, tracing = NO_TRACING } = context;
+  const { kind, limiter, tracing = NO_TRACING } = context;
   const { annotations } = object.metadata;
   return tracing.inSpan(
     {
@@ -113,10 +118,10 @@ async function begin<T extends Cacheable>(
     },
     async (span) => {
       const decision = await kind.prepareStart(object);
-      if (decision.kind !== 'start') room.leave(object.metadata.uid ?? '');
+      if (decision.kind !== 'start') limiter.release(object.metadata.uid ?? '');
       switch (decision.kind) {
         case 'wait':
-          // It is tried again, maybe often: a trace shows the try that began the run.
+          // The start may be retried many times. Trace only the attempt that starts the run.
           span.drop();
           return decision.ms;
         case 'refused':
@@ -130,7 +135,7 @@ async function begin<T extends Cacheable>(
 }
 
 async function startPrepared<T extends Cacheable>(
-  { kind, log, memoryOf, now, onStart, room, runs, times }: RunContext<T>,
+  { kind, log, memoryOf, now, onStart, limiter, runs, times }: RunReconcileContext<T>,
   object: T,
   workflowId: string,
   prepared: PreparedRun,
@@ -138,15 +143,15 @@ async function startPrepared<T extends Cacheable>(
   const started = await prepared.start();
   onStart();
   const found = started.kind === 'started' ? started : await runs.describe(workflowId);
-  if (found === undefined) throw new Error(`run ${workflowId} was there and is gone`);
+  if (found === undefined) throw new Error(`run ${workflowId} already existed but can no longer be found`);
   const { runId } = found;
   if ('workflowId' in found && !(await prepared.adopt(found))) {
-    room.leave(object.metadata.uid ?? '');
+    limiter.release(object.metadata.uid ?? '');
     return undefined;
   }
   await prepared.record({ workflowId, runId });
   log.info({ ...kind.logFields(object), workflowId, runId }, 'run started');
   const memory = memoryOf(object);
-  memory.lookAt = started.kind === 'started' ? now() + times.firstLookMs : 0;
-  return memory.lookAt - now();
+  memory.describeAt = started.kind === 'started' ? now() + times.firstDescribeMs : 0;
+  return memory.describeAt - now();
 }

@@ -2,47 +2,51 @@ import { errorMessage } from '../../api/core/errors.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
-import { describeSigns, findPreviousController } from '../../kube/previous-controller.js';
+import { describeControllerEvidence, findPreviousController } from '../../kube/previous-controller.js';
 import type { BridgeConfig } from '../config.js';
-import { definitionsLook } from './definitions-look.js';
+import { createCrdCheck } from './crd-check.js';
 import { createGate } from './gate.js';
-import { otherInstallationLook } from './other-installation.js';
-import type { Gate } from './gate.js';
+import { createOtherInstallationCheck } from './other-installation.js';
+import type { StartGate } from './gate.js';
 import type { Log } from './log.js';
 
-/** Time between two looks while the gate is closed: somebody waits for it to open. */
-const CLOSED_LOOK_MS = 3000;
+/** Check interval while the gate is closed. It is short because a user is probably waiting. */
+const CLOSED_CHECK_MS = 3000;
 
 /**
- * Closed while the controller that Drover takes over from runs (S5.14), while an earlier installation of Drover is in the
- * cluster, and while the cluster's definitions lack what the bridge writes.
- *
- * Seam: a system that waits while another controller holds its Lease makes a gate of its own from `createGate`, and
- * hands it to its rows in place of this one.
+ * The gate is closed while the controller that Drover replaces is running (S5.14), while an older Drover installation
+ * exists in the cluster, and while the installed CRDs lack fields that the bridge writes.
  */
-export function startGate(parts: {
+export function createStartGate(parts: {
   config: BridgeConfig;
   kube: KubeClient;
   kinds: readonly KindDescriptor[];
   log: Log;
-}): Gate {
+}): StartGate {
   const { config, kube, log } = parts;
-  const looks = [takeoverLook(config, kube), otherInstallationLook(config, kube), definitionsLook(parts)];
+  const checks = [
+    createPreviousControllerCheck(config, kube),
+    createOtherInstallationCheck(config, kube),
+    createCrdCheck(parts),
+  ];
   return createGate({
-    async look() {
-      for (const look of looks) {
-        const found = await look();
+    async check() {
+      for (const check of checks) {
+        const found = await check();
         if (found !== undefined) return found;
       }
       return undefined;
     },
     openMs: config['previous-controller-check'],
-    closedMs: Math.min(CLOSED_LOOK_MS, config['previous-controller-check']),
+    closedMs: Math.min(CLOSED_CHECK_MS, config['previous-controller-check']),
     log,
   });
 }
 
-function takeoverLook(config: BridgeConfig, kube: KubeClient): () => Promise<string | undefined> {
+function createPreviousControllerCheck(
+  config: BridgeConfig,
+  kube: KubeClient,
+): () => Promise<string | undefined> {
   const names = config['previous-controller'];
   if (names.length === 0) return () => Promise.resolve(undefined);
   const namespace = config['previous-controller-namespace'];
@@ -52,13 +56,13 @@ function takeoverLook(config: BridgeConfig, kube: KubeClient): () => Promise<str
       const signs = await findPreviousController(kube, options);
       return signs.length === 0
         ? undefined
-        : `the previous controller still runs: ${describeSigns(signs)}; scale it to zero, then executions begin here by themselves`;
+        : `the previous controller is still running: ${describeControllerEvidence(signs)}; scale it to zero, and executions start here automatically`;
     } catch (error) {
       const advice =
         error instanceof KubeError && error.code === 403
-          ? '; grant what deploy/rbac/bridge.yaml in the Drover package lists, or, where no other controller of these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
+          ? '; grant the permissions in deploy/rbac/bridge.yaml of the Drover package or, if no other controller for these kinds was ever installed, set --previous-controller= (DROVER_PREVIOUS_CONTROLLER)'
           : '';
-      throw new Error(`cannot tell whether another controller runs: ${errorMessage(error)}${advice}`, {
+      throw new Error(`cannot check whether another controller is running: ${errorMessage(error)}${advice}`, {
         cause: error,
       });
     }

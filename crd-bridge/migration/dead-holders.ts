@@ -3,10 +3,10 @@ import { MIGRATION } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { MIGRATION_WORKFLOWS, migrationWorkflowId } from '../../workflows/migration/contract.js';
 import type { Services } from '../core/services.js';
-import type { Holder } from '../../api/migration/lease.js';
-import { epochOf, isAtRest } from './state.js';
+import type { MigrationLockHolder } from '../../api/migration/lease.js';
+import { currentMigrationEpoch, isMigrationIdle } from './state.js';
 
-/** Whether a batch of a run still acts, as it may for a while after the run was terminated. */
+/** Whether any batch of a run is still running, which is possible for a while after the run is terminated. */
 export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId: string): Promise<boolean> {
   for await (const _ of runs.listOpen({
     workflowType: MIGRATION_WORKFLOWS.batch,
@@ -17,12 +17,13 @@ export async function hasOpenBatch({ runs }: Pick<Services, 'runs'>, workflowId:
 }
 
 /**
- * Tells whether the holder of a lock will never act again (M2.2): its epoch is over or its object is gone, and none of its
- * workflows runs. An object counts as gone after two answers some time apart, since a restored API server may lack it briefly.
+ * Creates a check for whether a lock's holder will never act again (M2.2): its epoch has ended or its object is gone,
+ * and none of its workflows is running. An object counts as gone only after two reads some time apart, because a
+ * restored API server may briefly be missing it.
  */
-export function createDeathCheck(
+export function createDeadHolderCheck(
   services: Pick<Services, 'cluster' | 'config' | 'kube' | 'runs'>,
-): (holder: Holder) => Promise<boolean> {
+): (holder: MigrationLockHolder) => Promise<boolean> {
   const { cluster, config, kube, runs } = services;
   const missingSince = new LRUCache<string, number>({ max: 1000 });
   return async (holder) => {
@@ -30,7 +31,7 @@ export function createDeathCheck(
     const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
     if (migration?.metadata.uid === uid) {
       missingSince.delete(uid);
-      if (!isAtRest(migration) && epochOf(migration) <= epoch) return false;
+      if (!isMigrationIdle(migration) && currentMigrationEpoch(migration) <= epoch) return false;
     } else {
       const since = missingSince.get(uid) ?? Date.now();
       missingSince.set(uid, since);

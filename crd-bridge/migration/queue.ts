@@ -1,8 +1,8 @@
-/** Whose turn it is (M2.1). This only orders; the locks exclude. */
-import { pairResource } from '../../api/migration/lease.js';
+/** Decides which migration starts next (M2.1). The queue only orders migrations; the locks provide mutual exclusion. */
+import { hubPairResource } from '../../api/migration/lease.js';
 
-/** A migration that is live or waits. */
-export interface Contender {
+/** A migration that is running or queued. */
+export interface QueuedMigration {
   /** `namespace/name` */
   key: string;
   /** creationTimestamp */
@@ -12,13 +12,16 @@ export interface Contender {
   isLive: boolean;
 }
 
-/** What a migration needs for itself: its pair of hubs, each hub in its role, or everything. */
-export type Scope = 'pair' | 'roles' | 'global';
+/** What a migration needs exclusive use of: its pair of hubs, each hub in its role, or everything. */
+export type MigrationLockScope = 'pair' | 'roles' | 'global';
 
-/** What a migration holds while it runs. Two migrations conflict when they share one of these. */
-export function resourcesOf({ from, to }: Pick<Contender, 'from' | 'to'>, scope: Scope): string[] {
-  // Always the pair too, so that a change of scope never lets two migrations of one pair run.
-  const pair = pairResource({ from, to });
+/** Returns the resources that a migration locks while it runs. Two migrations conflict if they share one. */
+export function lockResourcesFor(
+  { from, to }: Pick<QueuedMigration, 'from' | 'to'>,
+  scope: MigrationLockScope,
+): string[] {
+  // Always lock the pair too, so that changing the scope never lets two migrations of one pair run together.
+  const pair = hubPairResource({ from, to });
   switch (scope) {
     case 'pair':
       return [pair];
@@ -29,29 +32,29 @@ export function resourcesOf({ from, to }: Pick<Contender, 'from' | 'to'>, scope:
   }
 }
 
-const byAge = (a: Contender, b: Contender): number =>
+const byAge = (a: QueuedMigration, b: QueuedMigration): number =>
   `${a.created} ${a.key}` < `${b.created} ${b.key}` ? -1 : 1;
 
 /**
- * What a migration waits for; undefined when it may start.
+ * Describes what a migration is waiting for, or returns undefined if it may start.
  *
- * @param others all other migrations that are live or wait
+ * @param others all other running or queued migrations
  */
-export function waitsFor(
-  own: Contender,
-  others: readonly Contender[],
-  { scope, maxLive }: { scope: Scope; maxLive: number },
+export function findQueueBlocker(
+  own: QueuedMigration,
+  others: readonly QueuedMigration[],
+  { scope, maxLive }: { scope: MigrationLockScope; maxLive: number },
 ): string | undefined {
-  const conflict = (a: Contender, b: Contender): boolean =>
-    resourcesOf(a, scope).some((resource) => resourcesOf(b, scope).includes(resource));
+  const conflict = (a: QueuedMigration, b: QueuedMigration): boolean =>
+    lockResourcesFor(a, scope).some((resource) => lockResourcesFor(b, scope).includes(resource));
   const live = others.filter(({ isLive }) => isLive);
   const older = others.filter((other) => !other.isLive && byAge(other, own) < 0).sort(byAge);
   const ahead = [...live, ...older];
   const blocker = ahead.findLast((other) => conflict(own, other));
   if (blocker !== undefined) return `migration ${blocker.key}`;
-  // Older ones that could start keep their places, or a stream of new ones would starve them.
+  // Older migrations that could start keep their slots, or a stream of new ones would starve them.
   const ready = older.filter((one) => ahead.find((other) => conflict(one, other)) === one);
   return live.length + ready.length >= maxLive
-    ? `a free place: at most ${maxLive} migrations run at once`
+    ? `a free slot: at most ${maxLive} migrations run concurrently`
     : undefined;
 }

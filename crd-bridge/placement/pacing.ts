@@ -1,52 +1,56 @@
 /**
- * Lets new requests begin one after another, as fast as the hub answers (P11.4). In a disaster all come at once. Begun together,
- * they slow the hub until answers time out and are asked for again, and no application is back before nearly all are.
+ * Starts new requests one at a time, at a rate that follows the hub's latency (P11.4). In a disaster all requests
+ * arrive at once. If they started together, they would slow the hub until calls time out and are retried, and no
+ * application would recover until nearly all of them had.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { conditionOf } from '../../api/placement/control.js';
+import { findRamenCondition } from '../../api/placement/control.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { keyOf } from '../core/object-ref.js';
-import type { Wake } from '../core/row.js';
+import type { WatchHandler } from '../core/controller.js';
 
-/** The pause between two, in reads of the hub. An action makes some hundred requests in a row, so about ten are at work. */
+/**
+ * The pause between two starts, as a multiple of the hub's read latency. An action makes around a hundred sequential
+ * requests, so about ten actions run at a time.
+ */
 const PAUSE_IN_READS = 12;
 /**
- * However slow the hub is, or if it does not answer. Well above what a small hub needs for one action: where this bound sets the
- * pace, nothing holds requests back any more.
+ * The longest pause, even if the hub is slow or unresponsive. It is well above the time that a small hub needs for one
+ * action, because once this limit sets the rate there is no more backpressure.
  */
 const MAX_PAUSE_MS = 3000;
 
-/** As a wake, it brings up the object whose turn has come. */
-export interface Pacing extends Wake {
-  /** Whether its newest spec may be passed on now. One that changes the course of a running plan always may. */
+/** Also a watch handler, which enqueues the object that is next in line. */
+export interface PlacementPacing extends WatchHandler {
+  /** Whether the latest spec may be sent to the workflow now. A spec that redirects a running plan always may. */
   admits(control: DRPlacementControl): boolean;
 }
 
-/** @param probe reads something small from the hub */
-export function createPacing(probe: () => Promise<unknown>): Pacing {
+/** @param probe reads a small object from the hub, to measure its latency */
+export function createPlacementPacing(probe: () => Promise<unknown>): PlacementPacing {
   const waiting = new Set<string>();
   const admitted = new Set<string>();
   let isPausing = false;
-  let wake: ((key: string) => void) | undefined;
+  let enqueue: ((key: string) => void) | undefined;
 
   async function admit(key: string): Promise<void> {
     isPausing = true;
     waiting.delete(key);
     admitted.add(key);
-    const began = performance.now();
+    const startedAt = performance.now();
     const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
-    const paced = (): Promise<void> => pause(PAUSE_IN_READS * (performance.now() - began));
+    const paced = (): Promise<void> => pause(PAUSE_IN_READS * (performance.now() - startedAt));
     await Promise.race([probe().then(paced, paced), pause(MAX_PAUSE_MS)]);
     isPausing = false;
     const [next] = waiting;
     if (next === undefined) return;
     void admit(next);
-    wake?.(next);
+    enqueue?.(next);
   }
 
   return {
     connect(queue) {
-      wake = (key) => queue.add(key);
+      enqueue = (key) => queue.add(key);
     },
     admits(control) {
       const key = keyOf(control);
@@ -64,5 +68,5 @@ export function createPacing(probe: () => Promise<unknown>): Pacing {
 }
 
 const hasNewRequest = (control: DRPlacementControl): boolean =>
-  conditionOf(control, 'Progressing')?.reason === 'Idle' &&
+  findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&
   (control.status?.observedGeneration ?? 0) < (control.metadata.generation ?? 0);

@@ -1,14 +1,14 @@
-/** Which changes of other objects wake an entity (F2.4). */
+/** Decides which changes to other objects trigger a refresh of a workflow (F2.4). */
 import { canonicalJson } from '../../api/core/json.js';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
 import { ownerLabelOf } from '../../api/task-flow/operator.js';
 import type { Informer } from '../../kube/informer.js';
 import { keyOf } from '../core/object-ref.js';
-import type { Wake } from '../core/row.js';
-import type { FlowBridge, Served } from './parts.js';
+import type { WatchHandler } from '../core/controller.js';
+import type { FlowBridge, ServedKind } from './parts.js';
 
-/** What matters to others of an object of the operator: not the task that it is at. */
-function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
+/** The parts of an operator's object that matter to other objects. Excludes task progress and conditions. */
+function relevantStateDigest({ metadata, status }: Resource & Pick<FlowObject, 'status'>): string {
   return canonicalJson([
     metadata.uid,
     metadata.generation,
@@ -17,22 +17,25 @@ function essenceOf({ metadata, status }: Resource & Pick<FlowObject, 'status'>):
   ]);
 }
 
-/** The wakes for `owns` and `watch`. @param onWake called for each object that is to look */
-export function watchesOf(
+/**
+ * Creates the watch handlers for `owns` and `watch`.
+ * @param onChange called for each object that needs a refresh
+ */
+export function createFlowWatchHandlers(
   bridge: FlowBridge,
-  { cache, definition }: Served,
-  onWake: (object: FlowObject) => void,
-): Wake[] {
+  { cache, definition }: ServedKind,
+  onChange: (object: FlowObject) => void,
+): WatchHandler[] {
   function watch(
     { apiVersion, kind }: ResourceType,
     labelSelector: string | undefined,
-    concerned: (changed: Resource) => FlowObject[],
-  ): Wake {
+    findAffected: (changed: Resource) => FlowObject[],
+  ): WatchHandler {
     const own = apiVersion === cache.apiVersion ? bridge.served.get(kind)?.cache : undefined;
     const watched: Informer<Resource> = own ?? bridge.cache<Resource>({ apiVersion, kind, labelSelector });
     return {
       connect(queue) {
-        // What is there at the start is no news: the sweep finds what has changed while no bridge was watching.
+        // Ignore the initial list. The sweep finds changes that happened while no bridge was watching.
         let isListening = false;
         watched.onChange((change) => {
           if (!isListening) return;
@@ -40,11 +43,11 @@ export function watchesOf(
             own !== undefined &&
             change.kind === 'set' &&
             change.previous !== undefined &&
-            essenceOf(change.previous) === essenceOf(change.object)
+            relevantStateDigest(change.previous) === relevantStateDigest(change.object)
           )
             return;
-          for (const object of concerned(change.object)) {
-            onWake(object);
+          for (const object of findAffected(change.object)) {
+            onChange(object);
             queue.add(keyOf(object));
           }
         });

@@ -1,8 +1,11 @@
-/** Runs that actions of plans make, follow and cancel (T14): what plans know of runs of workspaces. */
+/**
+ * Lets plan actions create, watch and cancel Terraform runs (T14). This is the only interface between plans and
+ * workspace runs.
+ */
 import type { Refusal } from '../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import type { RunOrigin } from '../../api/terraform/annotations.js';
-import { isEnd } from '../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { runProblems } from '../../api/terraform/validate/spec-problems.js';
@@ -11,57 +14,63 @@ import { runWorkflowId } from '../../workflows/terraform/contract.js';
 import type { Subject } from '../core/access.js';
 import { refOf } from '../core/object-ref.js';
 import { withRequest } from '../core/requests.js';
-import { createRun, DROVER, originOf } from './activities/create-run.js';
+import { createStampedTfRun, SYSTEM_REQUESTER, readRunOrigin } from './activities/create-run.js';
 import type { OwnerReference } from './activities/create-run.js';
-import type { IacAuthority } from './review/authority.js';
+import type { IacAuthorizer } from './review/authority.js';
 import { RUN_REQUESTS } from './review/run-requests.js';
-import { checkFits, checkRights, checkUse } from './review/run-rights.js';
-import { findWorkspace, liveWorkspace } from './start/find-workspace.js';
-import { noWorkspace } from './start/prepare.js';
+import {
+  checkWorkspaceAcceptsRun,
+  checkRunPermissions,
+  checkAccountAndPoolUse,
+} from './review/run-permissions.js';
+import { findWorkspace, getLiveWorkspace } from './start/find-workspace.js';
+import { workspaceNotFound } from './start/prepare.js';
 import type { CachedRun, IacDeps } from './types.js';
 
-/** What an action makes a run for. */
+/** The origin of a run that a plan action creates. */
 export type ActionOrigin = Extract<RunOrigin, { kind: 'action' }>;
 
-/** A run that an action wants. */
+/** A run that an action wants to create. */
 export interface ActionRun {
   namespace: string;
   name: string;
   spec: TerraformRunSpec;
   origin: ActionOrigin;
-  /** The execution of the plan. */
+  /** The plan execution that owns the run. */
   owner: OwnerReference;
   labels: Record<string, string>;
-  /** Who asked for the execution; undefined where that is not known. */
+  /** The user who requested the execution, if known. */
   requester: Subject | undefined;
-  /** Whether that person needs the verbs of the run: not for taking back what the run of the plan itself has done. */
-  needsRights: boolean;
+  /**
+   * Whether the requester needs permission for the run. False when the run rolls back the plan execution's own changes.
+   */
+  needsPermissions: boolean;
 }
 
-/** What plans do with runs. */
+/** The operations that plans perform on Terraform runs. */
 export interface ActionRuns {
-  /** As it is now: a cache may be behind, and one that was just made is looked for first. */
+  /** Reads the run from the API server, because the cache may not have a newly created run yet. */
   find(namespace: string, name: string): Promise<TerraformRun | undefined>;
   workspace(namespace: string, name: string): Promise<Workspace | undefined>;
   /**
-   * Makes the run, or says why it may not be made; what is only warned of is told to the owner of the run.
+   * Creates the run, or returns the reason that it is rejected. Warnings are reported to the run's owner.
    *
-   * @param warn told what would be refused, where the installation only warns
+   * @param warn called with a rejection that the installation is configured to treat as a warning
    */
   create(run: ActionRun, warn: (refusal: Refusal) => void): Promise<TerraformRun | Refusal>;
-  /** Has it cancelled, once: repeating that has no effect. An apply that goes on is not stopped by it (T15.3). */
+  /** Requests cancellation. Idempotent. Does not stop an apply in progress (T15.3). */
   cancel(run: TerraformRun, by: string): Promise<void>;
-  /** Whether the workflow of a run whose object is gone still goes on. */
+  /** Whether the workflow of a deleted run is still running. */
   isOpen(run: { namespace: string; name: string; uid: string }): Promise<boolean>;
 }
 
-/** Whether a run was made for this effect. */
-export function isRunOf(
+/** Whether a run was created for this effect. */
+export function isRunForEffect(
   run: TerraformRun,
   { key }: Pick<ActionOrigin, 'key'>,
   owner: { uid: string },
 ): boolean {
-  const origin = originOf(run);
+  const origin = readRunOrigin(run);
   return (
     origin?.kind === 'action' &&
     origin.key === key &&
@@ -69,31 +78,34 @@ export function isRunOf(
   );
 }
 
-/** Over the API server and Temporal. */
-export function createActionRuns(deps: IacDeps, authority: IacAuthority): ActionRuns {
+/** Implements {@link ActionRuns} on the API server and Temporal. */
+export function createActionRuns(deps: IacDeps, authority: IacAuthorizer): ActionRuns {
   const { kube, caches, writer, runs, cluster, sealer } = deps;
   const find = (namespace: string, name: string): Promise<CachedRun | undefined> =>
     kube.get<CachedRun>({ apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name });
 
   return {
     find,
-    workspace: (namespace, name) => liveWorkspace(deps, namespace, name),
+    workspace: (namespace, name) => getLiveWorkspace(deps, namespace, name),
     async create(run, warn) {
-      const refusal = await judge(deps, authority, run, warn);
+      const refusal = await admitActionRun(deps, authority, run, warn);
       if (refusal !== undefined) return refusal;
       try {
-        const { needsRights: _, requester = DROVER, ...rest } = run;
-        const made = await createRun(deps, { ...rest, requester });
-        if (made.kind !== 'created') return { reason: made.reason, message: made.message };
+        const { needsPermissions: _, requester = SYSTEM_REQUESTER, ...rest } = run;
+        const result = await createStampedTfRun(deps, { ...rest, requester });
+        if (result.kind !== 'created') return { reason: result.reason, message: result.message };
       } catch (error) {
         if (!(error instanceof KubeError) || isRetryable(error)) throw error;
         const reason = error.reason === '' ? 'Refused' : error.reason;
-        return { reason, message: `run "${run.name}" could not be made: ${error.message}` };
+        return { reason, message: `cannot create run "${run.name}": ${error.message}` };
       }
-      const made = await find(run.namespace, run.name);
-      if (made !== undefined) caches.runs.learn(made);
+      const created = await find(run.namespace, run.name);
+      if (created !== undefined) caches.runs.learn(created);
       return (
-        made ?? { reason: 'RunDeleted', message: `run "${run.name}" was deleted as soon as it was made` }
+        created ?? {
+          reason: 'RunDeleted',
+          message: `run "${run.name}" was deleted immediately after it was created`,
+        }
       );
     },
     async cancel(run, by) {
@@ -106,7 +118,7 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
         at: deps.now().toISOString(),
       };
       await writer.metadata(caches.runs, refOf(run), ({ metadata, status }) => {
-        if (isEnd(status?.phase)) return undefined;
+        if (isTerminalRunPhase(status?.phase)) return undefined;
         const annotations = withRequest(metadata, request, { rules: RUN_REQUESTS, sealer });
         return annotations === undefined ? undefined : { annotations };
       });
@@ -117,26 +129,26 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthority): Action
   };
 }
 
-/** As admission would, had the requester made the run (T14.2). */
-async function judge(
+/** Runs the checks that admission would run if the requester had created the run (T14.2). */
+async function admitActionRun(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   run: ActionRun,
   warn: (refusal: Refusal) => void,
 ): Promise<Refusal | undefined> {
-  const { namespace, spec, requester, needsRights } = run;
+  const { namespace, spec, requester, needsPermissions } = run;
   const [problem] = runProblems(spec);
   if (problem !== undefined)
     return { reason: problem.reason, message: `${problem.path}: ${problem.message}` };
-  const by = requester === undefined || !needsRights ? undefined : { subject: requester, namespace };
+  const by = requester === undefined || !needsPermissions ? undefined : { subject: requester, namespace };
   const isEnforced = authority.mode === 'Enforce';
-  const refusal = by && (await checkRights(authority, by, run));
-  // Nobody learns of a workspace that they may not use.
+  const refusal = by && (await checkRunPermissions(authority, by, run));
+  // Do not reveal whether a workspace exists to a user who may not use it.
   if (refusal !== undefined && isEnforced) return refusal;
   const workspace = await findWorkspace(deps, namespace, spec.workspaceRef.name);
-  if (workspace === undefined) return noWorkspace(namespace, spec.workspaceRef.name);
-  const unused = refusal ?? (by && (await checkUse(deps, authority, by, workspace)));
-  if (unused !== undefined && isEnforced) return unused;
-  if (unused !== undefined) warn(unused);
-  return checkFits(deps.runIndex, workspace, run);
+  if (workspace === undefined) return workspaceNotFound(namespace, spec.workspaceRef.name);
+  const useRefusal = refusal ?? (by && (await checkAccountAndPoolUse(deps, authority, by, workspace)));
+  if (useRefusal !== undefined && isEnforced) return useRefusal;
+  if (useRefusal !== undefined) warn(useRefusal);
+  return checkWorkspaceAcceptsRun(deps.runIndex, workspace, run);
 }

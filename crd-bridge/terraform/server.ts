@@ -1,4 +1,4 @@
-/** What the bridge asks of `drover-server`. */
+/** The bridge's client for `drover-server`. */
 import { OPERATIONS_PATH, DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type {
   ControlRequest,
@@ -15,53 +15,56 @@ import { openServerRequests, ServerRefused } from '../../components/terraform/sh
 import type { ServerRequests } from '../../components/terraform/shared/server-requests.js';
 import type { BridgeConfig } from '../config.js';
 
-/** Each method throws `ServerUnavailable` while nobody answers, and `ServerRefused`. */
+/**
+ * Every method throws `ServerUnavailable` if the server does not respond, and `ServerRefused` if it rejects the
+ * request.
+ */
 export interface IacServer {
-  /** Pins a run. @returns the pin that counts: the first */
+  /** Pins a run. @returns the effective pin; the first one wins */
   pin(pin: RunPin): Promise<RunPin>;
-  /** Undefined where the run is not pinned. */
+  /** Returns undefined if the run is not pinned. */
   pinOf(run: string): Promise<RunPin | undefined>;
-  /** Undefined where it has none. */
+  /** Returns undefined if the run has no plan. */
   planOf(run: string): Promise<StoredPlan | undefined>;
-  /** Permits a plan. @returns the permit that counts: the first */
+  /** Permits a plan. @returns the effective permit; the first one wins */
   permit(run: string, permit: RunPermit): Promise<RunPermit>;
-  /** Undefined where it has none. */
+  /** Returns undefined if the run has no permit. */
   permitOf(run: string): Promise<RunPermit | undefined>;
-  /** The run is over; what was never pinned is nothing to it. */
+  /** Marks the run as finished. Does nothing for a run that was never pinned. */
   finish(run: string): Promise<void>;
-  /** Says where a workspace is, and whether it is locked. */
+  /** Reports a workspace's namespace, name and lock setting. */
   describe(workspace: string, facts: WorkspaceFacts): Promise<SlotView>;
   slot(workspace: string): Promise<SlotView>;
-  /** Frees the slot from whoever has it in this turn. */
+  /** Releases the slot from its holder in the given turn. */
   free(workspace: string, turn: number): Promise<SlotView>;
-  /** The workspace does without the state of a former one of its name. */
+  /** Declines the state of a former workspace with the same name. */
   startEmpty(workspace: string): Promise<SlotView>;
-  /** How the apply of a run stands; undefined where there is none. */
+  /** Returns the record of a run's apply, or undefined if there is none. */
   applyOf(run: string): Promise<OperationRecord | undefined>;
-  /** Undefined where the server knows no such operation. */
+  /** Returns undefined if the server does not know the operation. */
   control(operation: string, order: ControlRequest): Promise<'ordered' | undefined>;
-  /** Somebody answers for the result of a task. */
+  /** Records that a user has overridden the result of a task. */
   override(run: string, stage: TaskStageName, task: string, override: TaskOverride): Promise<void>;
-  /** What the server says of itself. */
+  /** Returns the server's own settings for run tasks. */
   facts(): Promise<TaskFacts>;
-  /** Undefined where the server knows no such operation. */
+  /** Returns undefined if the server does not know the operation. */
   revoke(operation: string, order: RevokeRequest): Promise<'recorded' | undefined>;
 }
 
-/** Reasons of a refusal that say that there is nothing. */
-const NOTHING: ReadonlySet<string> = new Set(['NotStored', 'UnknownOperation']);
+/** Rejection reasons that mean "not found". */
+const NOT_FOUND_REASONS: ReadonlySet<string> = new Set(['NotStored', 'UnknownOperation']);
 
-const orNone = async <T>(work: Promise<T>): Promise<T | undefined> => {
+const ignoreNotFound = async <T>(work: Promise<T>): Promise<T | undefined> => {
   try {
     return await work;
   } catch (error) {
-    if (error instanceof ServerRefused && NOTHING.has(error.reason)) return undefined;
+    if (error instanceof ServerRefused && NOT_FOUND_REASONS.has(error.reason)) return undefined;
     throw error;
   }
 };
 
-/** The server that the settings name; undefined where they name none. Opened when it is first asked. */
-export function iacServer(config: BridgeConfig): IacServer | undefined {
+/** Returns a client for the configured server, or undefined if none is configured. Connects on first use. */
+export function createIacServer(config: BridgeConfig): IacServer | undefined {
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-server-ca': caFile } = config;
   if (url === undefined || token === undefined) return undefined;
   const open = (): Promise<ServerRequests> =>
@@ -72,47 +75,50 @@ export function iacServer(config: BridgeConfig): IacServer | undefined {
       digestHeader: DIGEST_HEADER,
     });
   let opened: Promise<ServerRequests> | undefined;
-  const ask = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
+  const send = async <T>(method: string, path: string, body?: unknown): Promise<T> => {
     opened ??= open();
     const requests = await opened.catch((error: unknown) => {
-      // The file of certificates may come later.
+      // The CA file may appear later, so retry on the next call.
       opened = undefined;
       throw error;
     });
     return requests.json<T>(method, path, body);
   };
-  return serverOver(ask);
+  return createIacServerClient(send);
 }
 
-/** @param ask sends one request of JSON */
-export function serverOver(ask: <T>(method: string, path: string, body?: unknown) => Promise<T>): IacServer {
+/** @param send sends one JSON request */
+export function createIacServerClient(
+  send: <T>(method: string, path: string, body?: unknown) => Promise<T>,
+): IacServer {
   const run = (uid: string, what: string): string => `${RUNS_PATH}/${uid}/${what}`;
   const state = (uid: string, what: string): string => `${STATES_PATH}/${uid}/${what}`;
   const operation = (id: string, what = ''): string =>
     `${OPERATIONS_PATH}/${id}${what === '' ? '' : `/${what}`}`;
   return {
-    pin: (pin) => ask('PUT', run(pin.run, 'pin'), pin),
-    pinOf: (uid) => orNone(ask('GET', run(uid, 'pin'))),
-    planOf: (uid) => orNone(ask('GET', run(uid, 'plan'))),
-    permit: (uid, permit) => ask('PUT', run(uid, 'permit'), permit),
-    permitOf: (uid) => orNone(ask('GET', run(uid, 'permit'))),
+    pin: (pin) => send('PUT', run(pin.run, 'pin'), pin),
+    pinOf: (uid) => ignoreNotFound(send('GET', run(uid, 'pin'))),
+    planOf: (uid) => ignoreNotFound(send('GET', run(uid, 'plan'))),
+    permit: (uid, permit) => send('PUT', run(uid, 'permit'), permit),
+    permitOf: (uid) => ignoreNotFound(send('GET', run(uid, 'permit'))),
     finish: async (uid) => {
-      await orNone(ask('POST', run(uid, 'finish'), {}));
+      await ignoreNotFound(send('POST', run(uid, 'finish'), {}));
     },
-    describe: (uid, facts) => ask('PUT', state(uid, 'workspace'), facts),
-    slot: (uid) => ask('GET', state(uid, 'slot')),
-    free: (uid, turn) => ask('POST', state(uid, 'free'), { turn }),
-    startEmpty: (uid) => ask('POST', state(uid, 'start-empty'), {}),
+    describe: (uid, facts) => send('PUT', state(uid, 'workspace'), facts),
+    slot: (uid) => send('GET', state(uid, 'slot')),
+    free: (uid, turn) => send('POST', state(uid, 'free'), { turn }),
+    startEmpty: (uid) => send('POST', state(uid, 'start-empty'), {}),
     applyOf: async (uid) => {
       const id = operationId(uid, { kind: 'apply' });
-      return (await orNone(ask<OperationView>('GET', operation(id))))?.record;
+      return (await ignoreNotFound(send<OperationView>('GET', operation(id))))?.record;
     },
     control: (id, order) =>
-      orNone(ask<object>('POST', operation(id, 'control'), order).then(() => 'ordered')),
+      ignoreNotFound(send<object>('POST', operation(id, 'control'), order).then(() => 'ordered')),
     override: async (uid, stage, task, override) => {
-      await ask('POST', run(uid, `tasks/${stage}/${encodeURIComponent(task)}/override`), override);
+      await send('POST', run(uid, `tasks/${stage}/${encodeURIComponent(task)}/override`), override);
     },
-    facts: () => ask('GET', TASKS_PATH),
-    revoke: (id, order) => orNone(ask<object>('POST', operation(id, 'revoke'), order).then(() => 'recorded')),
+    facts: () => send('GET', TASKS_PATH),
+    revoke: (id, order) =>
+      ignoreNotFound(send<object>('POST', operation(id, 'revoke'), order).then(() => 'recorded')),
   };
 }

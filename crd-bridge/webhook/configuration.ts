@@ -1,19 +1,18 @@
-/** The configuration of the webhooks in the API server (docs/plans/admission.md#what-is-asked). */
+/** The webhook configurations (docs/plans/admission.md#admission-webhooks). */
 import { LABELS } from '../../api/core/group.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';
 
 /** How the API server reaches the bridge. */
-export type Reach =
+export type WebhookEndpoint =
   | { kind: 'url'; url: string }
   | { kind: 'service'; namespace: string; name: string; port: number };
 
-/** What the configurations depend on. */
-export interface ConfigurationOptions {
-  reach: Reach;
+export interface WebhookConfigurationOptions {
+  reach: WebhookEndpoint;
   /** User name of the bridge, whose own writes are not reviewed. */
   account: string;
-  /** Authorities, PEM. Absent: whoever keeps the configurations fills them in. */
+  /** The CA bundle in PEM. Absent if another tool injects it. */
   caBundle?: string;
 }
 
@@ -22,7 +21,7 @@ interface MatchCondition {
   expression: string;
 }
 
-/** A webhook, as far as others need to know it. */
+/** The fields of a webhook that other modules use. */
 export interface Webhook {
   name: string;
   clientConfig: { caBundle?: string };
@@ -33,7 +32,6 @@ export interface Webhook {
   admissionReviewVersions?: string[];
 }
 
-/** What a webhook needs to know of a kind. */
 type Reviewed = Pick<KindDescriptor, 'group' | 'version' | 'plural' | 'scope' | 'foreign'>;
 
 /** A ValidatingWebhookConfiguration or MutatingWebhookConfiguration. */
@@ -42,23 +40,24 @@ export interface WebhookConfiguration extends KubeObject {
 }
 
 /** Name of both configurations. */
-export const CONFIGURATION = 'drover';
+export const WEBHOOK_CONFIGURATION_NAME = 'drover';
 
-/** Paths of the server. */
-export const PATHS = { validate: '/validate', stamp: '/stamp' } as const;
+/** The paths of the webhook server. */
+export const WEBHOOK_PATHS = { validate: '/validate', stamp: '/stamp' } as const;
 
 const TYPE = 'admissionregistration.k8s.io/v1';
 
 /**
- * Both configurations, for the kinds that are reviewed. Creates and changes fail closed, so that nothing runs unchecked
- * while no bridge answers; deletions and cancels fail open, so that a dead bridge blocks nobody. Status, metadata, the
- * bridge's own writes and what is being deleted are not reviewed; of kinds that act to their end, a new spec is even then.
+ * Builds both configurations for the reviewed kinds. Creates and updates fail closed, so that nothing runs unchecked
+ * while no bridge is available. Deletions and cancels fail open, so that an unavailable bridge does not block users.
+ * Status and metadata changes, the bridge's own writes and terminating objects are not reviewed. The exception is a
+ * spec change to a kind that stays active while terminating.
  */
 export function webhookConfigurations(
-  options: ConfigurationOptions,
+  options: WebhookConfigurationOptions,
   kinds: readonly KindDescriptor[],
 ): WebhookConfiguration[] {
-  const metadata = { name: CONFIGURATION, labels: { 'app.kubernetes.io/name': 'drover' } };
+  const metadata = { name: WEBHOOK_CONFIGURATION_NAME, labels: { 'app.kubernetes.io/name': 'drover' } };
   const reviewed = kinds.filter((kind) => kind.reviewed);
   const groups = groupBy(reviewed, ({ group }) => group);
   return [
@@ -72,8 +71,8 @@ export function webhookConfigurations(
       apiVersion: TYPE,
       kind: 'MutatingWebhookConfiguration',
       metadata,
-      // Called again, it would take its own stamps for those of an earlier object. What another webhook changes after it
-      // is refused by the review.
+      // If reinvoked, the webhook would mistake its own stamps for those of an earlier object. Validation rejects
+      // changes that another webhook makes afterward.
       webhooks: groups
         .flatMap(([group, own]) => mutating(options, group, own))
         .map((entry) => ({ ...entry, reinvocationPolicy: 'Never' })),
@@ -81,8 +80,8 @@ export function webhookConfigurations(
   ];
 }
 
-/** Leaves out the writes of the bridge. */
-export const notTheBridge = ({ account }: ConfigurationOptions): MatchCondition => ({
+/** Excludes the bridge's own writes. */
+export const excludeBridgeWrites = ({ account }: WebhookConfigurationOptions): MatchCondition => ({
   name: 'not-the-bridge',
   expression: `request.userInfo.username != ${JSON.stringify(account)}`,
 });
@@ -92,23 +91,23 @@ const NOT_BEING_DELETED: MatchCondition = {
 };
 
 function validating(
-  options: ConfigurationOptions,
+  options: WebhookConfigurationOptions,
   group: string,
   kinds: readonly KindDescriptor[],
 ): Webhook[] {
-  // What may still be asked for something acts until it is gone, by whatever its spec says then.
-  const actsToTheEnd = kinds.some(({ stamps }) => (stamps?.requests ?? []).length > 0);
+  // A kind that accepts manual requests stays active while terminating, and acts on its current spec.
+  const isActiveWhileTerminating = kinds.some(({ stamps }) => (stamps?.requests ?? []).length > 0);
   return [
-    webhook(options, {
+    buildWebhook(options, {
       name: `validate.${group}`,
-      path: PATHS.validate,
+      path: WEBHOOK_PATHS.validate,
       operations: ['CREATE', 'UPDATE'],
       kinds,
       failurePolicy: 'Fail',
       timeoutSeconds: 5,
       matchConditions: [
-        notTheBridge(options),
-        ...(actsToTheEnd ? [] : [NOT_BEING_DELETED]),
+        excludeBridgeWrites(options),
+        ...(isActiveWhileTerminating ? [] : [NOT_BEING_DELETED]),
         {
           name: 'spec-is-new',
           expression:
@@ -116,70 +115,78 @@ function validating(
         },
       ],
     }),
-    webhook(options, {
+    buildWebhook(options, {
       name: `protect.${group}`,
-      path: PATHS.validate,
+      path: WEBHOOK_PATHS.validate,
       operations: ['DELETE'],
       kinds,
       failurePolicy: 'Ignore',
       timeoutSeconds: 3,
-      matchConditions: [notTheBridge(options)],
+      matchConditions: [excludeBridgeWrites(options)],
     }),
   ];
 }
 
-/** A kind with stamps has two webhooks: what somebody could forge fails closed, a cancel fails open. */
-function mutating(options: ConfigurationOptions, group: string, kinds: readonly KindDescriptor[]): Webhook[] {
+/**
+ * A stamped kind has two webhooks: one fails closed for annotations that could be forged, and one fails open for
+ * cancels.
+ */
+function mutating(
+  options: WebhookConfigurationOptions,
+  group: string,
+  kinds: readonly KindDescriptor[],
+): Webhook[] {
   return kinds.flatMap((kind) => {
     if (kind.stamps === undefined) return [];
     const { guarded, cancel, requests = [] } = kind.stamps;
-    const forged = [...guarded, ...requests].map(differs).join(' || ');
-    const common = { path: PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
-    // The first kind with stamps has the plain name.
+    const forged = [...guarded, ...requests].map(annotationChangedExpression).join(' || ');
+    const common = { path: WEBHOOK_PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
+    // The first stamped kind gets the unqualified name.
     const suffix =
       kind === kinds.find(({ stamps }) => stamps !== undefined) ? group : `${kind.plural}.${group}`;
-    const stamp = webhook(options, {
+    const stamp = buildWebhook(options, {
       ...common,
       name: `stamp.${suffix}`,
       operations: ['CREATE', 'UPDATE'],
       failurePolicy: 'Fail',
       matchConditions: [
-        notTheBridge(options),
-        // What is being deleted may still be asked for something.
+        excludeBridgeWrites(options),
+        // A terminating object can still receive manual requests.
         ...(requests.length > 0 ? [] : [NOT_BEING_DELETED]),
-        // On an update only answers to approvals, and forgers, touch these.
+        // On an update, only approval answers and forgery attempts change these annotations.
         { name: 'new-answered-or-forged', expression: `request.operation != "UPDATE" || ${forged}` },
       ],
     });
     if (cancel === undefined) return [stamp];
     return [
       stamp,
-      webhook(options, {
+      buildWebhook(options, {
         ...common,
         name: `stamp-cancel.${suffix}`,
         operations: ['UPDATE'],
         failurePolicy: 'Ignore',
         matchConditions: [
-          notTheBridge(options),
+          excludeBridgeWrites(options),
           NOT_BEING_DELETED,
-          { name: 'cancel-changes', expression: `(${differs(cancel)}) && !(${forged})` },
+          { name: 'cancel-changes', expression: `(${annotationChangedExpression(cancel)}) && !(${forged})` },
         ],
       }),
     ];
   });
 }
 
-/** CEL: whether an annotation has changed; an empty one differs from none. */
-export function differs(annotation: string): string {
+/**
+ * Builds a CEL expression that is true if an annotation has changed. An empty annotation differs from a missing one.
+ */
+export function annotationChangedExpression(annotation: string): string {
   const value = (object: string): string =>
     `(has(${object}.metadata.annotations) && "${annotation}" in ${object}.metadata.annotations ? "=" + ${object}.metadata.annotations["${annotation}"] : "")`;
   return `${value('object')} != ${value('oldObject')}`;
 }
 
-/** One entry of a configuration. */
-export function webhook(
-  options: ConfigurationOptions,
-  row: {
+export function buildWebhook(
+  options: WebhookConfigurationOptions,
+  entry: {
     name: string;
     path: string;
     operations: string[];
@@ -190,10 +197,10 @@ export function webhook(
   },
 ): Webhook {
   const { reach, caBundle } = options;
-  const { path, operations, kinds, matchConditions, ...rest } = row;
+  const { path, operations, kinds, matchConditions, ...rest } = entry;
   return {
     ...rest,
-    // Another project's kinds were usable without Drover, and stay so while no bridge answers.
+    // Another project's kinds worked without Drover, and must keep working while no bridge is available.
     ...(kinds.some(({ foreign }) => foreign !== undefined) && { failurePolicy: 'Ignore' }),
     clientConfig: {
       ...(reach.kind === 'url'
@@ -212,7 +219,7 @@ export function webhook(
   };
 }
 
-/** Kinds with and without a namespace stand in rules of their own, as the scope of a rule covers all its resources. */
+/** Namespaced and cluster-scoped kinds get separate rules, because a rule's scope applies to all its resources. */
 function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
   return groupBy(kinds, ({ scope, version }) => `${scope} ${version}`).flatMap(([, own]) =>
     own.slice(0, 1).map(({ group, version, scope }) => ({
@@ -225,7 +232,7 @@ function rulesFor(kinds: readonly Reviewed[], operations: string[]): object[] {
   );
 }
 
-/** In the order in which each key comes first. */
+/** Groups are ordered by the first occurrence of their key. */
 function groupBy<K>(kinds: readonly K[], keyOf: (kind: K) => string): [string, K[]][] {
   const keys = [...new Set(kinds.map(keyOf))];
   return keys.map((key) => [key, kinds.filter((kind) => keyOf(kind) === key)]);

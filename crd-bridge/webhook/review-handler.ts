@@ -1,4 +1,4 @@
-/** What happens to one request: it is read, decided by the rules, counted and logged. */
+/** Handles one admission request: parses it, applies the rules, records metrics and logs rejections. */
 import type { IncomingMessage } from 'node:http';
 import type { Histogram } from 'prom-client';
 import { errorMessage } from '../../api/core/errors.js';
@@ -7,28 +7,27 @@ import { readTraceContext } from '../../api/core/trace-context.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { OpenSpan, Tracing } from '../../runtime/tracing/tracing.js';
 import type { Log } from '../core/log.js';
-import { answer, readReview } from '../core/review.js';
-import type { ReviewRequest, Rules, ReviewResponse } from '../core/review.js';
-import { createSlots } from './slots.js';
+import { buildAdmissionReview, parseAdmissionReview } from '../core/review.js';
+import type { ReviewRequest, AdmissionRules, ReviewResponse } from '../core/review.js';
+import { createReviewSlots } from './slots.js';
 import { requestUrl } from '../../runtime/request-url.js';
 
-/** What a handler is made of. */
 export interface ReviewHandlerOptions {
-  rules: Rules;
-  /** Kinds that metrics name. */
+  rules: AdmissionRules;
+  /** The kinds that may appear as metric labels. */
   kinds: ReadonlySet<string>;
   log: Log;
   reviews: Histogram<'kind' | 'operation' | 'result'>;
   /** Default: none. */
   tracing?: Tracing;
-  /** Reviews that are read and answered at once (default 32): what bounds the memory they may take. */
+  /** Maximum number of concurrent reviews (default 32). This bounds their memory use. */
   concurrency?: number;
 }
 
 /** Why a request got no response. */
 export type ReviewFailure = 'busy' | 'late' | 'error' | 'invalid';
 
-/** An answer with another status than 200 makes the failure policy of the webhook apply. */
+/** Any status other than 200 makes the API server apply the webhook's failure policy. */
 export class HttpError extends Error {
   readonly status: number;
   readonly failure: ReviewFailure;
@@ -39,35 +38,36 @@ export class HttpError extends Error {
   }
 }
 
-/** An update carries the old object too, and the API server admits requests of 3 MiB. */
+/** An update also carries the old object, and the API server accepts requests of up to 3 MiB. */
 export const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const CONCURRENCY = 32;
-/** More than that wait in the API servers' clients already. */
+/** Any further requests are already queued in the API servers' clients. */
 const MAX_WAITING = 512;
-/** Longest wait for a turn, and longest time for a review from then on: below the 5 s that the API server waits. */
-export const ANSWER_MS = 4500;
+/** Timeout for getting a slot, and separately for the review. It is below the API server's 5 s webhook timeout. */
+export const REVIEW_TIMEOUT_MS = 4500;
 
 /**
- * Makes a function that answers requests.
+ * Creates the request handler.
  *
- * @returns a function from a request to the AdmissionReview to send; rejects with {@link HttpError} for any other answer
+ * @returns a function that resolves to the AdmissionReview to send, or rejects with {@link HttpError} for any other
+ *   response
  */
 export function createReviewHandler(
   options: ReviewHandlerOptions,
 ): (request: IncomingMessage) => Promise<object> {
-  const slots = createSlots({
-    atOnce: options.concurrency ?? CONCURRENCY,
+  const slots = createReviewSlots({
+    concurrency: options.concurrency ?? CONCURRENCY,
     waiting: MAX_WAITING,
-    timeoutMs: ANSWER_MS,
+    timeoutMs: REVIEW_TIMEOUT_MS,
   });
   return async (request) => {
     if (request.method !== 'POST') throw new HttpError(405, 'expects POST');
-    const end = await slots.take();
-    if (end === undefined) throw new HttpError(503, 'too many reviews at once; try again', 'busy');
+    const release = await slots.take();
+    if (release === undefined) throw new HttpError(503, 'too many concurrent reviews; try again', 'busy');
     try {
       return await withDeadline(review(options, request));
     } finally {
-      end();
+      release();
     }
   };
 }
@@ -75,20 +75,20 @@ export function createReviewHandler(
 async function review(options: ReviewHandlerOptions, request: IncomingMessage): Promise<object> {
   const startedAt = Date.now();
   const path = requestUrl(request).pathname;
-  const asked = readReview(parse(await readBody(request)));
-  if (typeof asked === 'string') throw new HttpError(400, asked);
+  const admission = parseAdmissionReview(parse(await readBody(request)));
+  if (typeof admission === 'string') throw new HttpError(400, admission);
   const { tracing = NO_TRACING } = options;
   const { headers } = request;
-  const { namespace, operation, object, oldObject } = asked;
+  const { namespace, operation, object, oldObject } = admission;
   const about = object ?? oldObject;
   return tracing.inSpan(
     {
-      // Anybody who reaches the port may send anything: names must be few.
+      // Any client that reaches the port can send any path, so the set of span names must be bounded.
       name: `admission ${/^\/[a-z]{1,20}$/.test(path) ? path.slice(1) : 'other'}`,
       kind: 'server',
       startedAt,
       attributes: {
-        'drover.kind': kindOf(options, asked),
+        'drover.kind': kindOf(options, admission),
         'drover.object': `${namespace}/${about?.metadata.name || (about?.metadata.generateName ?? '')}`,
         'drover.admission.operation': operationOf(operation),
       },
@@ -96,40 +96,40 @@ async function review(options: ReviewHandlerOptions, request: IncomingMessage): 
         readTraceContext({ traceparent: headers.traceparent, tracestate: headers.tracestate }) ??
         readTraceContext({ traceparent: about?.metadata.annotations?.[ANNOTATIONS.traceparent] }),
     },
-    (span) => decide(options, path, asked, span),
+    (span) => applyRules(options, path, admission, span),
   );
 }
 
-async function decide(
+async function applyRules(
   options: ReviewHandlerOptions,
   path: string,
-  asked: ReviewRequest,
+  admission: ReviewRequest,
   span: OpenSpan,
 ): Promise<object> {
   const started = process.hrtime.bigint();
   let result: 'allowed' | 'refused' | 'error' = 'error';
   try {
-    const pending = options.rules(path, asked);
+    const pending = options.rules(path, admission);
     if (pending === undefined) throw new HttpError(404, `nothing is served at ${path}`);
     const response = await pending;
     result = response.allowed ? 'allowed' : 'refused';
     if (!response.allowed) {
-      logRefusal(options.log, asked, response);
+      logRefusal(options.log, admission, response);
       span.set({ 'drover.reason': response.causes[0]?.reason ?? response.reason });
     }
-    return answer(asked, response);
+    return buildAdmissionReview(admission, response);
   } finally {
     span.set({ 'drover.admission.result': result });
     const labels = {
-      kind: kindOf(options, asked),
-      operation: operationOf(asked.operation),
+      kind: kindOf(options, admission),
+      operation: operationOf(admission.operation),
       result,
     };
     options.reviews.observe(labels, Number(process.hrtime.bigint() - started) / 1e9);
   }
 }
 
-/** Anybody who reaches the port may send anything: labels must not grow without end. */
+/** Any client that reaches the port can send any value, so label cardinality must be bounded. */
 const operationOf = (operation: string): string =>
   ['CREATE', 'UPDATE', 'DELETE'].includes(operation) ? operation : 'other';
 
@@ -151,7 +151,7 @@ async function readBody(request: IncomingMessage): Promise<string> {
   let size = 0;
   for await (const chunk of request) {
     size += (chunk as Buffer).length;
-    if (size > MAX_BODY_BYTES) throw new HttpError(413, `a review has at most ${MAX_BODY_BYTES} bytes`);
+    if (size > MAX_BODY_BYTES) throw new HttpError(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`);
     chunks.push(chunk as Buffer);
   }
   return Buffer.concat(chunks).toString('utf8');
@@ -167,13 +167,13 @@ function parse(text: string): unknown {
 
 async function withDeadline<T>(pending: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
+  const timeout = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
-      reject(new HttpError(503, `no response within ${ANSWER_MS} ms`, 'late'));
-    }, ANSWER_MS);
+      reject(new HttpError(503, `no response within ${REVIEW_TIMEOUT_MS} ms`, 'late'));
+    }, REVIEW_TIMEOUT_MS);
   });
   try {
-    return await Promise.race([pending, late]);
+    return await Promise.race([pending, timeout]);
   } finally {
     clearTimeout(timer);
   }

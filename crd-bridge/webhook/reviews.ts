@@ -1,30 +1,32 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { TraceContext, Tracing } from '../../runtime/tracing/tracing.js';
-import { allowed } from '../core/review.js';
-import type { JsonPatch, ReviewRequest, ReviewResponse, Rules } from '../core/review.js';
-import type { Row } from '../core/row.js';
-import { PATHS } from './configuration.js';
+import { allowedResponse } from '../core/review.js';
+import type { JsonPatch, ReviewRequest, ReviewResponse, AdmissionRules } from '../core/review.js';
+import type { Controller } from '../core/controller.js';
+import { WEBHOOK_PATHS } from './configuration.js';
 
-/** Hands each request to the row of its kind; what no row reviews is let in. */
-export function reviewsOf(
-  rows: readonly Pick<Row, 'cache' | 'review'>[],
+/** Routes each request to the controller of its kind. Kinds that no controller reviews are allowed. */
+export function createAdmissionRules(
+  controllers: readonly Pick<Controller, 'cache' | 'review'>[],
   tracing: Pick<Tracing, 'current'> = NO_TRACING,
-): Rules {
+): AdmissionRules {
   const byKind = new Map(
-    rows.flatMap(({ cache, review }) => (review === undefined ? [] : [[cache.kind, review()] as const])),
+    controllers.flatMap(({ cache, review }) =>
+      review === undefined ? [] : [[cache.kind, review()] as const],
+    ),
   );
   return (path, request) => {
     const review = byKind.get(request.kind);
     switch (path) {
-      case PATHS.validate:
-        return review?.validate(request) ?? allowed();
-      case PATHS.stamp: {
-        const response = review?.stamp?.(request) ?? allowed();
-        const place = tracing.current();
-        return place === undefined
+      case WEBHOOK_PATHS.validate:
+        return review?.validate(request) ?? allowedResponse();
+      case WEBHOOK_PATHS.stamp: {
+        const response = review?.stamp?.(request) ?? allowedResponse();
+        const traceContext = tracing.current();
+        return traceContext === undefined
           ? response
-          : Promise.resolve(response).then((given) => withTrace(given, request, place));
+          : Promise.resolve(response).then((given) => withTrace(given, request, traceContext));
       }
       default:
         return undefined;
@@ -32,11 +34,11 @@ export function reviewsOf(
   };
 }
 
-/** What is created takes its place in the trace along, so that what becomes of it goes on from there. */
+/** Stores the trace context on a new object, so that its later processing continues the same trace. */
 function withTrace(
   response: ReviewResponse,
   { operation, object }: ReviewRequest,
-  place: TraceContext,
+  traceContext: TraceContext,
 ): ReviewResponse {
   if (operation !== 'CREATE' || object === undefined || !response.allowed) return response;
   const { patch = [] } = response;
@@ -47,7 +49,7 @@ function withTrace(
     {
       op: 'add',
       path: `${ANNOTATIONS_PATH}/${ANNOTATIONS.traceparent.replaceAll('/', '~1')}`,
-      value: place.traceparent,
+      value: traceContext.traceparent,
     },
   ];
   return { ...response, patch: [...patch, ...added] };

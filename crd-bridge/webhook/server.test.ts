@@ -5,15 +5,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { validatePlan, validateWorkflow } from '../../api/plan/validate/index.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createTestSealer } from '../plan/testing/sealer.js';
-import { createAuthority } from '../plan/review/authority.js';
-import { renew } from './certificates.js';
-import type { Material } from './certificates.js';
-import { responseTo } from '../core/review.js';
-import type { Rules } from '../core/review.js';
+import { createPlanAuthorizer } from '../plan/review/authorizer.js';
+import { renewCertificates } from './certificates.js';
+import type { CertificateMaterial } from './certificates.js';
+import { responseForProblems } from '../core/review.js';
+import type { AdmissionRules } from '../core/review.js';
 import { serveReviews } from './server.js';
 import type { WebhookServer } from './server.js';
-import { stamp } from '../plan/review/stamp.js';
-import type { StampDeps } from '../plan/review/stamp.js';
+import { stampExecution } from '../plan/review/stamp.js';
+import type { ExecutionStampDeps } from '../plan/review/stamp.js';
 
 const reviews = new Histogram({
   name: 'reviews',
@@ -33,20 +33,20 @@ const log = {
 };
 const kube = {} as KubeClient;
 const deps = {
-  dr: { kube, sealer: createTestSealer() } as unknown as StampDeps['dr'],
-  authority: createAuthority(kube, 'Off'),
+  dr: { kube, sealer: createTestSealer() } as unknown as ExecutionStampDeps['dr'],
+  authority: createPlanAuthorizer(kube, 'Off'),
   lookups: { plan: () => Promise.resolve(undefined) },
 };
-const rules: Rules = (path, review) => {
+const rules: AdmissionRules = (path, review) => {
   switch (path) {
     case '/validate':
-      return responseTo(
+      return responseForProblems(
         review.kind === 'DRPlan'
           ? validatePlan(review.object, () => undefined)
           : validateWorkflow(review.object),
       );
     case '/stamp':
-      return stamp(deps, review);
+      return stampExecution(deps, review);
     case '/bug':
       throw new Error('a bug');
     default:
@@ -54,11 +54,11 @@ const rules: Rules = (path, review) => {
   }
 };
 
-let material: Material;
+let material: CertificateMaterial;
 let server: WebhookServer;
 beforeAll(async () => {
   const lifetimes = { servingMs: 3_600_000, authorityMs: 3_600_000 };
-  ({ material } = await renew(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes }));
+  ({ material } = await renewCertificates(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes }));
   server = await serveReviews({
     host: '127.0.0.1',
     port: 0,
@@ -109,7 +109,7 @@ const response = ({ text }: Answer) =>
   ).response;
 
 describe('the server', () => {
-  it('answers 400, 404, 405 and 500 for what is no review, and goes on', async () => {
+  it('returns 400, 404, 405 and 500 for requests that it cannot review, and keeps serving', async () => {
     expect(await post('/validate', '{')).toMatchObject({
       status: 400,
       text: expect.stringContaining('JSON'),
@@ -121,18 +121,18 @@ describe('the server', () => {
     expect(await post('/validate', '', 'PUT')).toMatchObject({ status: 405 });
     expect(await post('/bug', review({}))).toMatchObject({ status: 500 });
     expect(failures).toEqual([...Array<string>(6).fill('invalid'), 'error']);
-    expect(errors).toEqual(['could not answer an admission review']);
+    expect(errors).toEqual(['could not respond to an admission review']);
     expect(response(await post('/validate', review({ spec: {} }))).allowed).toBe(false);
   });
 
-  it('cuts off what is too large, and goes on', async () => {
-    // Whether the client gets to read the answer depends on how much of its own it has still to send.
+  it('aborts an oversized request, and keeps serving', async () => {
+    // The client may not get to read the response, depending on how much of the request it still has to send.
     const large = await post('/validate', Buffer.alloc(17 * 1024 * 1024, ' ')).catch(() => ({ status: 413 }));
     expect(large.status).toBe(413);
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);
   });
 
-  it('refuses what is too deep or too large to be looked at', async () => {
+  it('rejects objects that are too deeply nested or too large to validate', async () => {
     const deep = `${'{"a":'.repeat(100_000)}1${'}'.repeat(100_000)}`;
     const text = review({ spec: '#' }).replace('"#"', deep);
     expect(response(await post('/validate', text)).status?.message).toMatch(/levels deep/);
@@ -140,11 +140,15 @@ describe('the server', () => {
     expect(wide.status?.message).toMatch(/more than 200000 values/);
   });
 
-  it('serves another certificate without a pause', async () => {
+  it('switches to a new certificate without interruption', async () => {
     const lifetimes = { servingMs: 3_600_000, authorityMs: 3_600_000 };
-    const { material: next } = await renew(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes });
+    const { material: next } = await renewCertificates(undefined, {
+      hosts: ['127.0.0.1'],
+      now: new Date(),
+      lifetimes,
+    });
     server.setCertificate(next);
-    // Open connections go on; new ones need the new authority.
+    // Open connections keep working; new ones need the new CA.
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);
     agent.destroy();
     await expect(post('/validate', review({ spec: {} }))).rejects.toThrow(/certificate/);
@@ -152,7 +156,7 @@ describe('the server', () => {
     expect((await post('/validate', review({ spec: {} }))).status).toBe(200);
   });
 
-  it('answers any JSON, without a bug', async () => {
+  it('handles arbitrary JSON without an internal error', async () => {
     const before = errors.length;
     const json = fc.jsonValue({ maxDepth: 6 });
     const hostile = fc.oneof(json, fc.record({ spec: json }), fc.record({ metadata: json, spec: json }));

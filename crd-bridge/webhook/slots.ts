@@ -1,23 +1,27 @@
-/** A bounded number of things at once, and a bounded number that wait for their turn. */
-export interface Slots {
+/** A semaphore with a bounded waiting list. */
+export interface ReviewSlots {
   /**
-   * Waits for a turn.
+   * Waits for a slot.
    *
-   * @returns a function that ends the turn; undefined when too many wait already, or the turn has not come in time
+   * @returns a function that releases the slot, or undefined if the waiting list is full or the wait timed out
    */
   take(): Promise<(() => void) | undefined>;
 }
 
-/** Turns are given in the order they were asked for. */
-export function createSlots(options: { atOnce: number; waiting: number; timeoutMs: number }): Slots {
+/** Slots are granted in FIFO order. */
+export function createReviewSlots(options: {
+  concurrency: number;
+  waiting: number;
+  timeoutMs: number;
+}): ReviewSlots {
   const queue = new Set<() => void>();
-  let free = options.atOnce;
+  let free = options.concurrency;
 
-  function give(): () => void {
-    let isOver = false;
+  function createRelease(): () => void {
+    let isReleased = false;
     return () => {
-      if (isOver) return;
-      isOver = true;
+      if (isReleased) return;
+      isReleased = true;
       const [next] = queue;
       if (next === undefined) free += 1;
       else {
@@ -31,13 +35,13 @@ export function createSlots(options: { atOnce: number; waiting: number; timeoutM
     take() {
       if (free > 0) {
         free -= 1;
-        return Promise.resolve(give());
+        return Promise.resolve(createRelease());
       }
       if (queue.size >= options.waiting) return Promise.resolve(undefined);
       return new Promise((resolve) => {
         const start = (): void => {
           clearTimeout(timer);
-          resolve(give());
+          resolve(createRelease());
         };
         const timer = setTimeout(() => {
           queue.delete(start);

@@ -1,30 +1,29 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import type { Log } from '../core/log.js';
-import type { CertificateSource, Serving } from './certificate-source.js';
+import type { CertificateSource, ServingCertificate } from './certificate-source.js';
 import { validityOf } from './certificates.js';
 import type { Validity } from './certificates.js';
-import type { Registration } from './registration.js';
+import type { WebhookRegistration } from './registration.js';
 import { serveReviews } from './server.js';
-import type { ServerOptions, WebhookServer } from './server.js';
+import type { WebhookServerOptions, WebhookServer } from './server.js';
 
-/** What the webhook is made of. */
 export interface WebhookOptions {
-  server: Omit<ServerOptions, 'certificate'>;
+  server: Omit<WebhookServerOptions, 'certificate'>;
   certificates: CertificateSource;
-  registration: Registration;
-  /** Time between two looks at certificates and configurations, in milliseconds. */
+  registration: WebhookRegistration;
+  /** Interval between checks of the certificates and webhook configurations. */
   checkMs: number;
-  /** How long API servers are given to learn new authorities before a certificate signed by them is served. */
-  spreadMs: number;
+  /** How long API servers get to pick up a new CA before a certificate signed by it is served. */
+  caPropagationMs: number;
   log: Log;
-  /** Called with the validity of the certificate that is served; undefined where it cannot be read. */
+  /** Called with the validity period of the serving certificate, or undefined if it cannot be parsed. */
   onCertificate?: (validity: Validity | undefined) => void;
 }
 
-/** A webhook server that looks after itself. */
+/** A webhook server that maintains its own certificate and registration. */
 export interface AdmissionWebhook {
-  /** What is missing before reviews are answered; undefined when nothing is. */
+  /** Why the webhook is not ready. Undefined if it is ready. */
   missing(): string | undefined;
   stop(): Promise<void>;
 }
@@ -32,14 +31,14 @@ export interface AdmissionWebhook {
 const RETRY_MS = 1000;
 
 /**
- * Serves reviews, keeps the certificate fresh and the configurations as they should be. A step that fails is logged and
- * tried again: a bridge without admission still brings executions forward.
+ * Serves reviews, renews the certificate and keeps the configurations up to date. A failed step is logged and retried,
+ * because a bridge without admission still reconciles executions.
  */
 export function startWebhook(options: WebhookOptions): AdmissionWebhook {
   const { certificates, registration, log } = options;
   const abort = new AbortController();
   let server: WebhookServer | undefined;
-  let served: Serving | undefined;
+  let served: ServingCertificate | undefined;
   let problem: string | undefined = 'admission webhook: starting';
 
   async function step(): Promise<void> {
@@ -51,9 +50,9 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
     }
     await registration.publish(wanted.caBundle);
     if (served?.cert === wanted.cert && served.key === wanted.key) return;
-    const isNewAuthority = wanted.caBundle !== undefined && wanted.caBundle !== served?.caBundle;
-    if (isNewAuthority && !isExpired(served?.cert))
-      await sleep(options.spreadMs, undefined, { signal: abort.signal });
+    const isNewCa = wanted.caBundle !== undefined && wanted.caBundle !== served?.caBundle;
+    if (isNewCa && !isExpired(served?.cert))
+      await sleep(options.caPropagationMs, undefined, { signal: abort.signal });
     server.setCertificate(wanted);
     served = wanted;
     options.onCertificate?.(validityOf(wanted.cert));
@@ -70,10 +69,10 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
         if (abort.signal.aborted) return;
         const message = errorMessage(error);
         pause = Math.min(RETRY_MS, pause);
-        // Once it serves, only the upkeep can fail: reviews are answered all the same, until the certificate has expired.
+        // Once the server is up, only maintenance can fail. Reviews are still served until the certificate expires.
         const isServed = server !== undefined && problem === undefined && !isExpired(served?.cert);
         problem = isServed ? undefined : `admission webhook: ${message}`;
-        log.warn({ err: error }, `admission webhook cannot be brought up to date: ${message}`);
+        log.warn({ err: error }, `cannot update the admission webhook: ${message}`);
       }
       await sleep(pause, undefined, { signal: abort.signal }).catch(() => undefined);
     }

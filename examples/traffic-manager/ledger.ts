@@ -1,53 +1,52 @@
-/** Which effects were made, each once by its key. */
+/** Records the effects that were applied, once per idempotency key. */
 import { createHash } from 'node:crypto';
-import type { Answer } from './answer.js';
+import type { JsonResponse } from './response.js';
 
-/** One effect: all requests that carried its key. */
-export interface Effect {
+/** One effect, shared by all requests that carried its key. */
+export interface LedgerEffect {
   key: string;
   method: string;
   path: string;
   body: unknown;
   /** How many requests carried the key. */
   requests: number;
-  /** How often the effect was made: 1. */
+  /** How many times the effect was applied. Always 1. */
   applied: number;
-  /** When the effect was made, RFC 3339. */
+  /** When the effect was applied, in RFC 3339 format. */
   time: string;
 }
 
-/** The ledger. */
+/** The content of the ledger. */
 export interface Effects {
-  /** In the order they were made. */
-  effects: Effect[];
-  /** Keys that came more than once. */
+  /** In the order in which they were applied. */
+  effects: LedgerEffect[];
+  /** The keys that were received more than once. */
   duplicates: string[];
-  /** Effects of requests without a key: nobody can tell whether two of them are one. */
+  /** The number of effects from requests without a key. Duplicates among them cannot be detected. */
   unkeyed: number;
 }
 
-/** A request that changes something. */
-export interface Change {
-  /** Absent: the request carried none. */
+/** A mutating request. */
+export interface LedgerChange {
+  /** Undefined if the request carried no key. */
   key: string | undefined;
   method: string;
   path: string;
   body: unknown;
 }
 
-/** Keeps the promise of an `Idempotency-Key`. */
+/** Implements the `Idempotency-Key` guarantee. */
 export interface Ledger {
-  /** Makes a change, or gives the answer of the first request that carried its key. */
-  once(change: Change, make: () => Answer): Answer;
+  /** Applies a change, or replays the response to the first request that carried its key. */
+  once(change: LedgerChange, apply: () => JsonResponse): JsonResponse;
   effects(): Effects;
 }
 
-/** An empty ledger. */
 export function createLedger(): Ledger {
-  const entries = new Map<string, { effect: Effect; fingerprint: string; answer: Answer }>();
+  const entries = new Map<string, { effect: LedgerEffect; fingerprint: string; answer: JsonResponse }>();
   let unkeyed = 0;
   return {
-    once({ key, method, path, body }, make) {
+    once({ key, method, path, body }, apply) {
       const known = key === undefined ? undefined : entries.get(key);
       const fingerprint = fingerprintOf(method, path, body);
       if (known !== undefined) {
@@ -57,17 +56,17 @@ export function createLedger(): Ledger {
         }
         return { ...known.answer, headers: { 'idempotency-replayed': 'true' } };
       }
-      const answer = make();
-      // A refused request had no effect: it may be sent again, corrected, under its key.
-      if (answer.status >= 300) return answer;
+      const response = apply();
+      // A rejected request had no effect, so the client may correct it and resend it with the same key.
+      if (response.status >= 300) return response;
       if (key === undefined) {
         unkeyed += 1;
-        return answer;
+        return response;
       }
       const time = new Date().toISOString();
       const effect = { key, method, path, body, requests: 1, applied: 1, time };
-      entries.set(key, { effect, fingerprint, answer });
-      return answer;
+      entries.set(key, { effect, fingerprint, answer: response });
+      return response;
     },
     effects() {
       const effects = [...entries.values()].map(({ effect }) => effect);

@@ -1,9 +1,9 @@
 /**
- * A small traffic manager for the examples and the tests: sites with weights, a maintenance switch, and a ledger of
- * every effect by its `Idempotency-Key`. All state is in memory; it listens on loopback only.
+ * A small traffic manager for the examples and tests. It has weighted sites, a maintenance switch, and a ledger of
+ * every effect by `Idempotency-Key`. All state is in memory, and it listens only on loopback.
  *
- * It stands for the global load balancer or DNS service of a real installation and keeps their one useful promise: a
- * request that is sent again with the same key has its effect once and gets the first answer.
+ * It stands in for the global load balancer or DNS service of a real installation and gives the same guarantee: a
+ * request that is resent with the same key takes effect once and receives the first response.
  */
 import { realpathSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -11,18 +11,17 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { badRequest, ok } from './answer.js';
-import type { Answer } from './answer.js';
+import { badRequest, ok } from './response.js';
+import type { JsonResponse } from './response.js';
 import { createLedger } from './ledger.js';
 import type { Effects, Ledger } from './ledger.js';
 import { createTraffic } from './traffic.js';
 import type { Traffic, TrafficState } from './traffic.js';
-import { createTroubles, milliseconds } from './trouble.js';
+import { createFaultInjector, parseMilliseconds } from './faults.js';
 
-export type { Effect, Effects } from './ledger.js';
+export type { LedgerEffect, Effects } from './ledger.js';
 export type { TrafficState } from './traffic.js';
 
-/** How to run it. */
 export interface TrafficManagerOptions {
   /** Port on 127.0.0.1; 0 (default) chooses a free one. */
   port?: number;
@@ -30,22 +29,26 @@ export interface TrafficManagerOptions {
   sites?: Record<string, number>;
   /** How long the sessions of a site stay open after its weight went to 0, in milliseconds (default 1500). */
   drainMs?: number;
-  /** Gets a line for each request. */
+  /** Called with one line per request. */
   log?: (line: string) => void;
 }
 
-/** A traffic manager that runs. */
+/** A running traffic manager. */
 export interface TrafficManager {
   url: string;
   port: number;
   state(): TrafficState;
   effects(): Effects;
-  /** Stops listening and breaks off open requests. */
+  /** Stops listening and aborts open requests. */
   close(): Promise<void>;
 }
 
-/** Answers a request; `drop` breaks the connection. Rejects when the client goes away. */
-type Answerer = (request: IncomingMessage, url: URL, gone: AbortSignal) => Promise<Answer | 'drop'>;
+/** Computes the response to a request. `drop` closes the connection. Rejects if the client disconnects. */
+type Responder = (
+  request: IncomingMessage,
+  url: URL,
+  disconnected: AbortSignal,
+) => Promise<JsonResponse | 'drop'>;
 
 const MAX_BODY_BYTES = 64 * 1024;
 
@@ -54,7 +57,7 @@ export async function startTrafficManager(options: TrafficManagerOptions = {}): 
   const { sites = { 'site-a': 100, 'site-b': 0 }, drainMs = 1500, log = () => undefined } = options;
   const traffic = createTraffic(sites, drainMs);
   const ledger = createLedger();
-  const answer = createAnswerer(traffic, ledger);
+  const answer = createResponder(traffic, ledger);
   const server = createServer((request, response) => {
     handle(request, response, { answer, log }).catch((error: unknown) => {
       log(`${request.method} ${request.url}: ${String(error)}`);
@@ -75,10 +78,10 @@ export async function startTrafficManager(options: TrafficManagerOptions = {}): 
   };
 }
 
-function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
-  const troubleOf = createTroubles();
+function createResponder(traffic: Traffic, ledger: Ledger): Responder {
+  const getFaults = createFaultInjector();
 
-  function read(path: string): Answer {
+  function read(path: string): JsonResponse {
     switch (path) {
       case '/healthz':
         return ok({ ok: true });
@@ -91,8 +94,12 @@ function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
     }
   }
 
-  /** What a request does; or the answer to one that cannot be read. */
-  function workOf(request: IncomingMessage, path: string, text: string): (() => Answer) | Answer {
+  /** Returns the function that executes a request, or an error response if the request is invalid. */
+  function parseRequest(
+    request: IncomingMessage,
+    path: string,
+    text: string,
+  ): (() => JsonResponse) | JsonResponse {
     const { method = 'GET' } = request;
     if (method === 'GET' || method === 'HEAD') return () => read(path);
     if (method !== 'PUT' && method !== 'POST') {
@@ -104,34 +111,34 @@ function createAnswerer(traffic: Traffic, ledger: Ledger): Answerer {
     return () => ledger.once(change, () => traffic.write(path, body));
   }
 
-  return async (request, url, gone) => {
+  return async (request, url, disconnected) => {
     const text = await readBody(request);
     if (text === undefined)
-      return { status: 413, body: { error: `a body may have ${MAX_BODY_BYTES} bytes` } };
-    const trouble = troubleOf(request.method ?? 'GET', url);
-    await trouble.delay(gone);
-    if (trouble.before !== undefined) return trouble.before;
-    const work = workOf(request, url.pathname, text);
+      return { status: 413, body: { error: `the body must not exceed ${MAX_BODY_BYTES} bytes` } };
+    const faults = getFaults(request.method ?? 'GET', url);
+    await faults.delay(disconnected);
+    if (faults.before !== undefined) return faults.before;
+    const work = parseRequest(request, url.pathname, text);
     if (typeof work !== 'function') return work;
     const answer = work();
-    await trouble.hold(gone);
-    return trouble.after ?? answer;
+    await faults.hold(disconnected);
+    return faults.after ?? answer;
   };
 }
 
 async function handle(
   request: IncomingMessage,
   response: ServerResponse,
-  { answer, log }: { answer: Answerer; log: (line: string) => void },
+  { answer, log }: { answer: Responder; log: (line: string) => void },
 ): Promise<void> {
   const url = new URL(request.url ?? '/', 'http://127.0.0.1');
-  const gone = new AbortController();
-  response.once('close', () => gone.abort());
+  const disconnected = new AbortController();
+  response.once('close', () => disconnected.abort());
   const key = keyOf(request);
   const line = (outcome: string): void =>
     log(`${request.method} ${url.pathname}${url.search} ${outcome}${key === undefined ? '' : ` key=${key}`}`);
   try {
-    const result = await answer(request, url, gone.signal);
+    const result = await answer(request, url, disconnected.signal);
     if (result === 'drop') {
       line('dropped');
       request.socket.destroy();
@@ -141,7 +148,7 @@ async function handle(
     response.writeHead(result.status, { 'content-type': 'application/json', ...result.headers });
     response.end(`${JSON.stringify(result.body)}\n`);
   } catch (error) {
-    if (gone.signal.aborted) return line('client went away');
+    if (disconnected.signal.aborted) return line('client disconnected');
     throw error;
   }
 }
@@ -154,7 +161,7 @@ async function listen(server: Server, port: number): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** Undefined where a request has none, or an empty one. */
+/** Returns the request's idempotency key, or undefined if it is missing or empty. */
 function keyOf(request: IncomingMessage): string | undefined {
   const key = request.headers['idempotency-key'];
   return typeof key === 'string' && key !== '' ? key : undefined;
@@ -179,14 +186,14 @@ function parseJson(text: string): unknown {
   }
 }
 
-// By its real place: it may be started through a link.
+// Compare real paths, because the script may be started through a symlink.
 if (process.argv[1] !== undefined && import.meta.url === pathToFileURL(realpathSync(process.argv[1])).href) {
   const { values } = parseArgs({
     options: { port: { type: 'string', default: '8088' }, drain: { type: 'string', default: '1500ms' } },
   });
   const manager = await startTrafficManager({
     port: Number(values.port),
-    drainMs: milliseconds(values.drain),
+    drainMs: parseMilliseconds(values.drain),
     log: (line) => console.log(`${new Date().toISOString()} ${line}`),
   });
   console.log(`traffic manager on ${manager.url} (GET /state, GET /effects)`);

@@ -1,20 +1,18 @@
-/** The traffic itself: the weights of the sites, how their sessions drain, and the maintenance switch. */
-import { badRequest, notFound, ok } from './answer.js';
-import type { Answer } from './answer.js';
+/** The traffic model: site weights, session draining and the maintenance switch. */
+import { badRequest, notFound, ok } from './response.js';
+import type { JsonResponse } from './response.js';
 
-/** What requests have made of it. */
 export interface TrafficState {
   sites: Record<string, { weight: number; sessions: number }>;
   maintenance: boolean;
 }
 
-/** Traffic that can be looked at and steered. */
 export interface Traffic {
   state(): TrafficState;
-  /** Answers a GET of a site, or of whether it is drained. */
-  read(path: string): Answer;
-  /** Changes a weight or the maintenance switch. An answer of 300 or above has changed nothing. */
-  write(path: string, body: unknown): Answer;
+  /** Handles a GET of a site or of its drain status. */
+  read(path: string): JsonResponse;
+  /** Changes a weight or the maintenance switch. A status of 300 or above means that nothing changed. */
+  write(path: string, body: unknown): JsonResponse;
 }
 
 interface Site {
@@ -23,14 +21,14 @@ interface Site {
 }
 
 const SESSIONS_PER_WEIGHT = 12;
-/** Sessions that a site has at the moment when its weight goes to 0. */
+/** The number of sessions that a site has when its weight is set to 0. */
 const DRAINING_SESSIONS = 100;
 
 /**
- * Traffic of sites.
+ * Creates the traffic model.
  *
- * @param weights of the sites, 0 to 100
- * @param drainMs how long the sessions of a site stay open after its weight went to 0
+ * @param weights the weight of each site, 0 to 100
+ * @param drainMs how long a site's sessions stay open after its weight is set to 0
  */
 export function createTraffic(weights: Record<string, number>, drainMs: number): Traffic {
   const sites = new Map<string, Site>(
@@ -44,13 +42,13 @@ export function createTraffic(weights: Record<string, number>, drainMs: number):
     return drainMs === 0 ? 0 : Math.ceil((left / drainMs) * DRAINING_SESSIONS);
   };
 
-  function setMaintenance(enabled: unknown): Answer {
+  function setMaintenance(enabled: unknown): JsonResponse {
     if (typeof enabled !== 'boolean') return badRequest('"enabled" must be true or false');
     maintenance = enabled;
     return ok({ maintenance });
   }
 
-  function setWeight(name: string, site: Site, weight: unknown): Answer {
+  function setWeight(name: string, site: Site, weight: unknown): JsonResponse {
     if (typeof weight !== 'number' || !Number.isInteger(weight) || weight < 0 || weight > 100) {
       return badRequest('"weight" must be a whole number from 0 to 100');
     }

@@ -1,49 +1,52 @@
-/** Objects in a child cluster, as Clusternet's deployer applies and removes them. */
+/** Applies and removes objects in a child cluster the way Clusternet's deployer does. */
 import { errorMessage } from '../../api/core/errors.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
-import { fieldManager } from './field-manager.js';
-import { names } from './labels.js';
+import { simulatorFieldManager } from './field-manager.js';
+import { clusternetNames } from './labels.js';
 
-/** What one object of a Description is known by. */
-export const identityOf = ({ kind, metadata }: TypedObject): string =>
+/** Identifies an object within a Description. */
+export const childObjectId = ({ kind, metadata }: TypedObject): string =>
   `${kind}/${metadata.namespace ?? ''}/${metadata.name}`;
 
 /**
- * Creates an object, or changes it by what is new and what is gone since the last time.
+ * Creates an object, or patches it with the fields that were added, changed or removed since the last apply.
  *
- * @param owner the Description that it comes with, as `namespace.name`
- * @returns what went wrong
+ * @param owner the Description that contains the object, as `namespace.name`
+ * @returns the error message, if it failed
  */
-export async function applyObject(
+export async function applyChildObject(
   child: KubeClient,
   object: TypedObject,
   owner: string,
 ): Promise<string | undefined> {
   try {
-    const placed = await place(child, object);
+    const placed = await withDefaultNamespace(child, object);
     if (placed === undefined) {
       return `no matches for kind "${object.kind}" in version "${object.apiVersion}"`;
     }
-    await createOrChange(child, placed, owner);
+    await createOrPatch(child, placed, owner);
     return undefined;
   } catch (error) {
     return errorMessage(error);
   }
 }
 
-/** Removes an object; one that is not there, or of a kind that is not served, is removed. */
-export async function removeObject(child: KubeClient, object: TypedObject): Promise<void> {
-  const placed = await place(child, object);
+/** Deletes an object. It is not an error if the object does not exist or its kind is not served. */
+export async function removeChildObject(child: KubeClient, object: TypedObject): Promise<void> {
+  const placed = await withDefaultNamespace(child, object);
   if (placed !== undefined) await child.delete(keyOf(placed), { propagationPolicy: 'Background' });
 }
 
-/** An object in the namespace that it goes to; undefined when the cluster does not serve its kind. */
-async function place(child: KubeClient, object: TypedObject): Promise<TypedObject | undefined> {
+/** Defaults the namespace of a namespaced object. Returns undefined if the cluster does not serve its kind. */
+async function withDefaultNamespace(
+  child: KubeClient,
+  object: TypedObject,
+): Promise<TypedObject | undefined> {
   try {
-    // The kind may have been defined a moment ago.
-    const { namespaced } = await child.resolve(object.apiVersion, object.kind, { anew: true });
+    // The CRD may have just been installed.
+    const { namespaced } = await child.resolve(object.apiVersion, object.kind, { refresh: true });
     if (!namespaced) return object;
     const { namespace = 'default' } = object.metadata;
     return { ...object, metadata: { ...object.metadata, namespace } };
@@ -53,27 +56,27 @@ async function place(child: KubeClient, object: TypedObject): Promise<TypedObjec
   }
 }
 
-async function createOrChange(child: KubeClient, object: TypedObject, owner: string): Promise<void> {
+async function createOrPatch(child: KubeClient, object: TypedObject, owner: string): Promise<void> {
   const owned: TypedObject = {
     ...object,
     metadata: {
       ...object.metadata,
-      annotations: { ...object.metadata.annotations, [names.ownedBy]: owner },
+      annotations: { ...object.metadata.annotations, [clusternetNames.ownedBy]: owner },
     },
   };
-  const annotations = { ...owned.metadata.annotations, [names.lastApplied]: JSON.stringify(owned) };
+  const annotations = { ...owned.metadata.annotations, [clusternetNames.lastApplied]: JSON.stringify(owned) };
   const body: TypedObject = { ...owned, metadata: { ...owned.metadata, annotations } };
   try {
-    await child.create(body, { fieldManager });
+    await child.create(body, { fieldManager: simulatorFieldManager });
     return;
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
   const current = await child.get<TypedObject>(keyOf(object));
-  const last = current?.metadata.annotations?.[names.lastApplied];
-  const gone = last === undefined ? {} : removedSince(JSON.parse(last) as Tree, owned);
+  const last = current?.metadata.annotations?.[clusternetNames.lastApplied];
+  const removed = last === undefined ? {} : removedSince(JSON.parse(last) as Tree, owned);
   const kind = isBuiltIn(object.apiVersion) ? 'strategic' : 'merge';
-  await child.patch(keyOf(object), merged(gone, body), { kind, fieldManager });
+  await child.patch(keyOf(object), merged(removed, body), { kind, fieldManager: simulatorFieldManager });
 }
 
 interface Tree {
@@ -83,18 +86,18 @@ interface Tree {
 const isTree = (value: unknown): value is Tree =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Null at every place that was there before and is not there now. */
+/** Builds a patch that sets every removed field to null. */
 function removedSince(before: Tree, now: Tree): Tree {
-  const gone: Tree = {};
+  const removed: Tree = {};
   for (const [key, value] of Object.entries(before)) {
     const present = now[key];
-    if (present === undefined) gone[key] = null;
+    if (present === undefined) removed[key] = null;
     else if (isTree(value) && isTree(present)) {
       const inner = removedSince(value, present);
-      if (Object.keys(inner).length > 0) gone[key] = inner;
+      if (Object.keys(inner).length > 0) removed[key] = inner;
     }
   }
-  return gone;
+  return removed;
 }
 
 function merged(a: Tree, b: Tree): Tree {
@@ -106,7 +109,7 @@ function merged(a: Tree, b: Tree): Tree {
   return result;
 }
 
-/** Kinds of Kubernetes itself know how their lists are merged. */
+/** Only built-in kinds support strategic merge patches. */
 function isBuiltIn(apiVersion: string): boolean {
   const [group = ''] = apiVersion.includes('/') ? apiVersion.split('/') : [''];
   return !group.includes('.') || group.endsWith('.k8s.io');

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
 
-/** Any JSON value. */
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 
 /** One operation of an RFC 6902 JSON patch. */
@@ -11,25 +10,25 @@ export interface PatchOperation {
   value?: Json;
 }
 
-/** Merges a patch into a document as RFC 7386 says: null removes, lists are replaced whole. */
-export function mergePatch(target: Json | undefined, patch: Json): Json {
+/** Applies an RFC 7386 merge patch: null removes a key, and lists are replaced as a whole. */
+export function applyClusternetMergePatch(target: Json | undefined, patch: Json): Json {
   if (!isObject(patch)) return patch;
   const result: { [key: string]: Json } = isObject(target) ? { ...target } : {};
   for (const [key, value] of Object.entries(patch)) {
     if (value === null) delete result[key];
-    else result[key] = mergePatch(result[key], value);
+    else result[key] = applyClusternetMergePatch(result[key], value);
   }
   return result;
 }
 
 /**
- * Applies a JSON patch to a copy of a document, as Clusternet v0.18 does, which is not all as RFC 6902 says: `replace` of
- * a key that an object does not have adds it; an operation whose parent, or whose key to remove, does not exist ends the
- * patch and leaves the document as it was, silently.
+ * Applies a JSON patch to a copy of a document as Clusternet v0.18 does, which deviates from RFC 6902. `replace` adds a
+ * key that is missing. If an operation's parent, or the key that it removes, does not exist, the whole patch is
+ * silently ignored.
  *
- * @throws Error for an unknown operation, a failed `test`, or a place in a list that there is not.
+ * @throws Error for an unknown operation, a failed `test` or a list index that is out of range.
  */
-export function jsonPatch(document: Json, operations: PatchOperation[]): Json {
+export function applyClusternetJsonPatch(document: Json, operations: PatchOperation[]): Json {
   const holder: { root: Json } = { root: structuredClone(document) };
   for (const operation of operations) {
     if (!applyOperation(holder, operation)) return document;
@@ -37,8 +36,8 @@ export function jsonPatch(document: Json, operations: PatchOperation[]): Json {
   return holder.root;
 }
 
-/** The value at a JSON pointer; undefined when there is none. */
-export function readPath(document: Json, path: string): Json | undefined {
+/** Returns the value at a JSON pointer, or undefined if there is none. */
+export function readJsonPointer(document: Json, path: string): Json | undefined {
   return read({ root: document }, path);
 }
 
@@ -75,7 +74,7 @@ function applyOperation(holder: { root: Json }, operation: PatchOperation): bool
 }
 
 function segments(path: string): string[] {
-  // The document itself sits under one artificial name, so that every path has a parent.
+  // The document is wrapped under an artificial key, so that every path has a parent.
   return ['root', ...path.split('/').slice(1)].map((s) => s.replaceAll('~1', '/').replaceAll('~0', '~'));
 }
 
@@ -99,7 +98,7 @@ function write(holder: { root: Json }, path: string, value: Json, how: 'add' | '
   const parent = descend(holder, names);
   if (Array.isArray(parent)) {
     if (how === 'add') {
-      parent.splice(last === '-' ? parent.length : placeIn(parent, last, path, parent.length), 0, value);
+      parent.splice(last === '-' ? parent.length : parseIndex(parent, last, path, parent.length), 0, value);
       return true;
     }
     if (!/^\d+$/.test(last) || Number(last) >= parent.length) return false;
@@ -116,7 +115,7 @@ function remove(holder: { root: Json }, path: string): boolean {
   const last = names.pop()!;
   const parent = descend(holder, names);
   if (Array.isArray(parent)) {
-    parent.splice(placeIn(parent, last, path, parent.length - 1), 1);
+    parent.splice(parseIndex(parent, last, path, parent.length - 1), 1);
     return true;
   }
   if (!isObject(parent) || !Object.hasOwn(parent, last)) return false;
@@ -124,9 +123,9 @@ function remove(holder: { root: Json }, path: string): boolean {
   return true;
 }
 
-function placeIn(list: Json[], name: string, path: string, limit: number): number {
+function parseIndex(list: Json[], name: string, path: string, limit: number): number {
   if (/^\d+$/.test(name) && Number(name) <= limit) return Number(name);
-  throw new Error(`JSON patch path ${path}: there is no place ${name} in a list of ${list.length}`);
+  throw new Error(`JSON patch path ${path}: index ${name} is out of range for a list of ${list.length}`);
 }
 
 function isObject(value: Json | undefined): value is { [key: string]: Json } {

@@ -1,7 +1,7 @@
 /**
- * An independent oracle: of Drover's own code it uses the Kubernetes client alone. What Clusternet selects, patches and
- * renders is written here once more, from Clusternet's behaviour, so that a fault in Drover's own code is not met by the
- * same fault here.
+ * The simulator is an independent oracle: the only Drover code that it uses is the Kubernetes client. Clusternet's
+ * selection, patching and rendering are reimplemented here from its observed behavior, so that a bug in Drover is not
+ * masked by the same bug here.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
@@ -9,11 +9,15 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
 import { createDeployer, type Deployer } from './deploy.js';
-import { fieldManager } from './field-manager.js';
-import { reconcile } from './reconcile.js';
-import { resources, type Resource, type World, type Write } from './world.js';
+import { simulatorFieldManager } from './field-manager.js';
+import { reconcileClusternet } from './reconcile.js';
+import {
+  clusternetResources,
+  type ClusternetResource,
+  type ClusternetSnapshot,
+  type SimulatorWrite,
+} from './world.js';
 
-/** What the simulator needs. */
 export interface SimulatorOptions {
   kube: KubeClient;
   log: (line: string) => void;
@@ -21,33 +25,39 @@ export interface SimulatorOptions {
   now?: () => Date;
 }
 
-/** Events that come within this time are handled in one pass. */
-const gatherMs = 30;
-/** A pass at least this often, for heartbeats and for writes that failed. */
+/** Watch events within this window are handled in one pass. */
+const debounceMs = 30;
+/** The longest interval between passes, for heartbeats and retries of failed writes. */
 const idlePassMs = 5000;
-/** A pass this often while something is to happen later. */
+/** The interval between passes while delayed work is pending. */
 const waitingPassMs = 250;
 
 /** Runs the simulator until the signal aborts. */
 export async function runSimulator(options: SimulatorOptions): Promise<void> {
   const { kube, log, signal, now = () => new Date() } = options;
-  const caches = new Map<Resource, Map<string, TypedObject>>();
-  let wake: () => void = () => undefined;
-  const followers = (Object.keys(resources) as Resource[]).map((resource) =>
-    follow({ kube, log, signal, resource, onChange: (cache) => (caches.set(resource, cache), wake()) }),
+  const caches = new Map<ClusternetResource, Map<string, TypedObject>>();
+  let triggerPass: () => void = () => undefined;
+  const watchers = (Object.keys(clusternetResources) as ClusternetResource[]).map((resource) =>
+    watchResource({
+      kube,
+      log,
+      signal,
+      resource,
+      onChange: (cache) => (caches.set(resource, cache), triggerPass()),
+    }),
   );
   const warned = new Set<string>();
   const deployer = createDeployer({ kube, log, now });
   while (!signal.aborted) {
-    const woken = new Promise<void>((resolve) => (wake = resolve));
+    const triggered = new Promise<void>((resolve) => (triggerPass = resolve));
     let isWaiting = false;
-    if (caches.size === followers.length) {
+    if (caches.size === watchers.length) {
       const world = {
         ...Object.fromEntries([...caches].map(([resource, cache]) => [resource, [...cache.values()]])),
         handled: deployer.handled,
-      } as unknown as World;
+      } as unknown as ClusternetSnapshot;
       isWaiting = world.descriptions.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
-      for (const write of reconcile(world, now())) {
+      for (const write of reconcileClusternet(world, now())) {
         isWaiting = (await perform({ kube, log, write, warned, deployer })) === 'later' || isWaiting;
       }
     }
@@ -56,28 +66,28 @@ export async function runSimulator(options: SimulatorOptions): Promise<void> {
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
     const pause = isWaiting ? waitingPassMs : idlePassMs;
-    await Promise.race([woken, sleep(pause, undefined, { signal: idle.signal }).catch(() => undefined)]);
+    await Promise.race([triggered, sleep(pause, undefined, { signal: idle.signal }).catch(() => undefined)]);
     signal.removeEventListener('abort', stop);
     idle.abort();
-    await sleep(gatherMs);
+    await sleep(debounceMs);
   }
-  await Promise.all([...followers, deployer.close()]);
+  await Promise.all([...watchers, deployer.close()]);
 }
 
-/** Keeps a copy of all objects of one resource, by list and watch. */
-async function follow(options: {
+/** Maintains a cache of all objects of one resource with list and watch. */
+async function watchResource(options: {
   kube: KubeClient;
   log: (line: string) => void;
   signal: AbortSignal;
-  resource: Resource;
+  resource: ClusternetResource;
   onChange: (cache: Map<string, TypedObject>) => void;
 }): Promise<void> {
   const { kube, log, signal, resource, onChange } = options;
-  const { group: apiVersion, kind } = resources[resource];
+  const { group: apiVersion, kind } = clusternetResources[resource];
   while (!signal.aborted) {
     try {
       const list = await kube.list<TypedObject>({ apiVersion, kind }, { signal });
-      // Items of a list come without their kind.
+      // List items do not include their kind.
       const cache = new Map<string, TypedObject>(
         list.items.map((object) => [object.metadata.uid ?? '', { ...object, apiVersion, kind }]),
       );
@@ -93,9 +103,9 @@ async function follow(options: {
       }
     } catch (error) {
       if (signal.aborted) return;
-      // Too old to be followed: what is there now is listed.
+      // The resourceVersion has expired, so list again.
       if (error instanceof KubeError && error.code === 410) continue;
-      log(`${resource}: ${errorMessage(error)}; looking again in 1 s`);
+      log(`${resource}: ${errorMessage(error)}; retrying in 1 s`);
       await sleep(1000, undefined, { signal }).catch(() => undefined);
     }
   }
@@ -104,7 +114,7 @@ async function follow(options: {
 async function perform(options: {
   kube: KubeClient;
   log: (line: string) => void;
-  write: Write;
+  write: SimulatorWrite;
   warned: Set<string>;
   deployer: Deployer;
 }): Promise<'done' | 'later'> {
@@ -138,10 +148,10 @@ async function perform(options: {
   return 'done';
 }
 
-/** A write of an object that the simulator looks at. */
-type StoredWrite = Extract<Write, { op: 'create' | 'patch' | 'delete' }>;
+/** A write to an object that the simulator watches. */
+type StoredWrite = Extract<SimulatorWrite, { op: 'create' | 'patch' | 'delete' }>;
 
-const isStored = (write: Write): write is StoredWrite => 'resource' in write;
+const isStored = (write: SimulatorWrite): write is StoredWrite => 'resource' in write;
 
 function describe(write: StoredWrite): string {
   const { name, namespace = '' } = write.op === 'create' ? write.object.metadata : write;
@@ -149,25 +159,29 @@ function describe(write: StoredWrite): string {
   return `${write.op} ${write.resource}${part} ${namespace}/${name}`;
 }
 
-/** Returns what to add to the log. */
+/** Performs a write. Returns a suffix for its log line. */
 async function send(kube: KubeClient, write: StoredWrite): Promise<string> {
   try {
     if (write.op === 'create') {
-      await kube.create(write.object, { fieldManager });
+      await kube.create(write.object, { fieldManager: simulatorFieldManager });
       return '';
     }
-    const { group: apiVersion, kind, namespaced } = resources[write.resource];
+    const { group: apiVersion, kind, namespaced } = clusternetResources[write.resource];
     const { name, namespace } = write;
     const key = { apiVersion, kind, name, ...(namespaced && namespace !== undefined && { namespace }) };
     if (write.op === 'delete') {
-      return (await kube.delete(key, { uid: write.uid })) ? '' : ': it was gone already';
+      return (await kube.delete(key, { uid: write.uid })) ? '' : ': already deleted';
     }
     const { subresource } = write;
-    const options = { kind: 'merge', fieldManager, ...(subresource && { subresource }) } as const;
+    const options = {
+      kind: 'merge',
+      fieldManager: simulatorFieldManager,
+      ...(subresource && { subresource }),
+    } as const;
     await kube.patch(key, write.body, options);
     return '';
   } catch (error) {
-    // Lost a race against someone else's write: the next pass sees what came of it.
+    // Lost a race with another writer. The next pass sees the result.
     if (error instanceof KubeError && [404, 409].includes(error.code))
       return `: ${error.code} ${error.message}`;
     throw error;
@@ -176,7 +190,7 @@ async function send(kube: KubeClient, write: StoredWrite): Promise<string> {
 
 async function warn(
   kube: KubeClient,
-  write: Extract<Write, { op: 'warn' }>,
+  write: Extract<SimulatorWrite, { op: 'warn' }>,
   warned: Set<string>,
 ): Promise<void> {
   const { object, reason, message } = write;
@@ -188,7 +202,7 @@ async function warn(
   await kube.raw({
     method: 'POST',
     path: `/api/v1/namespaces/${namespace}/events`,
-    query: { fieldManager },
+    query: { fieldManager: simulatorFieldManager },
     body: {
       apiVersion: 'v1',
       kind: 'Event',

@@ -1,21 +1,21 @@
 import { stringify } from 'yaml';
 
 /**
- * Pod-template annotations by which one says how the pods of a Job (or any
- * other pod) shall behave on the fake node, where no container ever runs.
+ * Pod template annotations that control how a Job's pods, or any other pods, behave on the fake node, where no
+ * container actually runs.
  */
-export const podAnnotations = {
+export const fakePodAnnotations = {
   /** How long a Job's pod runs, as a Go duration (`2s`, `150ms`). Default 200 ms. */
   duration: 'sim.drover.dev/duration',
-  /** The exit code of every container, as a string. Default `"0"`; anything else fails the pod. */
+  /** The exit code of every container, as a string. Default `"0"`; any other value fails the pod. */
   exitCode: 'sim.drover.dev/exit-code',
-  /** Any value: the pod runs until it is deleted or its Job's deadline passes. */
+  /** With any value: the pod runs until it is deleted or its Job's deadline passes. */
   hang: 'sim.drover.dev/hang',
   /** The containers' termination message. Default empty. */
   message: 'sim.drover.dev/message',
-  /** How long the pod takes to go once it is deleted, as a Go duration. Default 1 s; no grace period cuts it short. */
+  /** How long a deleted pod takes to terminate, as a Go duration. Default 1 s. The grace period does not shorten it. */
   stop: 'sim.drover.dev/stop',
-  /** Any value: once deleted the pod stays Terminating, like one on a node that is dead. */
+  /** With any value: a deleted pod stays Terminating, like a pod on a dead node. */
   neverStops: 'sim.drover.dev/never-stops',
 } as const;
 
@@ -35,8 +35,8 @@ containerStatuses:
 `;
 
 const endTemplate = `{{ $a := or .metadata.annotations dict }}
-{{ $code := or ( index $a "${podAnnotations.exitCode}" ) "0" }}
-{{ $message := or ( index $a "${podAnnotations.message}" ) "" }}
+{{ $code := or ( index $a "${fakePodAnnotations.exitCode}" ) "0" }}
+{{ $message := or ( index $a "${fakePodAnnotations.message}" ) "" }}
 phase: {{ if eq $code "0" }}Succeeded{{ else }}Failed{{ end }}
 conditions:
 - {type: Initialized, status: "True", reason: PodCompleted}
@@ -49,12 +49,12 @@ containerStatuses:
 `;
 
 /**
- * The stages file of the fake node: pods start at once, pods of Jobs end as
- * their annotations say, deleted pods go after a second or as theirs say. One pod stage in the file replaces all
- * of the program's built-in ones, so all three are given. `remove` leaves
- * finalizers alone: the job controller counts pods by them.
+ * Builds the kwok stages file of the fake node. Pods start immediately, Job pods end as their annotations specify, and
+ * deleted pods are removed after one second or their annotated delay. A single pod stage in the file replaces all of
+ * kwok's built-in ones, so all three are defined. `remove` leaves finalizers alone, because the Job controller uses
+ * them to count pods.
  */
-export function stagesFile(): string {
+export function buildKwokStages(): string {
   const pod = { apiGroup: 'v1', kind: 'Pod' };
   const stage = (name: string, spec: object): object => ({
     apiVersion: 'kwok.x-k8s.io/v1alpha1',
@@ -78,12 +78,12 @@ export function stagesFile(): string {
           exists('.metadata.deletionTimestamp', false),
           { key: '.status.phase', operator: 'In', values: ['Running'] },
           { key: '.metadata.ownerReferences.[].kind', operator: 'In', values: ['Job'] },
-          exists(annotation(podAnnotations.hang), false),
+          exists(annotation(fakePodAnnotations.hang), false),
         ],
       },
       delay: {
         durationMilliseconds: 200,
-        durationFrom: { expressionFrom: annotation(podAnnotations.duration) },
+        durationFrom: { expressionFrom: annotation(fakePodAnnotations.duration) },
       },
       next: patch(endTemplate),
     }),
@@ -91,12 +91,12 @@ export function stagesFile(): string {
       selector: {
         matchExpressions: [
           exists('.metadata.deletionTimestamp', true),
-          exists(annotation(podAnnotations.neverStops), false),
+          exists(annotation(fakePodAnnotations.neverStops), false),
         ],
       },
       delay: {
         durationMilliseconds: 1000,
-        durationFrom: { expressionFrom: annotation(podAnnotations.stop) },
+        durationFrom: { expressionFrom: annotation(fakePodAnnotations.stop) },
       },
       next: { delete: true },
     }),

@@ -1,51 +1,51 @@
-/** One hub: an API server with its own authority and its own prefix in the global hub's etcd, and three controllers. */
+/** One local hub: an API server with its own CA and its own prefix in the global hub's etcd, plus three controllers. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { applyMissingDefinitions, applyObject, readObjects } from '../apply.js';
+import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import { CertificateAuthority } from '../certificates.js';
-import { layOutControlPlane } from '../control-plane.js';
+import { prepareControlPlane } from '../control-plane.js';
 import type { ControlPlaneOptions } from '../control-plane-options.js';
-import { kubeconfig } from '../kubeconfig.js';
+import { renderKubeconfig } from '../kubeconfig.js';
 import type { DataPaths } from '../paths.js';
 import { choosePorts, isPortFree } from '../ports.js';
 import type { ProcessSpec } from '../processes.js';
-import type { Progress } from '../progress.js';
-import { Runner } from '../runner.js';
-import { isAlive, readState, writeWhole, type State } from '../state.js';
-import { AGENT_NAMESPACE, hubDefinitions, hubObjects } from './objects.js';
+import type { LocalProgress } from '../progress.js';
+import { ProcessRunner } from '../runner.js';
+import { isRecordedProcessAlive, readState, writePrivateFileAtomically, type LocalState } from '../state.js';
+import { AGENT_NAMESPACE, buildHubCrds, buildHubObjects } from './objects.js';
 import { hubPaths } from './records.js';
 
-/** A hub whose API server serves. */
+/** A hub whose API server is running. */
 export interface LocalHub {
   name: string;
   paths: DataPaths;
   ports: Record<'apiserver' | 'hubAgent' | 'hubEvents', number>;
-  runner: Runner;
+  runner: ProcessRunner;
   admin: KubeClient;
-  /** With the rights of deploy/migration/hub-agent, and no more. */
+  /** Has only the permissions in deploy/migration/hub-agent. */
   agentKubeconfig: string;
 }
 
 /**
- * Starts what does not run of a hub.
+ * Starts any of a hub's processes that are not running.
  *
- * @param global its etcd must serve
- * @param portOwners ports that are chosen and may not be in use yet, with whose they are
+ * @param global the global hub, whose etcd must be running
+ * @param portOwners the owner of each port that has been chosen but may not be in use yet
  */
-export async function startHub(
+export async function startLocalHub(
   name: string,
-  global: ControlPlaneOptions & { progress: Progress; signal: AbortSignal | undefined },
+  global: ControlPlaneOptions & { progress: LocalProgress; signal: AbortSignal | undefined },
   portOwners: Map<number, string>,
 ): Promise<LocalHub> {
   const paths = hubPaths(global.paths, name);
   await mkdir(paths.data, { recursive: true, mode: 0o700 });
   const mode = { ephemeral: global.ephemeral, cluster: 'embedded', temporal: 'none' };
-  const before: State = (await readState(paths.state)) ?? { version: 1, mode, ports: {}, processes: {} };
-  const [serverRuns, agentRuns] = await Promise.all([
-    isAlive(before.processes.apiserver),
-    isAlive(before.processes.hubAgent),
+  const before: LocalState = (await readState(paths.state)) ?? { version: 1, mode, ports: {}, processes: {} };
+  const [isServerRunning, isAgentRunning] = await Promise.all([
+    isRecordedProcessAlive(before.processes.apiserver),
+    isRecordedProcessAlive(before.processes.hubAgent),
   ]);
   const ports = await choosePorts({
     names: ['apiserver', 'hubAgent', 'hubEvents'] as const,
@@ -54,11 +54,17 @@ export async function startHub(
       if (!portOwners.has(port)) portOwners.set(port, name);
       return portOwners.get(port) === name && isPortFree(port);
     },
-    keep: (port) => (port === 'apiserver' ? serverRuns : agentRuns),
+    keep: (port) => (port === 'apiserver' ? isServerRunning : isAgentRunning),
   });
-  const progress: Progress = (event) => global.progress({ ...event, subject: `${name}: ${event.subject}` });
-  const runner = new Runner({ state: { ...before, mode, ports }, paths, progress, signal: global.signal });
-  const { specs, admin, server } = await layOutControlPlane({
+  const progress: LocalProgress = (event) =>
+    global.progress({ ...event, subject: `${name}: ${event.subject}` });
+  const runner = new ProcessRunner({
+    state: { ...before, mode, ports },
+    paths,
+    progress,
+    signal: global.signal,
+  });
+  const { specs, admin, server } = await prepareControlPlane({
     ...global,
     paths,
     ports: { ...global.ports, ...ports },
@@ -72,14 +78,14 @@ export async function startHub(
       '--etcd-keyfile': pki('etcd-client.key'),
     }),
   );
-  await applyMissingDefinitions(admin, hubDefinitions());
+  await applyMissingCrds(admin, buildHubCrds());
   await runner.ensure(
     withFlags(specs.controllerManager, {
       '--controllers': 'namespace-controller,garbage-collector-controller,serviceaccount-controller',
     }),
   );
   const agent = await readObjects(join(packageRoot(), 'deploy', 'migration', 'hub-agent'));
-  for (const object of [...hubObjects(), ...agent.filter(({ kind }) => kind !== 'Deployment')])
+  for (const object of [...buildHubObjects(), ...agent.filter(({ kind }) => kind !== 'Deployment')])
     await applyObject(admin, object);
   return {
     name,
@@ -95,10 +101,8 @@ export async function startHub(
 }
 
 function withFlags(spec: ProcessSpec, flags: Record<string, string>): ProcessSpec {
-  const kept = spec.args.filter(
-    (word, index) => !(word in flags) && !((spec.args[index - 1] ?? '') in flags),
-  );
-  // Several API servers start at once.
+  const kept = spec.args.filter((arg, index) => !(arg in flags) && !((spec.args[index - 1] ?? '') in flags));
+  // Triple the timeout, because several API servers start at once.
   return {
     ...spec,
     args: [...kept, ...Object.entries(flags).flat()],
@@ -106,16 +110,23 @@ function withFlags(spec: ProcessSpec, flags: Record<string, string>): ProcessSpe
   };
 }
 
-/** Writes a kubeconfig with the rights of a service account. @returns its file */
+/**
+ * Writes a kubeconfig that authenticates as a ServiceAccount.
+ *
+ * @returns the path of the file
+ */
 export async function writeAccountKubeconfig(
   paths: DataPaths,
   server: string,
   { namespace, name }: { namespace: string; name: string },
 ): Promise<string> {
   const user = `system:serviceaccount:${namespace}:${name}`;
-  const authority = await CertificateAuthority.open(paths.pki, 'ca');
-  const pair = await authority.issue({ name, commonName: user, usage: ['client'] });
+  const ca = await CertificateAuthority.open(paths.pki, 'ca');
+  const pair = await ca.issue({ name, commonName: user, usage: ['client'] });
   const file = join(paths.pki, `${name}.kubeconfig`);
-  await writeWhole(file, kubeconfig({ name: 'drover', server, ca: authority.certificate, user, ...pair }));
+  await writePrivateFileAtomically(
+    file,
+    renderKubeconfig({ name: 'drover', server, ca: ca.certificate, user, ...pair }),
+  );
   return file;
 }

@@ -1,8 +1,8 @@
-/** What makes a bare API server look like a hub, or like the global hub. */
+/** The objects that turn a bare API server into a hub or the global hub. */
 import type { TypedObject } from '../../kube/object.js';
 import { systemNamespace } from '../system-namespace.js';
 import { ACCOUNT_NAMESPACE } from './simulator/fleet.js';
-import { KNOB_MAP } from './simulator/knobs.js';
+import { DELAY_CONFIG_MAP } from './simulator/delays.js';
 import { ADDON_CONFIG, HUB_TYPES, MANAGED_ACCOUNT } from './simulator/world.js';
 
 const OCM = 'open-cluster-management.io';
@@ -11,8 +11,8 @@ const ADDON = { apiVersion: `addon.${OCM}/v1alpha1`, kind: 'ManagedClusterAddOn'
 /** Namespace of the agent on a hub, as in deploy/migration/hub-agent. */
 export const AGENT_NAMESPACE = 'multicluster-global-hub-agent';
 
-/** A definition that has the names of a kind and takes any spec and status. */
-export function thinDefinition(
+/** Builds a minimal CRD that has the kind's names and accepts any spec and status. */
+export function buildSchemalessCrd(
   { apiVersion, kind }: { apiVersion: string; kind: string },
   scope: 'Cluster' | 'Namespaced' = 'Namespaced',
 ): TypedObject {
@@ -40,7 +40,7 @@ export function thinDefinition(
           name: version,
           served: true,
           storage: true,
-          // No scheduler runs here: whoever creates a decision writes its status with it.
+          // No placement scheduler runs here, so the client that creates a PlacementDecision also writes its status.
           ...(kind !== 'PlacementDecision' && { subresources: { status: {} } }),
           ...(kind === 'ManagedCluster' && { additionalPrinterColumns: columns }),
           schema: { openAPIV3Schema: { type: 'object', properties: { spec: anything, status: anything } } },
@@ -52,20 +52,21 @@ export function thinDefinition(
 
 const namespace = (name: string): TypedObject => ({ ...HUB_TYPES.namespace, metadata: { name } });
 
-/** The kinds of a hub. */
-export const hubDefinitions = (): TypedObject[] => [
-  ...[HUB_TYPES.cluster, HUB_TYPES.config, HUB_TYPES.manager].map((type) => thinDefinition(type, 'Cluster')),
+export const buildHubCrds = (): TypedObject[] => [
+  ...[HUB_TYPES.cluster, HUB_TYPES.config, HUB_TYPES.manager].map((type) =>
+    buildSchemalessCrd(type, 'Cluster'),
+  ),
   ...[
     HUB_TYPES.work,
     ADDON_CONFIG,
     { apiVersion: `cluster.${OCM}/v1beta1`, kind: 'Placement' },
     { apiVersion: `cluster.${OCM}/v1beta1`, kind: 'PlacementDecision' },
     { apiVersion: `observability.${OCM}/v1beta1`, kind: 'ObservabilityAddon' },
-  ].map((type) => thinDefinition(type)),
+  ].map((type) => buildSchemalessCrd(type)),
 ];
 
-/** What every hub has. */
-export const hubObjects = (): TypedObject[] => [
+/** The objects that every hub starts with. */
+export const buildHubObjects = (): TypedObject[] => [
   ...['multicluster-engine', ACCOUNT_NAMESPACE].map(namespace),
   { ...HUB_TYPES.manager, metadata: { name: 'cluster-manager' }, spec: { registrationConfiguration: {} } },
   {
@@ -83,25 +84,28 @@ export const hubObjects = (): TypedObject[] => [
   },
 ];
 
-/** The kinds of the global hub. */
-export const globalDefinitions = (): TypedObject[] => [
-  thinDefinition(HUB_TYPES.cluster, 'Cluster'),
-  thinDefinition(ADDON),
-  thinDefinition(MANAGED_ACCOUNT),
+export const buildGlobalHubCrds = (): TypedObject[] => [
+  buildSchemalessCrd(HUB_TYPES.cluster, 'Cluster'),
+  buildSchemalessCrd(ADDON),
+  buildSchemalessCrd(MANAGED_ACCOUNT),
 ];
 
-/** What the global hub has. */
-export const globalObjects = (): TypedObject[] => [
+/** The objects that the global hub starts with. */
+export const buildGlobalHubObjects = (): TypedObject[] => [
   namespace('multicluster-global-hub'),
   {
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { namespace: KNOB_MAP.namespace, name: KNOB_MAP.name, labels: { [KNOB_MAP.name]: 'knobs' } },
+    metadata: {
+      namespace: DELAY_CONFIG_MAP.namespace,
+      name: DELAY_CONFIG_MAP.name,
+      labels: { [DELAY_CONFIG_MAP.name]: 'knobs' },
+    },
   },
 ];
 
-/** What the global hub knows of one hub. */
-export const hubRegistration = (
+/** The objects that register a hub with the global hub. */
+export const buildHubRegistration = (
   name: string,
   { url, annotations }: { url: string; annotations: Record<string, string> },
 ): TypedObject[] => [
@@ -125,8 +129,8 @@ export const hubRegistration = (
   },
 ];
 
-/** A managed cluster on its hub. The simulator gives it a klusterlet. */
-export const clusterObjects = (name: string, leaseDurationSeconds: number): TypedObject[] => [
+/** The objects of a managed cluster on its hub. The simulator adds the klusterlet. */
+export const buildManagedClusterObjects = (name: string, leaseDurationSeconds: number): TypedObject[] => [
   namespace(name),
   { ...ADDON_CONFIG, metadata: { namespace: name, name }, spec: { searchCollector: { enabled: true } } },
   {

@@ -2,8 +2,8 @@ import type { LogEntry } from './database.js';
 import type { Fault, FaultOptions } from './faults.js';
 import type { Pool, Tenant } from './model.js';
 
-/** A cluster as the simulator shows it. */
-export interface ShownCluster {
+/** A cluster as the simulator reports it. */
+export interface SimulatedClusterView {
   id: string;
   zones: Record<string, string>;
   servers: Record<string, string>;
@@ -12,37 +12,40 @@ export interface ShownCluster {
   tenants: Record<string, Omit<Tenant, 'passwords'>>;
 }
 
-/** Looks into the simulator and turns its knobs. A `place` is a namespace, or `<namespace>/<name>` of an OBCluster. */
+/** Inspects the simulator and injects faults. A `scope` is a namespace, or the `<namespace>/<name>` of an OBCluster. */
 export interface SimulatorClient {
-  log(place?: string): Promise<Omit<LogEntry, 'password'>[]>;
-  clusters(place?: string): Promise<ShownCluster[]>;
-  violations(place?: string): Promise<{ cluster: string; what: string }[]>;
+  log(scope?: string): Promise<Omit<LogEntry, 'password'>[]>;
+  clusters(scope?: string): Promise<SimulatedClusterView[]>;
+  violations(scope?: string): Promise<{ cluster: string; what: string }[]>;
   faults(): Promise<Fault[]>;
   addFault(fault: FaultOptions): Promise<Fault>;
-  /** Clears one fault, or all. @returns those that are left */
+  /**
+   * Clears one fault, or all of them.
+   * @returns the remaining faults
+   */
   clear(id?: number): Promise<Fault[]>;
 }
 
-/** A client for the simulator on a port of this machine. */
-export function simulatorAt(port: number): SimulatorClient {
-  async function ask<T>(method: string, path: string, body?: object): Promise<T> {
+/** Creates a client for the simulator on a local port. */
+export function createSimulatorClient(port: number): SimulatorClient {
+  async function request<T>(method: string, path: string, body?: object): Promise<T> {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {
       method,
       headers: { connection: 'close' },
       body: body && JSON.stringify(body),
     });
-    const answer = await response.json();
-    if (!response.ok) throw new Error((answer as { message: string }).message);
-    return answer as T;
+    const result = await response.json();
+    if (!response.ok) throw new Error((result as { message: string }).message);
+    return result as T;
   }
-  const at = (place: string | undefined): string =>
-    place === undefined ? '' : `?cluster=${encodeURIComponent(place)}`;
+  const scopeQuery = (scope: string | undefined): string =>
+    scope === undefined ? '' : `?cluster=${encodeURIComponent(scope)}`;
   return {
-    log: (place) => ask('GET', `/log${at(place)}`),
-    clusters: (place) => ask('GET', `/clusters${at(place)}`),
-    violations: (place) => ask('GET', `/violations${at(place)}`),
-    faults: () => ask('GET', '/faults'),
-    addFault: (fault) => ask('POST', '/faults', fault),
-    clear: (id) => ask('DELETE', id === undefined ? '/faults' : `/faults?id=${id}`),
+    log: (scope) => request('GET', `/log${scopeQuery(scope)}`),
+    clusters: (scope) => request('GET', `/clusters${scopeQuery(scope)}`),
+    violations: (scope) => request('GET', `/violations${scopeQuery(scope)}`),
+    faults: () => request('GET', '/faults'),
+    addFault: (fault) => request('POST', '/faults', fault),
+    clear: (id) => request('DELETE', id === undefined ? '/faults' : `/faults?id=${id}`),
   };
 }

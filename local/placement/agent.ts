@@ -1,33 +1,35 @@
 import type { KubeClient } from '../../kube/client.js';
-import type { Link } from './cache.js';
-import type { AgentsConfig } from './config.js';
-import type { KnobBoard } from './knobs.js';
-import type { Storage } from './volumes.js';
+import type { HubLink } from './cache.js';
+import type { SimAgentsConfig } from './config.js';
+import type { SimSettingsHolder } from './settings.js';
+import type { SimStorage } from './volumes.js';
 
-/** What every agent of a managed cluster works with. */
-export interface Surroundings {
-  config: AgentsConfig;
+/** The dependencies shared by all simulated agents of a managed cluster. */
+export interface SimAgentContext {
+  config: SimAgentsConfig;
   cluster: string;
-  /** The cluster's own API server, and the hub's. */
+  /** Clients for the cluster's own API server and for the hub's. */
   own: KubeClient;
   hub: KubeClient;
-  link: Link;
-  knobs: KnobBoard;
-  storage: Storage;
+  link: HubLink;
+  settings: SimSettingsHolder;
+  storage: SimStorage;
   log: (line: string) => void;
 }
 
-/** An agent: it works until the signal aborts. */
-export interface Agent {
+/** A simulated agent, which runs until the signal aborts. */
+export interface SimAgent {
   run(signal: AbortSignal): Promise<unknown>;
 }
 
-/** Milliseconds still to wait since something began that takes a while; 0 when it is over. */
-export class Delays {
+/** Tracks simulated delays. */
+export class DelayTracker {
   readonly #since = new Map<string, number>();
 
-  /** @param key of what began: another key begins anew */
-  left(key: string, delay: number): number {
+  /**
+   * Returns the milliseconds left of a delay, or 0 once it has elapsed. The delay starts on the first call with `key`.
+   */
+  remainingMs(key: string, delay: number): number {
     const since = this.#since.get(key) ?? Date.now();
     this.#since.set(key, since);
     return Math.max(0, since + delay - Date.now());

@@ -4,39 +4,38 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 
-/** A copy of the objects of a kind. */
-export interface Cache<T extends KubeObject = KubeObject> {
+/** An informer-style cache of the objects of one kind. */
+export interface SimCache<T extends KubeObject = KubeObject> {
   get(namespace: string | undefined, name: string): T | undefined;
   list(): T[];
   /** Lists and watches until the signal aborts. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** What a cache is of. */
-export interface CacheOptions {
+export interface SimCacheOptions {
   kube: KubeClient;
   apiVersion: string;
   kind: string;
   namespace?: string;
   labelSelector?: string;
-  /** Called with `namespace/name` for each object of a list and each event. */
+  /** Called with `namespace/name` for each listed object and each watch event. */
   onKey: (key: string) => void;
   log: (line: string) => void;
-  /** A link that may be cut: while `cut` nothing is heard. */
-  link?: Link;
+  /** While this link is cut, the cache receives no updates. */
+  link?: HubLink;
 }
 
-/** What lies between an agent and the hub. */
-export interface Link {
+/** The simulated network link between an agent and the hub. */
+export interface HubLink {
   readonly cut: boolean;
-  /** Called when it is cut. */
+  /** Registers a listener that is called when the link is cut. */
   onCut(listener: () => void): () => void;
 }
 
 const RETRY_MS = 500;
 
-/** Makes a cache. Like every client of its kind it learns late of what happens while it is not connected. */
-export function createCache<T extends KubeObject = KubeObject>(options: CacheOptions): Cache<T> {
+/** Creates a cache. Like any informer, it learns of changes made while it was disconnected only after it reconnects. */
+export function createSimCache<T extends KubeObject = KubeObject>(options: SimCacheOptions): SimCache<T> {
   const { apiVersion, kind, log, link } = options;
   const objects = new Map<string, T>();
   return {
@@ -50,10 +49,10 @@ export function createCache<T extends KubeObject = KubeObject>(options: CacheOpt
           signal.addEventListener('abort', stop, { once: true });
           const unlisten = link?.onCut(stop);
           try {
-            await follow(options, objects, ended.signal);
+            await listAndWatch(options, objects, ended.signal);
           } catch (error) {
             const isOver = ended.signal.aborted || (error instanceof KubeError && error.code === 410);
-            if (!isOver) log(`${kind} (${apiVersion}): ${errorMessage(error)}; looking again`);
+            if (!isOver) log(`${kind} (${apiVersion}): ${errorMessage(error)}; retrying`);
           } finally {
             signal.removeEventListener('abort', stop);
             unlisten?.();
@@ -65,8 +64,8 @@ export function createCache<T extends KubeObject = KubeObject>(options: CacheOpt
   };
 }
 
-async function follow<T extends KubeObject>(
-  { kube, apiVersion, kind, namespace, labelSelector, onKey }: CacheOptions,
+async function listAndWatch<T extends KubeObject>(
+  { kube, apiVersion, kind, namespace, labelSelector, onKey }: SimCacheOptions,
   objects: Map<string, T>,
   signal: AbortSignal,
 ): Promise<void> {
@@ -80,7 +79,7 @@ async function follow<T extends KubeObject>(
   objects.clear();
   for (const item of list.items) {
     const key = keyOf(item.metadata);
-    // Items of a list come without their kind.
+    // List items have no apiVersion or kind.
     objects.set(key, { ...item, apiVersion, kind });
     before.add(key);
   }
@@ -98,9 +97,8 @@ async function follow<T extends KubeObject>(
 const keyOf = ({ namespace, name }: { namespace?: string; name: string }): string =>
   namespace === undefined ? `/${name}` : `${namespace}/${name}`;
 
-/** The parts of a key of a cache. */
-export function partsOf(key: string): { namespace?: string; name: string } {
-  const at = key.indexOf('/');
-  const name = key.slice(at + 1);
-  return at === 0 ? { name } : { namespace: key.slice(0, at), name };
+export function splitCacheKey(key: string): { namespace?: string; name: string } {
+  const slash = key.indexOf('/');
+  const name = key.slice(slash + 1);
+  return slash === 0 ? { name } : { namespace: key.slice(0, slash), name };
 }

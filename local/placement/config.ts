@@ -1,35 +1,35 @@
 import { readFile } from 'node:fs/promises';
-import type { Knobs } from './knobs.js';
-import type { StoreProfile } from './s3.js';
+import type { SimSettings } from './settings.js';
+import type { SimS3Profile } from './s3.js';
 
-/** What a managed cluster's process of agents is started with. */
-export interface AgentsConfig {
+/** Configuration of the process that runs a managed cluster's agents. */
+export interface SimAgentsConfig {
   cluster: string;
-  /** Kubeconfig files, of our own making. */
+  /** Paths of kubeconfig files that the test environment generated. */
   hub: string;
   own: string;
-  /** Port of its knobs, and of its storage for the peer. */
+  /** Port of the settings API, and of the storage API that the peer calls. */
   port: number;
-  /** The storage of the peer: `http://127.0.0.1:PORT`. */
+  /** URL of the peer's storage: `http://127.0.0.1:PORT`. */
   peer: string;
-  /** Folder of its volumes. */
+  /** Directory of the cluster's volumes. */
   volumes: string;
-  /** Folder of what both clusters write at once (Metro). */
+  /** Directory of the volumes that both clusters share (Metro). */
   shared: string;
-  stores: Record<string, StoreProfile>;
-  knobs: Partial<Knobs>;
-  /** Between two renewals of its lease on the hub. */
+  stores: Record<string, SimS3Profile>;
+  knobs: Partial<SimSettings>;
+  /** Interval between renewals of the cluster's Lease on the hub. */
   leaseMs: number;
 }
 
-/** What the part on the hub is started with. */
-export interface HubConfig {
+/** Configuration of the simulator's hub process. */
+export interface SimHubConfig {
   hub: string;
   port: number;
-  /** A lease this old means that its cluster is not available. */
+  /** A cluster is unavailable once its Lease is this old. */
   leaseMs: number;
 }
 
-/** Reads a configuration that a stand has written. */
-export const readConfig = async <T>(file: string): Promise<T> =>
+/** Reads a configuration file that the test environment wrote. */
+export const readSimConfig = async <T>(file: string): Promise<T> =>
   JSON.parse(await readFile(file, 'utf8')) as T;

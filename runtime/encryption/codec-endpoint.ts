@@ -8,7 +8,7 @@ import { requestUrl } from '../request-url.js';
 
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
-/** Payloads as the Web UI and the `temporal` command send them: bytes in base64. */
+/** Payloads as the Web UI and the `temporal` CLI send them, with bytes in base64. */
 const bodySchema = z.object({
   payloads: z
     .array(
@@ -20,51 +20,54 @@ const bodySchema = z.object({
     .max(10_000),
 });
 
-/** Decides whether a request may have payloads opened: returns undefined, or why not. */
-export type Authorize = (request: {
-  /** Token of `Authorization: Bearer`. */
+/** Authorizes a codec request. Returns undefined to allow it, or the reason for denying it. */
+export type AuthorizeCodecRequest = (request: {
+  /** The token from `Authorization: Bearer`. */
   token: string | undefined;
-  /** Temporal namespace that the Web UI looks at. */
+  /** The Temporal namespace that the Web UI is showing. */
   namespace: string | undefined;
 }) => Promise<{ status: 401 | 403; message: string } | undefined>;
 
-/** What a codec endpoint is made of. */
 export interface CodecEndpointOptions {
   codec: PayloadCodec;
-  authorize: Authorize;
-  /** Origins of the Web UI, such as `http://localhost:8233`: no other page's scripts may ask. */
+  authorize: AuthorizeCodecRequest;
+  /** Allowed Web UI origins, such as `http://localhost:8233`. Scripts from other origins are rejected. */
   origins: readonly string[];
-  /** Answer only to a `Host` that is a loopback name or address: a page cannot get here by renaming itself. */
+  /** Accepts only a loopback name or address in the `Host` header, which prevents DNS rebinding. */
   loopbackOnly: boolean;
 }
 
 /**
- * Serves `POST /decode` and `POST /encode`, Temporal's remote codec: the Web UI and the `temporal` command show and
- * send encrypted payloads through it, for those who may.
+ * Serves Temporal's remote codec protocol (`POST /decode` and `POST /encode`). The Web UI and the `temporal` CLI use it
+ * to display and send encrypted payloads for authorized users.
  */
 export function createCodecEndpoint(options: CodecEndpointOptions): Server {
   const listener: RequestListener = (request, response) => {
-    answer(request, response, options).catch((error: unknown) => {
-      refuse(response, 500, errorMessage(error));
+    handleRequest(request, response, options).catch((error: unknown) => {
+      sendError(response, 500, errorMessage(error));
     });
   };
   return createServer({ requestTimeout: 30_000, headersTimeout: 10_000 }, listener);
 }
 
-async function answer(
+async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
   options: CodecEndpointOptions,
 ): Promise<void> {
   const { codec, authorize, origins, loopbackOnly } = options;
   if (loopbackOnly && !isLoopback(request.headers.host)) {
-    refuse(response, 403, 'this endpoint answers to loopback names only');
+    sendError(response, 403, 'this endpoint accepts only loopback host names');
     return;
   }
   const { origin } = request.headers;
   if (origin !== undefined) {
     if (!origins.includes(origin)) {
-      refuse(response, 403, `pages of ${origin} may not ask; allowed: ${origins.join(', ') || 'none'}`);
+      sendError(
+        response,
+        403,
+        `origin ${origin} is not allowed; allowed origins: ${origins.join(', ') || 'none'}`,
+      );
       return;
     }
     response.setHeader('access-control-allow-origin', origin);
@@ -80,25 +83,25 @@ async function answer(
   }
   const action = /\/(encode|decode)$/.exec(requestUrl(request).pathname)?.[1];
   if (request.method !== 'POST' || action === undefined) {
-    refuse(response, 404, 'serves POST /decode and POST /encode');
+    sendError(response, 404, 'not found; use POST /decode or POST /encode');
     return;
   }
-  const refusal = await authorize({
+  const denial = await authorize({
     token: /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1],
     namespace: [request.headers['x-namespace']].flat()[0],
   });
-  if (refusal !== undefined) {
-    refuse(response, refusal.status, refusal.message);
+  if (denial !== undefined) {
+    sendError(response, denial.status, denial.message);
     return;
   }
-  const body = await read(request);
+  const body = await readBody(request);
   if (body === undefined) {
-    refuse(response, 413, `a request may have ${MAX_BODY_BYTES} bytes`);
+    sendError(response, 413, `the request body exceeds the limit of ${MAX_BODY_BYTES} bytes`);
     return;
   }
-  const parsed = parse(body);
+  const parsed = parseBody(body);
   if (parsed === undefined) {
-    refuse(response, 400, 'expected {"payloads": [{"metadata": {…}, "data": "…"}]} with bytes in base64');
+    sendError(response, 400, 'expected {"payloads": [{"metadata": {…}, "data": "…"}]} with bytes in base64');
     return;
   }
   const payloads = await codec[action as 'encode' | 'decode'](
@@ -117,11 +120,11 @@ async function answer(
   );
 }
 
-function refuse(response: ServerResponse, status: number, message: string): void {
+function sendError(response: ServerResponse, status: number, message: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${message}\n`);
 }
 
-async function read(request: IncomingMessage): Promise<string | undefined> {
+async function readBody(request: IncomingMessage): Promise<string | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -132,7 +135,7 @@ async function read(request: IncomingMessage): Promise<string | undefined> {
   return Buffer.concat(chunks).toString('utf8');
 }
 
-function parse(body: string): z.infer<typeof bodySchema> | undefined {
+function parseBody(body: string): z.infer<typeof bodySchema> | undefined {
   try {
     return bodySchema.parse(JSON.parse(body));
   } catch {

@@ -1,4 +1,4 @@
-/** Traces by OpenTelemetry's SDK. Loaded only where traces are on. */
+/** Tracing based on the OpenTelemetry SDK. Loaded only when tracing is on. */
 import { hostname } from 'node:os';
 import {
   defaultTextMapGetter,
@@ -25,12 +25,14 @@ import { packageVersion } from '../package-version.js';
 import type { TraceProtocol } from './trace-settings.js';
 import type { OpenSpan, SpanAttributes, SpanKind as Kind, TraceContext, Tracing } from './tracing.js';
 
-/** What a program that has been told to stop may still take to send its last spans, in milliseconds. */
+/** How long to wait for the last spans to be exported at shutdown, in milliseconds. */
 const CLOSE_MS = 5_000;
-/** Time between two messages that spans cannot be sent. */
-const TROUBLE_MS = 60_000;
-const MAX_TROUBLE_CHARACTERS = 300;
-/** Longest value of an attribute: a name is shorter, and whoever reaches a port may send longer ones. */
+/** Minimum interval between reports of export errors. */
+const ERROR_REPORT_INTERVAL_MS = 60_000;
+const MAX_ERROR_CHARACTERS = 300;
+/**
+ * Maximum length of an attribute value. Names are shorter, but any client that reaches a port can send longer values.
+ */
 const MAX_VALUE_CHARACTERS = 300;
 
 const KINDS: Record<Kind, SpanKind> = {
@@ -40,19 +42,19 @@ const KINDS: Record<Kind, SpanKind> = {
 };
 
 /**
- * Sets traces up. Endpoint, headers, certificates, sampler, limits and batches are as the standard variables say, which the
- * SDK reads itself.
+ * Sets up tracing. The SDK reads the endpoint, headers, certificates, sampler, limits and batching from the standard
+ * variables.
  *
- * @param options.program name of the service, unless the variables say another
- * @param options.onTrouble called, at most once a minute, with why spans cannot be sent
+ * @param options.program the service name, unless the variables override it
+ * @param options.onExportError called at most once a minute with the reason why spans cannot be exported
  */
 export async function createTracing(options: {
   program: string;
   protocol: TraceProtocol;
-  onTrouble: (message: string) => void;
+  onExportError: (message: string) => void;
 }): Promise<Tracing> {
-  tellTrouble(options.onTrouble);
-  const ids = createIds();
+  reportExportErrors(options.onExportError);
+  const ids = createIdGenerator();
   const provider = new BasicTracerProvider({
     resource: defaultResource()
       .merge(
@@ -63,19 +65,19 @@ export async function createTracing(options: {
         }),
       )
       .merge(detectResources({ detectors: [envDetector] })),
-    spanProcessors: [new BatchSpanProcessor(await exporterOf(options.protocol))],
+    spanProcessors: [new BatchSpanProcessor(await createExporter(options.protocol))],
     idGenerator: ids,
     spanLimits: { attributeValueLengthLimit: MAX_VALUE_CHARACTERS },
   });
   const tracer = provider.getTracer('drover', packageVersion());
-  // Of our own rather than the global one: nothing else in the process is to be traced.
+  // Use a private context manager instead of the global one, so that nothing else in the process is traced.
   const contexts = new AsyncLocalStorageContextManager().enable();
 
   return {
     isOn: true,
-    current: () => placeOf(trace.getSpan(contexts.active())),
+    current: () => traceContextOf(trace.getSpan(contexts.active())),
     async inSpan({ name, kind = 'internal', attributes, parent, startedAt }, work) {
-      const above = parent === undefined ? contexts.active() : contextOf(parent);
+      const parentContext = parent === undefined ? contexts.active() : contextOf(parent);
       const span = tracer.startSpan(
         name,
         {
@@ -83,13 +85,13 @@ export async function createTracing(options: {
           ...(attributes !== undefined && { attributes }),
           ...(startedAt !== undefined && { startTime: startedAt }),
         },
-        above,
+        parentContext,
       );
       const { open, end } = openSpan(span);
       try {
-        return await contexts.with(trace.setSpan(above, span), () => work(open));
+        return await contexts.with(trace.setSpan(parentContext, span), () => work(open));
       } catch (error) {
-        open.fail(typeOf(error));
+        open.fail(errorTypeOf(error));
         throw error;
       } finally {
         end();
@@ -107,17 +109,17 @@ export async function createTracing(options: {
     },
     async close() {
       let timer: NodeJS.Timeout | undefined;
-      const late = new Promise<void>((resolve) => {
+      const timeout = new Promise<void>((resolve) => {
         timer = setTimeout(resolve, CLOSE_MS);
       });
-      await Promise.race([provider.shutdown().catch(() => undefined), late]);
+      await Promise.race([provider.shutdown().catch(() => undefined), timeout]);
       clearTimeout(timer);
       contexts.disable();
     },
   };
 }
 
-async function exporterOf(protocol: TraceProtocol): Promise<SpanExporter> {
+async function createExporter(protocol: TraceProtocol): Promise<SpanExporter> {
   switch (protocol) {
     case 'http/protobuf':
       return new (await import('@opentelemetry/exporter-trace-otlp-proto')).OTLPTraceExporter();
@@ -126,8 +128,8 @@ async function exporterOf(protocol: TraceProtocol): Promise<SpanExporter> {
   }
 }
 
-/** Random ids, but for spans that were known before they are told of. */
-function createIds(): IdGenerator & { next: (spanId: string) => void } {
+/** Generates random IDs, except for spans whose ID was assigned before they are recorded. */
+function createIdGenerator(): IdGenerator & { next: (spanId: string) => void } {
   const random = new RandomIdGenerator();
   let known: string | undefined;
   return {
@@ -144,9 +146,9 @@ function createIds(): IdGenerator & { next: (spanId: string) => void } {
 }
 
 function openSpan(span: Span): { open: OpenSpan; end: () => void } {
-  let isTold = true;
+  let shouldExport = true;
   const open: OpenSpan = {
-    context: placeOf(span),
+    context: traceContextOf(span),
     set: (attributes: SpanAttributes) => {
       span.setAttributes(attributes);
     },
@@ -154,14 +156,14 @@ function openSpan(span: Span): { open: OpenSpan; end: () => void } {
       fail(span, type);
     },
     drop: () => {
-      isTold = false;
+      shouldExport = false;
     },
   };
   return {
     open,
-    // A span that never ends is told to nobody.
+    // A span that never ends is never exported.
     end: () => {
-      if (isTold) span.end();
+      if (shouldExport) span.end();
     },
   };
 }
@@ -171,8 +173,8 @@ function fail(span: Span, type: string): void {
   span.setStatus({ code: SpanStatusCode.ERROR });
 }
 
-/** A word for an error; its message may hold anything. */
-function typeOf(error: unknown): string {
+/** Returns a short type for an error. Its message is not used, because it may contain sensitive data. */
+function errorTypeOf(error: unknown): string {
   if (!(error instanceof Error)) return 'Error';
   const { type, reason } = error as { type?: unknown; reason?: unknown };
   return typeof type === 'string' ? type : typeof reason === 'string' ? reason : error.name;
@@ -180,7 +182,7 @@ function typeOf(error: unknown): string {
 
 const propagator = new W3CTraceContextPropagator();
 
-function placeOf(span: Span | undefined): TraceContext | undefined {
+function traceContextOf(span: Span | undefined): TraceContext | undefined {
   if (span === undefined) return undefined;
   const carrier: Record<string, string> = {};
   propagator.inject(trace.setSpan(ROOT_CONTEXT, span), carrier, defaultTextMapSetter);
@@ -189,20 +191,23 @@ function placeOf(span: Span | undefined): TraceContext | undefined {
   return { traceparent, ...(tracestate !== undefined && { tracestate }) };
 }
 
-const contextOf = (place: TraceContext): Context =>
-  propagator.extract(ROOT_CONTEXT, place, defaultTextMapGetter);
+const contextOf = (traceContext: TraceContext): Context =>
+  propagator.extract(ROOT_CONTEXT, traceContext, defaultTextMapGetter);
 
-/** What the SDK has to say is that spans cannot be sent: that must be known, and must not fill the log. */
-function tellTrouble(onTrouble: (message: string) => void): void {
+/**
+ * Forwards the SDK's warnings and errors, which are export failures. They are rate-limited so that they do not flood
+ * the log.
+ */
+function reportExportErrors(onExportError: (message: string) => void): void {
   let quietUntil = 0;
-  const tell = (message: string): void => {
+  const report = (message: string): void => {
     if (Date.now() < quietUntil) return;
-    quietUntil = Date.now() + TROUBLE_MS;
-    onTrouble(message.slice(0, MAX_TROUBLE_CHARACTERS));
+    quietUntil = Date.now() + ERROR_REPORT_INTERVAL_MS;
+    onExportError(message.slice(0, MAX_ERROR_CHARACTERS));
   };
   const silent = (): void => undefined;
   diag.setLogger(
-    { error: tell, warn: tell, info: silent, debug: silent, verbose: silent },
+    { error: report, warn: report, info: silent, debug: silent, verbose: silent },
     { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
   );
 }

@@ -3,7 +3,7 @@ import { readTraceSettings } from './trace-settings.js';
 
 const ENDPOINT = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318' };
 
-it('leaves traces off unless somebody names where they go', () => {
+it('disables tracing unless a destination is configured', () => {
   for (const env of [
     {},
     { OTEL_EXPORTER_OTLP_ENDPOINT: '' },
@@ -15,7 +15,7 @@ it('leaves traces off unless somebody names where they go', () => {
   }
 });
 
-it('takes what is said of traces before what is said of all signals', () => {
+it('prefers trace-specific variables over the general OTLP variables', () => {
   expect(readTraceSettings(ENDPOINT)).toEqual({ kind: 'on', protocol: 'http/protobuf' });
   expect(readTraceSettings({ OTEL_TRACES_EXPORTER: 'otlp' })).toEqual({
     kind: 'on',
@@ -33,7 +33,7 @@ it('takes what is said of traces before what is said of all signals', () => {
   ).toEqual({ kind: 'on', protocol: 'http/json' });
 });
 
-it('names all that is wrong, with the value and what is allowed', () => {
+it('reports every invalid variable, with the given and the expected value', () => {
   expect(
     readTraceSettings({
       OTEL_EXPORTER_OTLP_ENDPOINT: 'collector:4317',
@@ -47,7 +47,7 @@ it('names all that is wrong, with the value and what is allowed', () => {
     problems: [
       'OTEL_TRACES_EXPORTER="zipkin": expected otlp or none',
       'OTEL_EXPORTER_OTLP_ENDPOINT="collector:4317": expected a URL that begins with http:// or https://',
-      'OTEL_EXPORTER_OTLP_PROTOCOL="grpc": expected http/protobuf or http/json; collectors take both at a port of their own, usually 4318',
+      'OTEL_EXPORTER_OTLP_PROTOCOL="grpc": expected http/protobuf or http/json; collectors accept both on their OTLP/HTTP port, usually 4318',
       'OTEL_TRACES_SAMPLER_ARG="10%": expected a number from 0 to 1',
     ],
   });

@@ -1,12 +1,11 @@
 /**
- * What the standard `OTEL_*` variables say about traces. They are OpenTelemetry's, not ours, and its SDK reads most of them
- * itself: this is when it is loaded at all, and what it would otherwise pass over in silence.
+ * Reads the standard `OTEL_*` variables for tracing. The OpenTelemetry SDK reads most of them itself. This module
+ * decides whether to load the SDK, and reports invalid values that the SDK would silently ignore.
  */
 
-/** How spans are written: the two ways of OTLP over HTTP. */
+/** The two encodings of OTLP over HTTP. */
 export type TraceProtocol = 'http/protobuf' | 'http/json';
 
-/** What is to be done about traces. */
 export type TraceSettings =
   | { kind: 'off' }
   | { kind: 'on'; protocol: TraceProtocol }
@@ -26,15 +25,15 @@ const SAMPLERS = [
 const MAX_SHOWN_CHARACTERS = 100;
 
 /**
- * Reads the variables. Traces are on where an endpoint is named, or `OTEL_TRACES_EXPORTER=otlp`, and OpenTelemetry is not
- * switched off; an empty variable is one that is not set.
+ * Reads the variables. Tracing is on if an endpoint or `OTEL_TRACES_EXPORTER=otlp` is set, and OpenTelemetry is not
+ * disabled. An empty variable counts as unset.
  */
 export function readTraceSettings(env: Environment): TraceSettings {
   const get = (name: string): string | undefined => env[name]?.trim() || undefined;
   if (get('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return { kind: 'off' };
   const exporter = get('OTEL_TRACES_EXPORTER');
   if (exporter === 'none') return { kind: 'off' };
-  // What is said of traces alone wins over what is said of all signals.
+  // Trace-specific variables take precedence over those for all signals.
   const first = (...names: string[]): { name: string; value: string } | undefined => {
     const name = names.find((each) => get(each) !== undefined);
     return name === undefined ? undefined : { name, value: get(name) ?? '' };
@@ -43,25 +42,31 @@ export function readTraceSettings(env: Environment): TraceSettings {
   if (endpoint === undefined && exporter === undefined) return { kind: 'off' };
 
   const problems: string[] = [];
-  const refuse = ({ name, value }: { name: string; value: string }, allowed: string): void => {
+  const reject = ({ name, value }: { name: string; value: string }, allowed: string): void => {
     const shown =
       value.length <= MAX_SHOWN_CHARACTERS ? value : `${value.slice(0, MAX_SHOWN_CHARACTERS - 1)}…`;
     problems.push(`${name}=${JSON.stringify(shown)}: expected ${allowed}`);
   };
   if (exporter !== undefined && exporter !== 'otlp')
-    refuse({ name: 'OTEL_TRACES_EXPORTER', value: exporter }, 'otlp or none');
+    reject({ name: 'OTEL_TRACES_EXPORTER', value: exporter }, 'otlp or none');
   if (endpoint !== undefined && !isHttp(endpoint.value))
-    refuse(endpoint, 'a URL that begins with http:// or https://');
-  const said = first('OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL');
-  const protocol = said === undefined ? 'http/protobuf' : PROTOCOLS.find((each) => each === said.value);
-  if (said !== undefined && protocol === undefined)
-    refuse(said, `${PROTOCOLS.join(' or ')}; collectors take both at a port of their own, usually 4318`);
+    reject(endpoint, 'a URL that begins with http:// or https://');
+  const protocolSetting = first('OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL');
+  const protocol =
+    protocolSetting === undefined
+      ? 'http/protobuf'
+      : PROTOCOLS.find((each) => each === protocolSetting.value);
+  if (protocolSetting !== undefined && protocol === undefined)
+    reject(
+      protocolSetting,
+      `${PROTOCOLS.join(' or ')}; collectors accept both on their OTLP/HTTP port, usually 4318`,
+    );
   const sampler = first('OTEL_TRACES_SAMPLER');
   if (sampler !== undefined && !SAMPLERS.includes(sampler.value))
-    refuse(sampler, `one of ${SAMPLERS.join(', ')}`);
+    reject(sampler, `one of ${SAMPLERS.join(', ')}`);
   const ratio = first('OTEL_TRACES_SAMPLER_ARG');
-  if (ratio !== undefined && sampler?.value.endsWith('traceidratio') === true && !isShare(ratio.value))
-    refuse(ratio, 'a number from 0 to 1');
+  if (ratio !== undefined && sampler?.value.endsWith('traceidratio') === true && !isRatio(ratio.value))
+    reject(ratio, 'a number from 0 to 1');
   return problems.length > 0 || protocol === undefined
     ? { kind: 'invalid', problems }
     : { kind: 'on', protocol };
@@ -70,4 +75,4 @@ export function readTraceSettings(env: Environment): TraceSettings {
 const isHttp = (text: string): boolean =>
   URL.canParse(text) && ['http:', 'https:'].includes(new URL(text).protocol);
 
-const isShare = (text: string): boolean => Number(text) >= 0 && Number(text) <= 1;
+const isRatio = (text: string): boolean => Number(text) >= 0 && Number(text) <= 1;

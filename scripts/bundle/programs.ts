@@ -1,16 +1,21 @@
 /**
- * Puts each program into one file: a program that loads its two thousand modules one by one spends more than half of its
- * start on finding and compiling what it never calls.
+ * Bundles each component into one file. Loading two thousand modules one by one would spend more than half of the
+ * startup time on resolving and compiling code that is never called.
  */
 import { readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { rolldown, type OutputChunk, type Plugin } from 'rolldown';
-import { type InstalledPackage, packageOf, packageOfFile, requireDependencies } from '../layout/packages.js';
+import {
+  type InstalledPackage,
+  packageNameOf,
+  packageOfFile,
+  requireDependencies,
+} from '../layout/packages.js';
 import { temporalWorkerPaths, UNUSED_WORKER_MODULES, WORKFLOW_THREAD_ENTRY } from './temporal-worker.js';
 
-/** Programs by the name of their file in `dist/programs/`, and the compiled module that each begins with. */
-export const PROGRAMS = {
+/** The compiled entry module of each component, by its file name in `dist/programs/`. */
+export const PROGRAM_ENTRIES = {
   'crd-bridge': 'crd-bridge/main.js',
   worker: 'worker/main.js',
   'workflow-thread': WORKFLOW_THREAD_ENTRY,
@@ -29,14 +34,14 @@ export const PROGRAMS = {
 } as const;
 
 /** The package's exports by the name of their file in `dist/lib/`, and the compiled module of each. */
-export const LIBRARIES = {
+export const LIBRARY_ENTRIES = {
   operator: 'components/task-flow/kit/index.js',
   client: 'client/api/index.js',
 } as const;
 
 /**
- * Modules that packages load when they are loaded, that nobody here calls, and that take long: they are empty in a bundle.
- * The cookies of undici look at Node's own `Headers`, and with that alone Node loads an undici of its own.
+ * Slow modules that dependencies load eagerly but Drover never calls. They are replaced with empty modules. undici's
+ * cookies module accesses Node's own `Headers`, which alone makes Node load its built-in copy of undici.
  */
 const NEVER_CALLED = [
   /node_modules[/]undici[/]lib[/]web[/]cookies[/]index\.js$/,
@@ -46,14 +51,18 @@ const NEVER_CALLED = [
 ];
 
 /**
- * What stays in `node_modules`, and so is in `dependencies`. Temporal's SDK loads its native part and the failure converter by
- * path, `source-map` its WebAssembly, and each of the SDK's packages must be loaded only once.
+ * Packages that stay in `node_modules` and are therefore listed in `dependencies`. Temporal's SDK loads its native
+ * module and the failure converter by path, `source-map` loads its WebAssembly by path, and each SDK package must be
+ * loaded only once.
  */
 const EXTERNAL = /^(@temporalio\/(?!worker|envconfig)|@grpc\/|protobufjs|nexus-rpc|source-map$)/;
-/** It needs a few helpers from its own, older copy of `@temporalio/common`, which are bundled with it. */
+/**
+ * `@temporalio/envconfig` needs a few helpers from its own, older copy of `@temporalio/common`, which are bundled with
+ * it.
+ */
 const ENVCONFIG = /node_modules[/]@temporalio[/]envconfig[/]/;
 
-/** Reads modules. Stack traces name the lines of our own sources; the maps of dependencies would only take memory. */
+/** Loads modules, with source maps only for Drover's own code. The maps of dependencies would only waste memory. */
 const sources: Plugin = {
   name: 'sources',
   // Synchronous, because thousands of concurrent reads exceed a container's limit of open files.
@@ -67,26 +76,26 @@ const sources: Plugin = {
   },
 };
 
-/** Packages of a program. */
+/** The packages that a bundle uses. */
 export interface ProgramPackages {
-  /** Those whose code is in its files. */
+  /** The packages whose code is in the bundle. */
   inside: InstalledPackage[];
-  /** Names of those that it finds in `node_modules`. */
+  /** The names of the packages that it loads from `node_modules`. */
   outside: string[];
 }
 
-/** Where the bundler writes the packages of each program. */
+/** The file in which the bundler lists the packages of each bundle. */
 export const PROGRAM_PACKAGES = join('programs', 'packages.json');
 
 /**
- * Bundles all programs and libraries from what the compiler has left in `dist`.
+ * Bundles all components and libraries from the compiler output in `dist`.
  *
- * @returns the size of the first file of each, in bytes; what it loads on demand stands beside it
+ * @returns the size in bytes of each entry file; lazily loaded chunks are written next to it
  */
 export async function bundlePrograms(dist: string): Promise<{ name: string; bytes: number }[]> {
   const targets = [
-    ...Object.entries(PROGRAMS).map(([name, entry]) => ({ name, entry, folder: 'programs' as const })),
-    ...Object.entries(LIBRARIES).map(([name, entry]) => ({ name, entry, folder: 'lib' as const })),
+    ...Object.entries(PROGRAM_ENTRIES).map(([name, entry]) => ({ name, entry, folder: 'programs' as const })),
+    ...Object.entries(LIBRARY_ENTRIES).map(([name, entry]) => ({ name, entry, folder: 'lib' as const })),
   ];
   for (const folder of ['programs', 'lib']) await rm(join(dist, folder), { recursive: true, force: true });
   const bundles = await Promise.all(targets.map((target) => bundleOne(dist, target)));
@@ -102,9 +111,9 @@ async function bundleOne(
   const outside = new Set<string>();
   const external = (id: string, importer = ''): boolean => {
     // A library's schemas must be those of the zod whose types its users see.
-    const stays = (EXTERNAL.test(id) && !ENVCONFIG.test(importer)) || (folder === 'lib' && id === 'zod');
-    if (stays) outside.add(packageOf(id));
-    return stays;
+    const isExternal = (EXTERNAL.test(id) && !ENVCONFIG.test(importer)) || (folder === 'lib' && id === 'zod');
+    if (isExternal) outside.add(packageNameOf(id));
+    return isExternal;
   };
   const bundle = await rolldown({
     input: { [name]: join(dist, entry) },
@@ -113,20 +122,20 @@ async function bundleOne(
     resolve: {
       alias: {
         ...Object.fromEntries(
-          Object.entries(LIBRARIES).map(([id, file]) => [`drover/${id}`, join(dist, file)]),
+          Object.entries(LIBRARY_ENTRIES).map(([id, file]) => [`drover/${id}`, join(dist, file)]),
         ),
         // The Kafka client's WebAssembly, inlined instead of read by path.
         '@platformatic/wasm-utils$': '@platformatic/wasm-utils/bundled',
       },
     },
-    // `paths` in tsconfig.json lead to the sources.
+    // `paths` in tsconfig.json would resolve to the sources.
     tsconfig: false,
     treeshake: {
       moduleSideEffects: [
         { test: /@kubernetes[/]client-node|@platformatic[/]kafka[/]dist[/]registries/, sideEffects: false },
       ],
     },
-    // All modules are read at once: how long one takes says nothing.
+    // All modules are loaded concurrently, so their timings are meaningless.
     checks: { bundlerTimings: false, ineffectiveDynamicImport: false },
     plugins: [sources, temporalWorkerPaths(dist)],
   });

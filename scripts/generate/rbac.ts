@@ -1,24 +1,25 @@
 import type { AccessRole, KindDescriptor } from '../../api/core/kind-descriptor.js';
 
-/** Files of `deploy/rbac` with rules that are made from the kinds; everything else in them is written by hand. */
+/** The files in `deploy/rbac` that contain generated rules. The rest of each file is hand-written. */
 export const RBAC_FILES = ['bridge', 'users', 'worker'].map((name) => `deploy/rbac/${name}.yaml`);
 
 const BLOCK = /^( *)# kinds of (\w+), by `npm run generate`\n[^]*?^\1# end of kinds\n/gm;
 const WIDTH = 118;
 
 /**
- * The text of a file with the rules about our kinds brought up to date: they stand between two comments that name a role.
+ * Regenerates the RBAC rules for Drover's kinds in a file. Each generated block is enclosed by two marker comments, the
+ * first of which names a role.
  *
- * @throws Error where a block names no role
+ * @throws Error if no kind grants access to a block's role
  */
 export function withKindRules(text: string, kinds: readonly KindDescriptor[]): string {
   return text.replaceAll(BLOCK, (_, indent: string, role: string) => {
-    const rules = rulesOf(role as AccessRole, kinds);
-    if (rules.length === 0) throw new Error(`no kind says what role "${role}" may do`);
+    const rules = collectRules(role as AccessRole, kinds);
+    if (rules.length === 0) throw new Error(`no kind defines permissions for role "${role}"`);
     const lines = rules.flatMap(({ why, group, resources, verbs }) => [
-      ...(why === undefined ? [] : comment(why, WIDTH - indent.length)),
+      ...(why === undefined ? [] : wrapComment(why, WIDTH - indent.length)),
       `- apiGroups: [${group}]`,
-      ...list('resources', resources, WIDTH - indent.length),
+      ...formatList('resources', resources, WIDTH - indent.length),
       `  verbs: [${verbs.join(', ')}]`,
     ]);
     const block = [`# kinds of ${role}, by \`npm run generate\``, ...lines, '# end of kinds'];
@@ -26,8 +27,8 @@ export function withKindRules(text: string, kinds: readonly KindDescriptor[]): s
   });
 }
 
-/** A list in one line, or where that is too long one entry a line. */
-function list(name: string, entries: readonly string[], width: number): string[] {
+/** Formats a YAML list on one line, or with one entry per line if it is too long. */
+function formatList(name: string, entries: readonly string[], width: number): string[] {
   const line = `  ${name}: [${entries.join(', ')}]`;
   return line.length <= width ? [line] : [`  ${name}:`, ...entries.map((entry) => `    - ${entry}`)];
 }
@@ -39,12 +40,12 @@ interface Rule {
   verbs: readonly string[];
 }
 
-/** Rules that differ in nothing but the resource are one. */
-function rulesOf(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
+/** Lists a role's rules, merging those that differ only in the resource. */
+function collectRules(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
   const rules = new Map<string, Rule>();
   for (const { group, plural, access } of kinds) {
-    for (const { role: whose, verbs, part, why } of access) {
-      if (whose !== role) continue;
+    for (const { role: grantee, verbs, part, why } of access) {
+      if (grantee !== role) continue;
       const resource = part === undefined ? plural : `${plural}/${part}`;
       const key = [group, part, why, ...verbs].join(' ');
       const known = rules.get(key);
@@ -56,7 +57,7 @@ function rulesOf(role: AccessRole, kinds: readonly KindDescriptor[]): Rule[] {
   return [...rules.values()];
 }
 
-function comment(text: string, width: number): string[] {
+function wrapComment(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '#';
   for (const word of text.split(' ')) {

@@ -1,22 +1,22 @@
-/** Bills of materials in the format of CycloneDX. */
+/** Generates software bills of materials (SBOMs) in CycloneDX format. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { InstalledPackage } from './packages.js';
 import { shippedPackages } from './shipped.js';
 
-interface Bill {
+interface Sbom {
   components: { 'bom-ref': string; name: string; version: string; properties?: { name: string }[] }[];
   dependencies: { ref: string; dependsOn?: string[] }[];
   metadata: { component?: { 'bom-ref': string } };
 }
 
 /**
- * What npm says of the packages of a tree: those that are bundled are in no folder where a scanner of images would find
- * them.
+ * Generates an SBOM from npm's package data. Image scanners need it, because bundled packages have no directory that
+ * they could find.
  *
- * @param packages - those that are passed on; `all`: those of every program and library
+ * @param packages - the shipped packages, or `all` for those of every component and library
  */
-export async function billOfMaterials(
+export async function generateSbom(
   root: string,
   packages: readonly InstalledPackage[] | 'all',
 ): Promise<string> {
@@ -24,11 +24,11 @@ export async function billOfMaterials(
     cwd: root,
     maxBuffer: 64 * 1024 * 1024,
   });
-  const bill = JSON.parse(stdout) as Bill;
+  const sbom = JSON.parse(stdout) as Sbom;
   const shipped = packages === 'all' ? shippedPackages(root).all : packages;
   const kept = new Set(shipped.map(({ name, version }) => `${name}@${version}`));
-  // A name that npm gives to a package of another name is its own here.
-  const components = bill.components
+  // A package that is installed under an npm alias matches by either name.
+  const components = sbom.components
     .filter(({ 'bom-ref': ref, name, version }) => [ref, `${name}@${version}`].some((id) => kept.has(id)))
     // npm marks the bundled packages as optional and for development, which scanners would skip.
     .map(({ properties, ...component }) => ({
@@ -38,13 +38,13 @@ export async function billOfMaterials(
     }));
   const refs = new Set([
     ...components.map((one) => one['bom-ref']),
-    ...(bill.metadata.component === undefined ? [] : [bill.metadata.component['bom-ref']]),
+    ...(sbom.metadata.component === undefined ? [] : [sbom.metadata.component['bom-ref']]),
   ]);
-  const dependencies = bill.dependencies
+  const dependencies = sbom.dependencies
     .filter(({ ref }) => refs.has(ref))
     .map(({ ref, dependsOn = [] }) => ({ ref, dependsOn: dependsOn.filter((other) => refs.has(other)) }));
-  // npm calls the tree by the name of its folder.
-  const component = bill.metadata.component && { ...bill.metadata.component, name: 'drover' };
-  const metadata = { ...bill.metadata, ...(component !== undefined && { component }) };
-  return `${JSON.stringify({ ...bill, metadata, components, dependencies }, null, 2)}\n`;
+  // npm names the root component after its directory.
+  const component = sbom.metadata.component && { ...sbom.metadata.component, name: 'drover' };
+  const metadata = { ...sbom.metadata, ...(component !== undefined && { component }) };
+  return `${JSON.stringify({ ...sbom, metadata, components, dependencies }, null, 2)}\n`;
 }

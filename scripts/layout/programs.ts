@@ -1,51 +1,55 @@
-/** Lays out what a machine needs to run programs: their bundles, and of the packages what is outside of these. */
+/** Assembles what a machine needs to run Drover's components: their bundles and their external packages. */
 import { readFileSync } from 'node:fs';
 import { cp, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { PROGRAMS } from '../bundle/programs.js';
-import { billOfMaterials } from './materials.js';
-import { noticesOf } from './notices.js';
+import type { PROGRAM_ENTRIES } from '../bundle/programs.js';
+import { generateSbom } from './materials.js';
+import { renderThirdPartyNotices } from './notices.js';
 import { copyPackages, type InstalledPackage, type Platform } from './packages.js';
 import { shippedPackages } from './shipped.js';
 
-/** Name of a program: of its file in `dist/programs/`. */
-export type ProgramName = keyof typeof PROGRAMS;
+/** The name of a component's file in `dist/programs/`. */
+export type BundleName = keyof typeof PROGRAM_ENTRIES;
 
-/** Files beside the bundles that programs find from the root of their package. */
-const BESIDE = ['dist/runtime/source-maps.js', 'dist/runtime/encryption/failure-converter.js', 'LICENSE'];
-const OF_WORKER = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
+/** Files outside the bundles that the components load relative to the package root. */
+const RUNTIME_FILES = [
+  'dist/runtime/source-maps.js',
+  'dist/runtime/encryption/failure-converter.js',
+  'LICENSE',
+];
+const WORKER_FILES = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
 
 /**
- * Lays out programs of a built tree. Whoever unpacks the folder needs Node and nothing else.
+ * Copies components from a built tree into a directory that needs only Node to run.
  *
- * @param options.root the tree
- * @param options.also further files and folders, relative to the root
- * @returns all packages in it, bundled or beside
+ * @param options.root the built tree
+ * @param options.also additional files and directories, relative to the root
+ * @returns all included packages, bundled or external
  */
-export async function layOut(options: {
+export async function layOutDistribution(options: {
   root: string;
   to: string;
   platform: Platform;
-  programs: readonly ProgramName[];
+  programs: readonly BundleName[];
   also?: readonly string[];
 }): Promise<InstalledPackage[]> {
   const { root, to, platform, also = [] } = options;
   const programs = [...options.programs, 'workflow-thread' as const];
   const { beside, all } = shippedPackages(root, programs);
-  const files = [...BESIDE, ...(programs.includes('worker') ? OF_WORKER : []), ...also];
-  for (const file of [...files, ...(await filesOf(root, programs))]) {
+  const files = [...RUNTIME_FILES, ...(programs.includes('worker') ? WORKER_FILES : []), ...also];
+  for (const file of [...files, ...(await listBundleFiles(root, programs))]) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(join(root, file), join(to, file), { recursive: true });
   }
   await copyPackages(beside, { root, to, platform });
-  await writeFile(join(to, 'package.json'), manifestOf(root));
-  await writeFile(join(to, 'THIRD-PARTY-NOTICES.txt'), noticesOf(root, all));
-  await writeFile(join(to, 'sbom.cdx.json'), await billOfMaterials(root, all));
+  await writeFile(join(to, 'package.json'), renderPackageJson(root));
+  await writeFile(join(to, 'THIRD-PARTY-NOTICES.txt'), renderThirdPartyNotices(root, all));
+  await writeFile(join(to, 'sbom.cdx.json'), await generateSbom(root, all));
   return all;
 }
 
-/** Bundles with their parts. */
-async function filesOf(root: string, programs: readonly ProgramName[]): Promise<string[]> {
+/** Lists the files of the bundles, including their source maps and chunks. */
+async function listBundleFiles(root: string, programs: readonly BundleName[]): Promise<string[]> {
   const folder = join('dist', 'programs');
   const names = await readdir(join(root, folder));
   return programs.flatMap((name) =>
@@ -55,8 +59,8 @@ async function filesOf(root: string, programs: readonly ProgramName[]): Promise<
   );
 }
 
-/** What programs read of it: the version, and that files are modules. */
-function manifestOf(root: string): string {
+/** Returns a minimal package.json. The components need only the version and the module type. */
+function renderPackageJson(root: string): string {
   const { name, version, license, type } = JSON.parse(
     readFileSync(join(root, 'package.json'), 'utf8'),
   ) as Record<string, string>;

@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROGRAM_PACKAGES, type ProgramPackages } from '../bundle/programs.js';
-import { type InstalledPackage, withDependencies } from './packages.js';
+import { type InstalledPackage, resolveWithDependencies } from './packages.js';
 
 /**
- * The packages of some bundles of a built tree.
+ * Returns the packages that the given bundles of a built tree use.
  *
- * @param bundles names of programs and libraries; defaults to all of them
- * @returns `beside`: those that the bundles load from `node_modules`; `all`: those and the bundled ones
+ * @param bundles the names of components and libraries; defaults to all of them
+ * @returns `beside`, the packages that the bundles load from `node_modules`, and `all`, which adds the bundled ones
  */
 export function shippedPackages(
   root: string,
@@ -19,7 +19,7 @@ export function shippedPackages(
     ProgramPackages
   >;
   const used = (bundles ?? Object.keys(known)).flatMap((name) => known[name] ?? []);
-  const beside = withDependencies(root, [...new Set(used.flatMap(({ outside }) => outside))]);
+  const beside = resolveWithDependencies(root, [...new Set(used.flatMap(({ outside }) => outside))]);
   const all = [...beside, ...used.flatMap(({ inside }) => inside)];
   return { beside, all: [...new Map(all.map((one) => [`${one.name}@${one.version}`, one])).values()] };
 }

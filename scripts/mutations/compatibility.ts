@@ -1,10 +1,10 @@
-import type { Guard, Mutation } from './mutation.js';
+import type { MutationGuard, Mutation } from './mutation.js';
 
-const SURFACE: readonly Guard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
-const REPLAY: readonly Guard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
+const SURFACE: readonly MutationGuard[] = [{ kind: 'built', files: ['test/compat/surface.test.ts'] }];
+const REPLAY: readonly MutationGuard[] = [{ kind: 'built', files: ['test/compat/histories.test.ts'] }];
 
-/** Changes that would break the programs or the live runs of a release. */
-export const OF_COMPATIBILITY: readonly Mutation[] = [
+/** Changes that would break a release's clients or its runs in progress. */
+export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
   {
     name: 'renamed-flag',
     breaks: 'a released flag is renamed without an alias',
@@ -47,9 +47,9 @@ export const OF_COMPATIBILITY: readonly Mutation[] = [
     breaks: 'a flow schedules its observation before its task',
     edits: [
       {
-        file: 'workflows/task-flow/agenda.ts',
-        from: '...work(state, now), ...observation(state),',
-        to: '...observation(state), ...work(state, now),',
+        file: 'workflows/task-flow/scheduling.ts',
+        from: '...planWork(state, now),\n    ...planObservation(state),',
+        to: '...planObservation(state), ...planWork(state, now),',
       },
     ],
     guards: REPLAY,
@@ -61,8 +61,8 @@ export const OF_COMPATIBILITY: readonly Mutation[] = [
       { file: 'workflows/placement/retire.ts', from: '  await effects.release();\n', to: '' },
       {
         file: 'workflows/placement/retire.ts',
-        from: '    await clearUp(life, [a, b]);\n',
-        to: '    await effects.release();\n    await clearUp(life, [a, b]);\n',
+        from: 'await cleanUp(placement, [a, b]);',
+        to: '    await effects.release();\n    await cleanUp(placement, [a, b]);\n',
       },
     ],
     guards: REPLAY,
@@ -73,7 +73,7 @@ export const OF_COMPATIBILITY: readonly Mutation[] = [
     edits: [
       {
         file: 'workflows/migration/cleaning.ts',
-        from: '  const leftovers = await removeShared(run, deadline);\n',
+        from: 'const leftovers = await removeSharedObjects(run, deadline);',
         to: '',
       },
       {

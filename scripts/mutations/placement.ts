@@ -1,15 +1,14 @@
 import type { Mutation } from './mutation.js';
 
-/** Promises of placements. */
-export const OF_PLACEMENT: readonly Mutation[] = [
+export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
   {
     name: 'pl-token',
     breaks: 'a manifest is overwritten with an older token',
     edits: [
       {
         file: 'activities/placement/works.ts',
-        from: "> 0) return { kind: 'Superseded', token: there };\n  return undefined;",
-        to: "> 1e9) return { kind: 'Superseded', token: there };\n  return undefined;",
+        from: "> 0)\n    return { kind: 'Superseded', token: existingToken };\n  return undefined;",
+        to: "> 1e9) return { kind: 'Superseded', token: existingToken };\n  return undefined;",
       },
     ],
     guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'], titled: 'an old token' }],
@@ -20,15 +19,15 @@ export const OF_PLACEMENT: readonly Mutation[] = [
     edits: [
       {
         file: 'activities/placement/decision.ts',
-        from: 'compareTokens(current, token) > 0',
-        to: 'compareTokens(current, token) > 1e9',
+        from: 'compareFencingTokens(current, token) > 0',
+        to: 'compareFencingTokens(current, token) > 1e9',
       },
     ],
     guards: [{ kind: 'servers', files: ['test/placement/authority.test.ts'], titled: 'an old token' }],
   },
   {
     name: 'pl-fresh',
-    breaks: 'an old view is taken for a fresh answer',
+    breaks: 'a stale view is treated as fresh',
     edits: [
       {
         file: 'activities/placement/cluster-answer.ts',
@@ -44,7 +43,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
     edits: [
       {
         file: 'workflows/placement/checks.ts',
-        from: 'isOurs && isReady(answerOf(context.obs, target))',
+        from: 'isOurs && isVrgReady(clusterAnswerOf(context.obs, target))',
         to: 'isOurs',
       },
     ],
@@ -52,7 +51,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-flag',
-    breaks: 'the decision is cleared before home shows the flag of the final sync',
+    breaks: 'the decision is cleared before the primary cluster reports the final sync flag',
     edits: [
       { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsPrepared'", to: "proof: 'nothing'" },
       { file: 'workflows/placement/steps.ts', from: "    gate: 'bothStillThere',\n", to: '' },
@@ -61,7 +60,7 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-repromote',
-    breaks: 'a cluster is promoted before home is proven Secondary',
+    breaks: 'a cluster is promoted before the former primary is proven Secondary',
     edits: [
       { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsSecondary'", to: "proof: 'nothing'" },
     ],
@@ -69,9 +68,13 @@ export const OF_PLACEMENT: readonly Mutation[] = [
   },
   {
     name: 'pl-retained',
-    breaks: 'the retained decision goes although the target is not Ready now',
+    breaks: 'the retained decision is removed although the target is not currently Ready',
     edits: [
-      { file: 'workflows/placement/checks.ts', from: 'isReady(target) && isPrimary(target)', to: 'true' },
+      {
+        file: 'workflows/placement/checks.ts',
+        from: 'isVrgReady(target) && isVrgPrimary(target)',
+        to: 'true',
+      },
     ],
     guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
   },

@@ -1,17 +1,21 @@
-import type { ProgramName } from '../../runtime/program-metrics.js';
+import type { CoreComponentName } from '../../runtime/program-metrics.js';
 
-/** One metric. */
 export interface MetricRow {
   name: string;
   type: 'counter' | 'gauge' | 'histogram';
   labels: readonly string[];
   help: string;
-  /** Who exports it. */
-  programs: readonly ProgramName[];
-  /** It is there only after something of its kind has happened. */
+  /** The components that export the metric. */
+  programs: readonly CoreComponentName[];
+  /** The metric appears only after the first event that it counts. */
   isRare?: true;
 }
 
-/** Names under which the series of a metric are found. */
+/** A metric that is exported only if its system is enabled, possibly by a component outside the default installation. */
+export interface SystemMetricRow extends Omit<MetricRow, 'programs'> {
+  programs: readonly string[];
+}
+
+/** Returns the names of a metric's time series. */
 export const seriesOf = ({ name, type }: Pick<MetricRow, 'name' | 'type'>): string[] =>
   type === 'histogram' ? [`${name}_bucket`, `${name}_sum`, `${name}_count`] : [name];

@@ -1,24 +1,26 @@
-/** All metrics that the programs export and that people may build on, for the manual and for checks of what is built on them. */
+/** Collects the exported metrics, for the manual and for the tests of dashboards and alerts. */
 import { Registry } from 'prom-client';
-import { createMetrics } from '../../crd-bridge/core/metrics.js';
+import { createBridgeMetrics } from '../../crd-bridge/core/metrics.js';
+import { createPlacementMetrics } from '../../crd-bridge/placement/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
-import { createProgramMetrics } from '../../runtime/program-metrics.js';
-import type { ProgramName } from '../../runtime/program-metrics.js';
+import { createComponentMetrics } from '../../runtime/program-metrics.js';
+import type { CoreComponentName } from '../../runtime/program-metrics.js';
 import { createServerMetrics } from '../../components/terraform/server/metrics.js';
-import { PROCESS_METRICS, SDK_METRICS } from './foreign-metrics.js';
-import type { MetricRow } from './metric-row.js';
+import { PROCESS_METRICS, SDK_METRICS } from './third-party-metrics.js';
+import type { MetricRow, SystemMetricRow } from './metric-row.js';
 
-/** Metrics by who makes them. */
 export interface MetricTable {
-  /** Of Drover itself. */
+  /** The metrics of the bridge, the worker and the state server in a default installation. */
   own: MetricRow[];
-  /** Of Temporal's SDK in the worker. */
+  placement: SystemMetricRow[];
+  migration: SystemMetricRow[];
+  /** Metrics of the Temporal SDK in the worker. */
   sdk: MetricRow[];
-  /** Of Node and the process, as far as dashboards and alerts use them. */
+  /** The Node.js and process metrics that dashboards and alerts use. */
   process: MetricRow[];
 }
 
-/** What prom-client keeps of a metric beside what it types. */
+/** The fields of a registered prom-client metric, including those that its typings omit. */
 interface Registered {
   name: string;
   help: string;
@@ -26,35 +28,49 @@ interface Registered {
   labelNames: readonly string[];
 }
 
-/** Reads the table from the code that makes the metrics. */
-export function metricTable(): MetricTable {
+/** The gateway registers this in its entry point, which cannot be imported. A test compares the row with that source. */
+const GATEWAY_EVENTS: SystemMetricRow = {
+  name: 'drover_gateway_events_total',
+  type: 'counter',
+  labels: ['fate'],
+  help: 'Number of events, by outcome.',
+  programs: ['gateway'],
+};
+
+/** Builds the table by registering each component's metrics. */
+export function collectMetrics(): MetricTable {
   const all = new Set(
     registryOf('server')
       .getMetricsAsArray()
       .map(({ name }) => name),
   );
-  const shared = rowsOf(registryOf('bridge'), ['bridge', 'worker']).map((row) =>
+  const shared = listMetrics(registryOf('bridge'), ['bridge', 'worker']).map((row) =>
     all.has(row.name) ? { ...row, programs: [...row.programs, 'server' as const] } : row,
   );
   const bridge = new Registry();
-  createMetrics(bridge);
+  createBridgeMetrics(bridge);
   createPlanMetrics(bridge);
   const server = new Registry();
   createServerMetrics(server);
+  const placement = new Registry();
+  // The caches are only read during a scrape.
+  createPlacementMetrics(placement, {} as Parameters<typeof createPlacementMetrics>[1]);
   return {
-    own: [...shared, ...rowsOf(bridge, ['bridge']), ...rowsOf(server, ['server'])],
+    own: [...shared, ...listMetrics(bridge, ['bridge']), ...listMetrics(server, ['server'])],
+    placement: listMetrics(placement, ['bridge']),
+    migration: [GATEWAY_EVENTS],
     sdk: SDK_METRICS,
     process: PROCESS_METRICS,
   };
 }
 
-const registryOf = (program: ProgramName): Registry =>
-  createProgramMetrics({ program, isReady: () => true }).registry;
+const registryOf = (program: CoreComponentName): Registry =>
+  createComponentMetrics({ program, isReady: () => true }).registry;
 
-function rowsOf(registry: Registry, programs: readonly ProgramName[]): MetricRow[] {
+function listMetrics(registry: Registry, programs: readonly CoreComponentName[]): MetricRow[] {
   const metrics = registry.getMetricsAsArray() as unknown as Registered[];
   return metrics
-    .filter(({ name }) => name.startsWith('drover_'))
+    .filter(({ name }) => /^(drover|ramen)_/.test(name))
     .map((metric) => {
       const { name, help, labelNames } = metric;
       return { name, type: typeOf(metric), labels: labelNames, help, programs };

@@ -1,34 +1,38 @@
-/** What comments and pages cite: ids of rules, and pages of the manual with their headings. */
+/** Checks that the rule IDs, pages and headings cited in source files and pages exist. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repositoryFiles } from './files.js';
+import { listRepositoryFiles } from './files.js';
 
-/** Kinds of files whose text may cite something. */
-const CITING = ['.ts', '.js', '.md', '.yaml', '.sh'];
-/** What is recorded or copied is not ours to word. */
-const NOT_OURS = [/^test\/compat\/releases\//, /^test\/samples\//, /^deploy\/crds\//];
+/** The extensions of files that may contain citations. */
+const CITING_EXTENSIONS = ['.ts', '.js', '.md', '.yaml', '.sh'];
+/** Recorded, copied and generated files, and the text of released messages, which are not checked. */
+const EXCLUDED = [
+  /^test\/compat\/releases\//,
+  /^test\/samples\//,
+  /^deploy\/crds\//,
+  /^workflows\/placement\/(reworded|upgrade)-messages/,
+];
 
-/** A page of Markdown as citations see it. */
-export interface Page {
+export interface TextFile {
   path: string;
   text: string;
 }
 
-/** Files of the repository that may cite something. */
-export function citingFiles(root: string): Page[] {
-  return repositoryFiles(root)
-    .filter((path) => CITING.some((end) => path.endsWith(end)))
-    .filter((path) => !NOT_OURS.some((pattern) => pattern.test(path)))
+export function readCitingFiles(root: string): TextFile[] {
+  return listRepositoryFiles(root)
+    .filter((path) => CITING_EXTENSIONS.some((end) => path.endsWith(end)))
+    .filter((path) => !EXCLUDED.some((pattern) => pattern.test(path)))
     .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
 }
 
 /**
- * What files cite that is not there, as `<file>: <citation>`: a rule `S3.4`, `T9.2` or `SEC5`; in code also a page such as
- * `docs/operate/security.md#seals`. A section sign is a citation of something that is not in the repository.
+ * Lists broken citations as `<file>: <citation>`. A citation is a rule ID such as `S3.4`, `T9.2` or `SEC5`, or, in
+ * code, a page such as `docs/operate/security.md#seals`. A section sign in code is always reported, because it cites a
+ * document outside the repository.
  *
- * @param ids of all rules
+ * @param ids the IDs of all rules
  */
-export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>): string[] {
+export function findBrokenCitations(files: readonly TextFile[], ids: ReadonlySet<string>): string[] {
   const headings = new Map(
     files.filter(({ path }) => path.endsWith('.md')).map(({ path, text }) => [path, anchorsOf(text)]),
   );
@@ -37,26 +41,26 @@ export function brokenCitations(files: readonly Page[], ids: ReadonlySet<string>
       .map(([id]) => id)
       .filter((id) => !ids.has(id));
     const isPage = path.endsWith('.md');
-    // Links of pages are checked with the pages.
+    // scripts/pages.test.ts checks the links in Markdown pages.
     const pages = isPage
       ? []
       : [...text.matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([cited]) => cited);
-    const lost = pages.filter((cited) => {
+    const missing = pages.filter((cited) => {
       const [page = '', anchor] = cited.split('#');
       const known = headings.get(page);
       return known === undefined || (anchor !== undefined && !known.has(anchor));
     });
     const signs = isPage ? [] : [...text.matchAll(/\u00a7\w*/g)].map(([sign]) => sign);
-    return [...new Set([...rules, ...lost, ...signs])].map((cited) => `${path}: ${cited}`);
+    return [...new Set([...rules, ...missing, ...signs])].map((cited) => `${path}: ${cited}`);
   });
 }
 
-/** The names that headings of a page can be led to by. */
+/** Returns the anchors of a page's headings. */
 export function anchorsOf(page: string): Set<string> {
   return new Set([...page.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => anchorOf(heading)));
 }
 
-/** What a link to a heading has behind its `#`. */
+/** Converts a heading to its anchor, as GitHub does. */
 export const anchorOf = (heading: string): string =>
   heading
     .toLowerCase()

@@ -1,23 +1,21 @@
-import { idsOfTitle } from './rules.js';
-import type { Rule } from './rules.js';
+import { findRuleIdsInTitle } from './rules.js';
+import type { ContractRule } from './rules.js';
 
-/** Where the table is kept. */
 export const RULE_TABLE = 'test/contract/README.md';
 
-/** One word explains nothing. */
+/** The minimum length of an "Untestable" reason, which rules out one-word reasons. */
 const MIN_REASON_LENGTH = 10;
 
-/** What tests run against that is real, by the beginnings of their paths. */
+/** The real servers that tests run against, by path prefix. The first match applies. */
 const SERVERS: Record<string, string> = {
   'test/actions/': 'API server, Temporal',
   'test/admission/': 'API server',
   'test/permissions/': 'API server, Temporal',
-  'test/big/': 'API server, Temporal, every night',
+  'test/big/': 'API server, Temporal, nightly',
   'test/bridge/': 'API server, Temporal',
   'test/clusternet/': 'API servers of parent and children',
   'test/contract/': 'API server, Temporal',
   'test/e2e/': 'API server, Temporal',
-  'test/field/': 'API server, Temporal',
   'test/local/': 'API server, Temporal',
   'test/observability/': 'API server, Temporal',
   'test/security/canary': 'API server, Temporal',
@@ -33,23 +31,23 @@ const SERVERS: Record<string, string> = {
 };
 
 /**
- * Tests of each rule, by its id: those that carry it in their title or in that of a `describe` around them.
+ * Groups tests by the rule IDs in their own title or in that of an enclosing `describe`.
  *
- * @param titles of all tests, as `<file> > <describe> > <title>`
+ * @param titles all test titles, as `<file> > <describe> > <title>`
  */
 export function testsByRule(titles: ReadonlySet<string>): Map<string, string[]> {
   const tests = new Map<string, string[]>();
   for (const title of titles) {
-    for (const id of new Set(idsOfTitle(title))) tests.set(id, [...(tests.get(id) ?? []), title]);
+    for (const id of new Set(findRuleIdsInTitle(title))) tests.set(id, [...(tests.get(id) ?? []), title]);
   }
   return tests;
 }
 
 /**
- * What is wrong between pages and titles: a title or a rule that names a rule that there is not, a rule that stands
- * twice, and one that no test shows and that does not say why none can.
+ * Reports references to unknown rules, duplicate rules, and rules that have neither a test nor a reason for having
+ * none.
  */
-export function ruleFaults(rules: readonly Rule[], titles: ReadonlySet<string>): string[] {
+export function findRuleProblems(rules: readonly ContractRule[], titles: ReadonlySet<string>): string[] {
   const tests = testsByRule(titles);
   const known = new Set(rules.map(({ id }) => id));
   const unknown = [...tests].filter(([id]) => !known.has(id));
@@ -57,52 +55,54 @@ export function ruleFaults(rules: readonly Rule[], titles: ReadonlySet<string>):
     ...unknown.flatMap(([id, list]) => list.map((title) => `${title}: there is no rule ${id}`)),
     ...rules
       .filter((rule, index) => rules.findIndex(({ id }) => id === rule.id) !== index)
-      .map(({ id }) => `${id}: stands twice`),
-    ...rules.flatMap((rule) => faultsOf(rule, known, tests.has(rule.id))),
+      .map(({ id }) => `${id}: is defined twice`),
+    ...rules.flatMap((rule) => findProblemsOfRule(rule, known, tests.has(rule.id))),
   ];
 }
 
-function faultsOf(rule: Rule, known: ReadonlySet<string>, isTested: boolean): string[] {
-  const { id, keptBy, untestable } = rule;
-  const lost = keptBy.filter((other) => !known.has(other)).map((other) => `${id}: there is no rule ${other}`);
+function findProblemsOfRule(rule: ContractRule, known: ReadonlySet<string>, isTested: boolean): string[] {
+  const { id, coveredBy, untestable } = rule;
+  const problems = coveredBy
+    .filter((other) => !known.has(other))
+    .map((other) => `${id}: there is no rule ${other}`);
   if (untestable !== undefined) {
     const isReason = untestable.trim().length >= MIN_REASON_LENGTH;
-    if (!isReason) lost.push(`${id}: "${untestable}" is no reason; say what is missing and why`);
-    if (isTested) lost.push(`${id}: has a test, and the page says that it can have none`);
-  } else if (!isTested && keptBy.length === 0) {
-    lost.push(`${id}: no title of a test has it, and the page does not say why it cannot be tested`);
+    if (!isReason)
+      problems.push(`${id}: "${untestable}" is too short; explain why the rule cannot be tested`);
+    if (isTested) problems.push(`${id}: is marked Untestable but has a test`);
+  } else if (!isTested && coveredBy.length === 0) {
+    problems.push(`${id}: no test title contains this ID; add a test or mark the rule Untestable`);
   }
-  return lost;
+  return problems;
 }
 
 /**
- * The table of rules and their tests, as Markdown.
+ * Renders the table of rules and their tests as Markdown.
  *
- * @throws Error when pages and titles do not agree, with all that is wrong
+ * @throws Error listing every mismatch between the rules and the test titles
  */
-export function ruleTable(rules: readonly Rule[], titles: ReadonlySet<string>): string {
-  const faults = ruleFaults(rules, titles);
-  if (faults.length > 0) throw new Error(`rules and titles of tests do not agree:\n  ${faults.join('\n  ')}`);
+export function renderRuleTable(rules: readonly ContractRule[], titles: ReadonlySet<string>): string {
+  const problems = findRuleProblems(rules, titles);
+  if (problems.length > 0)
+    throw new Error(`the contract rules and the test titles do not match:\n  ${problems.join('\n  ')}`);
   const tests = testsByRule(titles);
-  const testsOf = ({ id }: Rule): string[] => tests.get(id) ?? [];
-  const shown = rules.filter((rule) => testsOf(rule).length > 0);
-  const real = shown.filter((rule) => testsOf(rule).some((test) => serversOf(test) !== ''));
-  const kept = rules.filter((rule) => testsOf(rule).length === 0 && rule.keptBy.length > 0);
+  const testsOf = ({ id }: ContractRule): string[] => tests.get(id) ?? [];
+  const tested = rules.filter((rule) => testsOf(rule).length > 0);
+  const real = tested.filter((rule) => testsOf(rule).some((test) => serversOf(test) !== ''));
+  const covered = rules.filter((rule) => testsOf(rule).length === 0 && rule.coveredBy.length > 0);
   const untestable = rules.filter((rule) => rule.untestable !== undefined);
   const lines = [
-    '<!-- Generated by `npm run generate` from docs/dev/contracts/plans.md, docs/operate/security.md, docs/dev/contracts/terraform.md, docs/dev/contracts/placement.md and the titles of tests. Do not edit. -->',
+    '<!-- Generated by `npm run generate` from docs/dev/contracts, docs/dev/threat-model.md and the test titles. Do not edit. -->',
     '',
     '# Rules and their tests',
     '',
-    'For whoever changes a rule: the tests that show it. The rules are in [docs/dev/contracts/plans.md](../../docs/dev/contracts/plans.md),',
-    '[docs/dev/contracts/task-flow.md](../../docs/dev/contracts/task-flow.md),',
-    '[docs/operate/security.md](../../docs/operate/security.md), [docs/dev/contracts/terraform.md](../../docs/dev/contracts/terraform.md) and',
-    '[docs/dev/contracts/placement.md](../../docs/dev/contracts/placement.md). A test belongs to a rule if its title has the id, such as `[S5.3]`. Tests that run at',
-    'night only are marked.',
+    'This page lists the tests of each rule in the [contracts](../../docs/dev/contracts/README.md) and the',
+    "[threat model](../../docs/dev/threat-model.md). A test belongs to a rule if its title contains the rule's ID, such as `[S5.3]`.",
+    'Tests that only run nightly are marked.',
     '',
-    `${rules.length} rules: ${shown.length} are shown by tests of their own, ${real.length} of these on real servers; ${kept.length} are kept by other rules;`,
+    `${rules.length} rules: ${tested.length} have their own tests, ${real.length} of them on real servers; ${covered.length} are covered by other rules;`,
     untestable.length === 0
-      ? 'none is without a test.'
+      ? 'none is untested.'
       : `**${untestable.length} cannot be tested**: ${untestable.map(({ id }) => id).join(', ')}.`,
     '',
   ];
@@ -110,27 +110,27 @@ export function ruleTable(rules: readonly Rule[], titles: ReadonlySet<string>): 
   for (const rule of rules) {
     if (rule.section !== section) {
       section = rule.section;
-      lines.push('', `## ${section}`, '', '| Rule | | Shown by | On |', '| --- | --- | --- | --- |');
+      lines.push('', `## ${section}`, '', '| Rule | Name | Tests | Servers |', '| --- | --- | --- | --- |');
     }
-    lines.push(row(rule, testsOf(rule)));
+    lines.push(renderRow(rule, testsOf(rule)));
   }
   return `${lines.join('\n').replaceAll('\n\n\n', '\n\n').trimEnd()}\n`;
 }
 
-function row({ id, name, keptBy, untestable }: Rule, tests: readonly string[]): string {
-  const shown = tests.map((test) => {
+function renderRow({ id, name, coveredBy, untestable }: ContractRule, tests: readonly string[]): string {
+  const tested = tests.map((test) => {
     const [file = '', ...title] = test.split(' > ');
-    return `[${cell(withoutIds(title.join(' › ')))}](../../${file})`;
+    return `[${escapeCell(withoutIds(title.join(' › ')))}](../../${file})`;
   });
-  if (untestable !== undefined) shown.push(`**cannot be tested**: ${cell(untestable)}`);
-  else if (tests.length === 0) shown.push(`by ${keptBy.join(', ')}`);
+  if (untestable !== undefined) tested.push(`**cannot be tested**: ${escapeCell(untestable)}`);
+  else if (tests.length === 0) tested.push(`covered by ${coveredBy.join(', ')}`);
   const servers = [...new Set(tests.map(serversOf))].filter((one) => one !== '').join('; ');
   const where = tests.length > 0 && servers === '' ? 'no server' : servers;
-  return `| ${id} | ${cell(name)} | ${shown.join('<br>')} | ${where} |`;
+  return `| ${id} | ${escapeCell(name)} | ${tested.join('<br>')} | ${where} |`;
 }
 
 const serversOf = (test: string): string =>
-  Object.entries(SERVERS).find(([beginning]) => test.startsWith(beginning))?.[1] ?? '';
+  Object.entries(SERVERS).find(([prefix]) => test.startsWith(prefix))?.[1] ?? '';
 
 const withoutIds = (title: string): string =>
   title
@@ -138,7 +138,7 @@ const withoutIds = (title: string): string =>
     .replaceAll('› › ', '› ')
     .trim();
 
-const cell = (text: string): string =>
+const escapeCell = (text: string): string =>
   text
     .replaceAll('\\', '\\\\')
     .replaceAll('|', '\\|')

@@ -1,61 +1,49 @@
-/** The rules of the contract, as the pages state them. */
-import { readFileSync } from 'node:fs';
+/** Parses the rules in the contract pages and the threat model. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Where the rules are written, relative to the repository. */
-export const RULE_PAGES = {
-  semantics: 'docs/dev/contracts/plans.md',
-  security: 'docs/operate/security.md',
-  taskFlow: 'docs/dev/contracts/task-flow.md',
-  terraform: 'docs/dev/contracts/terraform.md',
-  placement: 'docs/dev/contracts/placement.md',
-  migration: 'docs/dev/contracts/hub-migration.md',
-} as const;
+const CONTRACTS = 'docs/dev/contracts';
+export const THREAT_MODEL_PAGE = 'docs/dev/threat-model.md';
 
-/** A rule of the contract. */
-export interface Rule {
-  /** Such as `S3.4`; never means anything else, and never comes again. */
+export interface ContractRule {
+  /** For example `S3.4`. IDs are never reused. */
   id: string;
-  /** What it is called. */
   name: string;
-  /** Heading of the part of the page that it stands in, with those above it. */
+  /** The headings above the rule, outermost first. */
   section: string;
-  /** Rules that keep this one: a test of any of them shows it. */
-  keptBy: readonly string[];
-  /** Why no test can show it; absent: a test must. */
+  /** Other rules whose tests cover this rule. */
+  coveredBy: readonly string[];
+  /** Why the rule cannot be tested. If absent, the rule needs a test. */
   untestable?: string;
 }
 
-/** All rules, in the order of the pages. */
-export function readRules(root: string): Rule[] {
+/** Reads all rules in page order. */
+export function readRules(root: string): ContractRule[] {
   const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+  const readContract = (system: string): ContractRule[] =>
+    readdirSync(join(root, CONTRACTS, system))
+      .filter((name) => name.endsWith('.md'))
+      .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+      .flatMap((name) => parseRules(read(join(CONTRACTS, system, name))));
   return [
-    ...rulesOf(read(RULE_PAGES.semantics)),
-    ...threatsOf(read(RULE_PAGES.security)),
-    ...under('Task flows', rulesOf(read(RULE_PAGES.taskFlow))),
-    ...under('Terraform', rulesOf(read(RULE_PAGES.terraform))),
-    ...under('Placement', rulesOf(read(RULE_PAGES.placement))),
-    ...under('Migration', rulesOf(read(RULE_PAGES.migration))),
+    ...readContract('plans'),
+    ...parseThreats(read(THREAT_MODEL_PAGE)),
+    ...prefixSections('Task flows', readContract('task-flow')),
+    ...prefixSections('Terraform', readContract('terraform')),
+    ...prefixSections('Placement', readContract('placement')),
+    ...prefixSections('Migration', readContract('hub-migration')),
   ];
 }
 
-const under = (system: string, rules: readonly Rule[]): Rule[] =>
+const prefixSections = (system: string, rules: readonly ContractRule[]): ContractRule[] =>
   rules.map((rule) => ({ ...rule, section: `${system}: ${rule.section}` }));
 
-/** Ids that pages say are not built yet: code may name what it waits for. */
-export function comingRules(root: string): string[] {
-  return [RULE_PAGES.terraform, RULE_PAGES.placement].flatMap((path) => {
-    const page = readFileSync(join(root, path), 'utf8');
-    return idsIn(/^Not built yet[^]*?$(?=\n\n)/m.exec(page)?.[0] ?? '');
-  });
-}
-
 /**
- * Rules as a page lists them: `- **S3.4 Name.** Text`. At the end of the text stand, if need be, the rules that keep it
- * (`→ S1.2, S4.8`), or why it has no test (`_Untestable: reason._`).
+ * Parses rules of the form `- **S3.4 Name.** Text`. The text may end with the rules that cover this one (`→ S1.2,
+ * S4.8`) or the reason that it has no test (`_Untestable: reason._`).
  */
-export function rulesOf(page: string): Rule[] {
-  const rules: Rule[] = [];
+export function parseRules(page: string): ContractRule[] {
+  const rules: ContractRule[] = [];
   const headings: string[] = [];
   for (const block of page.split(/\n(?=#|- |\n)/)) {
     const heading = /^(##+) (.+)$/m.exec(block);
@@ -71,26 +59,26 @@ export function rulesOf(page: string): Rule[] {
       id,
       name,
       section: headings.join(': '),
-      keptBy: idsIn(text.split('→')[1] ?? ''),
+      coveredBy: findRuleIds(text.split('→')[1] ?? ''),
       ...(untestable !== undefined && { untestable }),
     });
   }
   return rules;
 }
 
-/** The threats of the security page, which are rows of a table: `| 5 | threat | answer | tests |`. */
-export function threatsOf(page: string): Rule[] {
+/** Parses the table rows of the threat model: `| 5 | threat | mitigation | tests |`. */
+export function parseThreats(page: string): ContractRule[] {
   return [...page.matchAll(/^\| (\d+) +\| ([^|]+?) +\|/gm)].map(([, number = '', name = '']) => ({
     id: `SEC${number}`,
     name,
     section: 'Security',
-    keptBy: [],
+    coveredBy: [],
   }));
 }
 
-/** Ids of rules in a text. */
-export const idsIn = (text: string): string[] => text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
+export const findRuleIds = (text: string): string[] =>
+  text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
-/** Ids of rules that a title carries in brackets. */
-export const idsOfTitle = (title: string): string[] =>
+/** Returns the rule IDs that a test title contains in square brackets. */
+export const findRuleIdsInTitle = (title: string): string[] =>
   [...title.matchAll(/\[([FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import MiniSearch from 'minisearch';
 import { describe, expect, it } from 'vitest';
-import { faultsOf } from './check.js';
-import { siteLink } from './markdown.js';
-import { findPlaces, pagesBelow, titleOf } from './places.js';
-import type { Places } from './places.js';
-import { INDEX_PAGE, readIndex, unlisted } from './reader-index.js';
-import { readSearchOptions, searchIndex, sectionsOf } from './search-index.js';
-import type { Section } from './search-index.js';
+import { findBrokenSiteLinks } from './check.js';
+import { toSiteLink } from './markdown.js';
+import { findSiteEntries, listMarkdownPages, readPageTitle } from './entries.js';
+import type { SiteEntries } from './entries.js';
+import { INDEX_PAGE, parseManualIndex, findUnlistedPages } from './manual-index.js';
+import { readSearchOptions, buildSearchIndex, splitIntoSections } from './search-index.js';
+import type { SearchSection } from './search-index.js';
 
 const page = (main: string, head = ''): string =>
   `<html><head>${head}</head><main id="content">${main}</main></html>`;
@@ -15,24 +15,34 @@ const page = (main: string, head = ''): string =>
 describe('the index of the manual', () => {
   const text = readFileSync(INDEX_PAGE, 'utf8');
 
-  it('lists every page, for seven kinds of readers', () => {
-    expect(unlisted(text, pagesBelow('.', 'docs'))).toEqual([]);
-    expect(readIndex(text).map(({ title }) => title)).toEqual([
-      ...['First hour', 'Writing plans', 'Operating', 'Writing operators', 'Securing', 'Migrating', 'Inside'],
+  it('lists every page, grouped by task', () => {
+    expect(findUnlistedPages(text, listMarkdownPages('.', 'docs'))).toEqual([]);
+    expect(parseManualIndex(text).map(({ title }) => title)).toEqual([
+      'Get started',
+      'DR plans',
+      'Install and operate',
+      'Security',
+      'Terraform runs',
+      'Placement',
+      'Hub migration',
+      'Operator kit',
+      'Reference',
+      'Development',
+      'Contracts',
     ]);
   });
 
-  it('misses a page that nothing leads to', () => {
+  it('reports a page that is not listed', () => {
     const at = (name: string): string => `docs/${name}`;
     const pages = ['a.md', 'b.md', 'adr/1.md'].map(at);
-    expect(unlisted('# Index\n\n[a](a.md)\n[all](adr)\n', pages)).toEqual([at('b.md')]);
+    expect(findUnlistedPages('# Index\n\n[a](a.md)\n[all](adr)\n', pages)).toEqual([at('b.md')]);
   });
 });
 
-describe('places of the site', () => {
-  const places = findPlaces('.');
+describe('site entries', () => {
+  const places = findSiteEntries('.');
 
-  it('has pages, what they lead to, and folders with their files', () => {
+  it('include pages, the files they link to, and the contents of linked folders', () => {
     expect(places.get('README.md')).toMatchObject({ kind: 'page', output: 'index.html' });
     expect(places.get('docs/start/cli.md')).toMatchObject({ kind: 'page', output: 'docs/start/cli.html' });
     expect(places.get('deploy/rbac/users.yaml')).toMatchObject({ output: 'deploy/rbac/users.yaml.html' });
@@ -40,23 +50,25 @@ describe('places of the site', () => {
     expect(places.get('examples/minimal/plan.yaml')).toMatchObject({ kind: 'listing' });
     const text = JSON.stringify(places.get('docs/dev/adr'));
     expect(text).toContain('0001-child-workflow-per-stage.md');
-    expect(titleOf('<!-- a -->\n\n# What `drover` [does](x.md)\n')).toBe('What drover does');
+    expect(readPageTitle('<!-- a -->\n\n# What `drover` [does](x.md)\n')).toBe('What drover does');
   });
 
-  it('are led to from each page by relative links with their anchors', () => {
+  it('are linked with relative paths that keep their anchors', () => {
     const at = { source: 'docs/zh/README.md', output: 'docs/zh/index.html' };
-    expect(siteLink(at, '../start/cli.md#output-and-exit-codes', places)).toBe(
+    expect(toSiteLink(at, '../start/cli.md#output-and-exit-codes', places)).toBe(
       '../start/cli.html#output-and-exit-codes',
     );
-    expect(siteLink(at, '../../README.md', places)).toBe('../../index.html');
-    expect(siteLink(at, '#here', places)).toBe('#here');
-    expect(siteLink(at, 'https://temporal.io', places)).toBe('https://temporal.io');
-    expect(() => siteLink(at, '../gone.md', new Map() as Places)).toThrow('docs/zh/README.md: ../gone.md');
+    expect(toSiteLink(at, '../../README.md', places)).toBe('../../index.html');
+    expect(toSiteLink(at, '#here', places)).toBe('#here');
+    expect(toSiteLink(at, 'https://temporal.io', places)).toBe('https://temporal.io');
+    expect(() => toSiteLink(at, '../gone.md', new Map() as SiteEntries)).toThrow(
+      'docs/zh/README.md: ../gone.md',
+    );
   });
 });
 
-describe('faultsOf', () => {
-  it('tells of links and anchors that lead nowhere, and of what would be loaded from elsewhere', () => {
+describe('link check', () => {
+  it('reports broken links, broken anchors and external resources', () => {
     const files = new Map([
       [
         'index.html',
@@ -72,7 +84,7 @@ describe('faultsOf', () => {
         page('<img src="https://elsewhere/p.png"><a href="/index.html">e</a><a href="javascript:f()">g</a>'),
       ],
     ]);
-    expect(faultsOf(files)).toEqual([
+    expect(findBrokenSiteLinks(files)).toEqual([
       'docs/a.html: #gone',
       'docs/a.html: b.html',
       'bad.html: https://elsewhere/p.png',
@@ -88,9 +100,9 @@ describe('search', () => {
       '<h2 id="names">DROVER_MAX_WAITS</h2><table><tr><td>one</td><td>two</td></tr></table>' +
       '<h2 id="zh">撤销</h2><p>撤销按相反的顺序进行。</p>',
   );
-  const sections = sectionsOf('docs/a.html', html);
+  const sections = splitIntoSections('docs/a.html', html);
 
-  it('takes a page apart at its headings', () => {
+  it('splits a page at its headings', () => {
     expect(sections.map(({ id, heading, text }) => [id, heading, text])).toEqual([
       ['docs/a.html#runs', 'How runs end', 'A run is reverted & gone.'],
       ['docs/a.html#names', 'DROVER_MAX_WAITS', 'one two'],
@@ -99,14 +111,14 @@ describe('search', () => {
     expect(sections.every(({ title }) => title === 'How runs end')).toBe(true);
   });
 
-  it('finds words, their beginnings, names with underscores, and Chinese', () => {
+  it('finds words, prefixes, names with underscores, and Chinese', () => {
     const options = readSearchOptions('scripts/site/theme/search-options.js');
-    const script = searchIndex(sections, options);
-    const index = MiniSearch.loadJSON<Section>(
+    const script = buildSearchIndex(sections, options);
+    const index = MiniSearch.loadJSON<SearchSection>(
       script.slice(script.indexOf('{'), script.lastIndexOf('}') + 1),
       options,
     );
-    const found = (question: string) => index.search(question).map(({ id }) => (id as string).split('#')[1]);
+    const found = (query: string) => index.search(query).map(({ id }) => (id as string).split('#')[1]);
     expect(found('reverted gone')).toEqual(['runs']);
     expect(found('rever')).toEqual(['runs']);
     expect(found('drover_max_waits')).toEqual(['names']);

@@ -1,18 +1,22 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** For what takes seconds on an idle machine. */
-const patienceMs = (): number => Number(process.env.DROVER_TEST_PATIENCE ?? 400) * 1000;
+/** A generous timeout for conditions that take seconds on an idle machine. */
+const timeoutMs = (): number => Number(process.env.DROVER_TEST_PATIENCE ?? 400) * 1000;
 
-/** Asks until the answer is neither false nor undefined. @param what is waited for, for the error */
+/**
+ * Polls until the result is neither false nor undefined.
+ * @param what describes the condition, for the timeout error
+ */
 export async function eventually<T>(
   what: string | (() => string),
-  ask: () => T | false | undefined | Promise<T | false | undefined>,
+  poll: () => T | false | undefined | Promise<T | false | undefined>,
 ): Promise<T> {
-  const end = Date.now() + patienceMs();
+  const end = Date.now() + timeoutMs();
   for (let pause = 20; ; pause = Math.min(pause * 1.1, 400)) {
-    const answer = await ask();
-    if (answer !== false && answer !== undefined) return answer;
-    if (Date.now() > end) throw new Error(`waited in vain for ${typeof what === 'string' ? what : what()}`);
+    const result = await poll();
+    if (result !== false && result !== undefined) return result;
+    if (Date.now() > end)
+      throw new Error(`timed out waiting for ${typeof what === 'string' ? what : what()}`);
     await sleep(pause);
   }
 }

@@ -1,15 +1,15 @@
-/** Clusters, tenants and operations on a stand. */
+/** Helpers for clusters, tenants and operations in a test environment. */
 import { Secret } from '../../api/task-flow/built-in.js';
 import type { SpecOf } from '../../api/task-flow/kind.js';
 import type { FaultOptions } from '../../local/oceanbase/faults.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import { eventually } from './eventually.js';
-import type { Space } from './space.js';
+import type { OperatorTestNamespace } from './test-namespace.js';
 
 export const PASSWORD = 'a-password-that-is-shown-nowhere';
 
-/** Zones `zone1`, `zone2` and so on, with so many servers each. */
+/** Zones `zone1`, `zone2` and so on, with the given number of servers each. */
 export const topologyOf = (...replicas: number[]): { zone: string; replica: number }[] =>
   replicas.map((replica, index) => ({ zone: `zone${index + 1}`, replica }));
 
@@ -43,60 +43,75 @@ export const tenantSpec = (name: string, obcluster: string, more: object = {}): 
 });
 
 export async function createCluster(
-  space: Space,
+  testNamespace: OperatorTestNamespace,
   name: string,
   { replicas = [1], mode = '' } = {},
 ): Promise<void> {
-  await space.create(Secret, 'root', { stringData: { password: PASSWORD } });
-  await space.create(OBCluster, name, {
+  await testNamespace.create(Secret, 'root', { stringData: { password: PASSWORD } });
+  await testNamespace.create(OBCluster, name, {
     metadata: { annotations: mode === '' ? {} : { [`${OBCluster.group}/mode`]: mode } },
     spec: clusterSpec(name, replicas),
   });
 }
 
-/** A primary `<name>p` in cluster `east` and its standby `<name>s` in `west`, both ready. @returns the spec of their switchover */
-export async function createPair(
-  space: Space,
+/**
+ * Creates a primary `<name>p` in cluster `east` and its standby `<name>s` in `west`, and waits until both are ready.
+ * @returns the spec for their switchover
+ */
+export async function createTenantPair(
+  testNamespace: OperatorTestNamespace,
   name: string,
 ): Promise<{ primaryTenant: string; standbyTenant: string }> {
   const [primaryTenant, standbyTenant] = [`${name}p`, `${name}s`];
-  await space.create(OBTenant, primaryTenant, { spec: tenantSpec(primaryTenant, 'east') });
-  await space.create(OBTenant, standbyTenant, {
+  await testNamespace.create(OBTenant, primaryTenant, { spec: tenantSpec(primaryTenant, 'east') });
+  await testNamespace.create(OBTenant, standbyTenant, {
     spec: tenantSpec(standbyTenant, 'west', { tenantRole: 'STANDBY', source: { tenant: primaryTenant } }),
   });
-  await space.ready(OBTenant, standbyTenant);
+  await testNamespace.ready(OBTenant, standbyTenant);
   return { primaryTenant, standbyTenant };
 }
 
-/** Waits for the end of an operation. @returns the statuses that it has shown */
-export async function ended(space: Space, name: string): Promise<string[]> {
-  await space.until(
+/**
+ * Waits for an operation to finish.
+ * @returns the statuses that it went through
+ */
+export async function waitForOperation(
+  testNamespace: OperatorTestNamespace,
+  name: string,
+): Promise<string[]> {
+  await testNamespace.until(
     OBTenantOperation,
     name,
     ({ status }) => status?.status === 'SUCCESSFUL' || status?.status === 'FAILED',
   );
-  return space.trace(OBTenantOperation, name);
+  return testNamespace.trace(OBTenantOperation, name);
 }
 
-/** The roles of tenants, as the database has them. */
-export async function rolesOf({ stand, namespace }: Space, tenants: object): Promise<(string | undefined)[]> {
-  const all = (await stand.simulator.clusters(namespace)).flatMap((cluster) =>
+/** Returns the roles of tenants as the database reports them. */
+export async function readTenantRoles(
+  { environment, namespace }: OperatorTestNamespace,
+  tenants: object,
+): Promise<(string | undefined)[]> {
+  const all = (await environment.simulator.clusters(namespace)).flatMap((cluster) =>
     Object.values(cluster.tenants),
   );
   return Object.values(tenants).map((name) => all.find((tenant) => tenant.name === name)?.role);
 }
 
-/** Statements that have reached a database a second time, whether it has refused them or not. */
-export async function repeatsIn({ stand, namespace }: Space): Promise<string[]> {
-  const lines = (await stand.simulator.log(namespace)).map(
+/** Returns the statements that reached a database more than once, whether or not they were rejected. */
+export async function findRepeatedStatements({
+  environment,
+  namespace,
+}: OperatorTestNamespace): Promise<string[]> {
+  const lines = (await environment.simulator.log(namespace)).map(
     ({ cluster, tenant, statement, args }) => `${cluster} ${tenant} ${statement} ${JSON.stringify(args)}`,
   );
   return lines.filter((line, index) => lines.indexOf(line) < index);
 }
 
-/** Adds a fault for the clusters of a space, or for the one that `cluster` names. */
-export async function inject(
-  { stand: { simulator }, namespace }: Space,
+/** Adds a fault for all clusters in the namespace, or only for the one that `cluster` names. */
+export async function injectDatabaseFault(
+  { environment: { simulator }, namespace }: OperatorTestNamespace,
   fault: FaultOptions,
 ): Promise<{ hit(): Promise<unknown>; clear(): Promise<unknown> }> {
   const { id } = await simulator.addFault({

@@ -8,6 +8,7 @@ import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime } from '@t
 import type { WorkflowBundle } from '@temporalio/worker';
 import { pino } from 'pino';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { poll } from '../support/poll.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { createActivities } from '../../activities/index.js';
 import type { ActionInput, Retry } from '../../api/plan/snapshot/run.js';
@@ -17,14 +18,14 @@ import { taskQueues } from '../../workflows/core/contract.js';
 import type { ActionOutcome } from '../../workflows/plan/contract-tasks.js';
 import type { oneAction } from '../support/one-action.js';
 import { connect } from '../support/attempts.js';
-import { ownSealer, sealTask } from '../support/seals.js';
+import { createRandomKeySealer, sealTask } from '../support/seals.js';
 import { servers } from '../support/servers.js';
 import { startWorkers } from '../support/workers.js';
 import type { StartedWorkers } from '../support/workers.js';
 
 const cluster = `attempts-${randomUUID().slice(0, 8)}`;
 const taskQueue = taskQueues(cluster).worker;
-const sealer = ownSealer();
+const sealer = createRandomKeySealer();
 let native: NativeConnection;
 let client: Client;
 let workflowBundle: WorkflowBundle;
@@ -34,13 +35,13 @@ interface Call {
   closed: boolean;
 }
 const calls: Call[] = [];
-/** What the server answers to each call; null: nothing at all. */
-let answers: (number | null)[] = [];
+/** The status code that the server returns for each call. Null means that it never responds. */
+let statusCodes: (number | null)[] = [];
 const server = createServer((request, response) => {
   const call: Call = { key: String(request.headers['idempotency-key']), closed: false };
   calls.push(call);
   response.on('close', () => (call.closed = true));
-  const status = answers.length > 1 ? answers.shift() : answers[0];
+  const status = statusCodes.length > 1 ? statusCodes.shift() : statusCodes[0];
   if (status !== null && status !== undefined) response.writeHead(status).end('here');
 });
 let url = '';
@@ -138,25 +139,17 @@ function start(
   });
 }
 
-async function until(look: () => boolean): Promise<void> {
-  for (let tries = 0; tries < 400; tries += 1) {
-    if (look()) return;
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error('did not happen within 10 s');
-}
-
 const rounds = (): number[] => calls.map(({ key }) => Number(key.slice(key.lastIndexOf('/') + 1)));
 
 describe('attempts on a real server', () => {
-  it('count failures exactly, each definite one in a round of its own [S3.3] [S3.8]', async () => {
+  it('count failures exactly and start a new round after each definite failure [S3.3] [S3.8]', async () => {
     const worker = await startWorker();
     const outcomes = await worker.runUntil(async () => {
-      answers = [503, 503, 500, 200];
+      statusCodes = [503, 503, 500, 200];
       const recovered = await (await start({})).result();
       const seen = rounds();
       calls.length = 0;
-      answers = [503];
+      statusCodes = [503];
       const exhausted = await (await start({}, { retry: { limit: 2 } })).result();
       return { recovered, seen, exhausted };
     });
@@ -165,53 +158,53 @@ describe('attempts on a real server', () => {
     expect(outcomes.exhausted).toMatchObject({
       phase: 'Failed',
       reason: 'HTTPStatus',
-      message: `failed after 3 attempts (last: POST ${url} answered 503 ("here"))`,
+      message: `failed after 3 attempts (last: POST ${url} returned 503 ("here"))`,
       outputs: { httpResponse: { statusCode: 503, body: 'here' } },
       retryCount: 2,
     });
     expect(rounds()).toEqual([0, 1, 2]);
   });
 
-  it('end in time, keep the key of what may have had its effect, and say so [S3.1] [S3.8]', async () => {
+  it('time out, keep the idempotency key, and report an unknown effect [S3.1] [S3.8]', async () => {
     const worker = await startWorker();
-    answers = [null];
+    statusCodes = [null];
     const outcome = await worker.runUntil(async () =>
       (await start({}, { timeoutMs: 500, retry: { limit: 1 } })).result(),
     );
     expect(outcome).toMatchObject({
       phase: 'Failed',
       reason: 'Timeout',
-      message: `failed after 2 attempts (last: POST ${url} has not answered)`,
+      message: `failed after 2 attempts (last: POST ${url} has not responded)`,
       effect: 'Unknown',
     });
     expect(rounds()).toEqual([0, 0]);
   });
 
-  it('stop at once with a cancel, and have an outcome [S5.30]', async () => {
+  it('stop immediately on cancellation and return an outcome [S5.30]', async () => {
     const worker = await startWorker();
-    answers = [null];
+    statusCodes = [null];
     const { outcome, took } = await worker.runUntil(async () => {
       const handle = await start({});
-      await until(() => calls.length === 1);
-      const asked = Date.now();
+      await poll(() => calls.length === 1);
+      const cancelledAt = Date.now();
       await handle.cancel();
       const result: ActionOutcome = await handle.result();
-      return { outcome: result, took: Date.now() - asked };
+      return { outcome: result, took: Date.now() - cancelledAt };
     });
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Unknown', round: 0 });
-    // Far below the minutes it would wait; the figure itself is the benchmark's business.
+    // Far below the minutes that it would otherwise wait. The benchmark measures the exact latency.
     expect(took).toBeLessThan(15_000);
-    await until(() => calls[0]?.closed === true);
+    await poll(() => calls[0]?.closed === true);
     expect(calls).toHaveLength(1);
   });
 
   it('are taken over from a worker that shuts down, with the same key and without being counted [S3.4]', async () => {
-    answers = [null];
+    statusCodes = [null];
     const first = await startWorker({ shutdownGraceTime: 200 });
     const handle = await start({}, { retry: { limit: 0 } });
-    await until(() => calls.length === 1);
+    await poll(() => calls.length === 1);
     await first.stop();
-    answers = [200];
+    statusCodes = [200];
     const second = await startWorker();
     const outcome = await second.runUntil(() => handle.result());
     expect(outcome).toMatchObject({ phase: 'Succeeded', retryCount: 0, round: 0 });

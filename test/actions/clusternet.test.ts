@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createLocalizationHandler } from '../../activities/plan/actions/clusternet/localization.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
 import type { LocalizationAction, SubscriptionAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { configMapManifest, manifestName } from '../support/sites.js';
 
@@ -18,34 +19,34 @@ const localizations = createLocalizationHandler({ finalizerWaitMs: 10_000 });
 const subscriptions = createSubscriptionHandler({ finalizerWaitMs: 10_000 });
 const id = randomUUID().slice(0, 8);
 const siteNamespace = (site: string): string => `site-${site}-${id}`;
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
   for (const site of ['a', 'b']) {
     const namespace = siteNamespace(site);
-    await bench.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-    await bench.kube.create({
+    await testEnv.kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+    await testEnv.kube.create({
       apiVersion: CLUSTERS,
       kind: 'ManagedCluster',
       metadata: { name: `site-${site}`, namespace, labels: { test: id, site } },
       spec: { clusterId: randomUUID(), syncMode: 'Dual' },
     });
   }
-  for (const name of ['web', 'shop']) await bench.kube.create(configMapManifest(id, name));
-  await eventually(() => clusterReady('a'), 'True');
-  await eventually(() => clusterReady('b'), 'True');
+  for (const name of ['web', 'shop']) await testEnv.kube.create(configMapManifest(id, name));
+  await pollUntilEqual(() => clusterReady('a'), 'True');
+  await pollUntilEqual(() => clusterReady('b'), 'True');
 });
 
 afterAll(async () => {
-  const { items } = await bench.kube.list<KubeObject>(
+  const { items } = await testEnv.kube.list<KubeObject>(
     { apiVersion: APPS, kind: 'Subscription' },
-    { namespace: bench.namespace },
+    { namespace: testEnv.namespace },
   );
-  for (const { metadata } of items) await bench.kube.delete(subscriptionKey(metadata.name));
-  await eventually(async () => (await basesOf('a')).length + (await basesOf('b')).length, 0);
+  for (const { metadata } of items) await testEnv.kube.delete(subscriptionKey(metadata.name));
+  await pollUntilEqual(async () => (await basesOf('a')).length + (await basesOf('b')).length, 0);
   for (const name of ['web', 'shop']) {
-    await bench.kube.delete({
+    await testEnv.kube.delete({
       apiVersion: APPS,
       kind: 'Manifest',
       namespace: 'clusternet-reserved',
@@ -53,21 +54,17 @@ afterAll(async () => {
     });
   }
   for (const site of ['a', 'b']) {
-    await bench.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: siteNamespace(site) });
+    await testEnv.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: siteNamespace(site) });
   }
-  await bench.close();
+  await testEnv.close();
 });
 
-async function eventually(read: () => Promise<unknown>, expected: unknown): Promise<void> {
-  await vi.waitFor(async () => expect(await read()).toEqual(expected), { timeout: 60_000, interval: 50 });
-}
-
-/** Feeds carry the run's own namespace, so that runs do not meet. */
+/** Feeds use a namespace unique to this test run, so that concurrent runs do not collide. */
 const feed = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, namespace: `app-${id}` });
 const subscriptionKey = (name: string) => ({
   apiVersion: APPS,
   kind: 'Subscription',
-  namespace: bench.namespace,
+  namespace: testEnv.namespace,
   name,
 });
 const localizationKey = (name: string, site = 'a') => ({
@@ -78,7 +75,7 @@ const localizationKey = (name: string, site = 'a') => ({
 });
 
 const clusterReady = async (site: string): Promise<string | undefined> => {
-  const cluster = await bench.kube.get<{ status?: { conditions?: { type: string; status: string }[] } }>(
+  const cluster = await testEnv.kube.get<{ status?: { conditions?: { type: string; status: string }[] } }>(
     clusterKey(site),
   );
   return cluster?.status?.conditions?.find(({ type }) => type === 'Ready')?.status;
@@ -91,7 +88,7 @@ const clusterKey = (site: string) => ({
 });
 
 async function annotate(site: string, annotation: string, value: string | null): Promise<void> {
-  await bench.kube.patch(
+  await testEnv.kube.patch(
     clusterKey(site),
     { metadata: { annotations: { [annotation]: value } } },
     { kind: 'merge' },
@@ -99,16 +96,16 @@ async function annotate(site: string, annotation: string, value: string | null):
 }
 
 async function basesOf(site: string): Promise<KubeObject[]> {
-  const list = await bench.kube.list<KubeObject>(
+  const list = await testEnv.kube.list<KubeObject>(
     { apiVersion: APPS, kind: 'Base' },
     { namespace: siteNamespace(site) },
   );
   return list.items;
 }
 
-/** What a site is told to run, by object name. */
+/** Returns the objects in a site's Descriptions, by name. */
 async function deployed(site: string): Promise<Record<string, unknown>> {
-  const list = await bench.kube.list<KubeObject & { spec: { raw?: string[] } }>(
+  const list = await testEnv.kube.list<KubeObject & { spec: { raw?: string[] } }>(
     { apiVersion: APPS, kind: 'Description' },
     { namespace: siteNamespace(site) },
   );
@@ -124,25 +121,25 @@ async function deployed(site: string): Promise<Record<string, unknown>> {
 interface Sub extends KubeObject {
   spec: { feeds: unknown[]; subscribers: unknown[] };
 }
-const getSubscription = (name: string) => bench.kube.get<Sub>(subscriptionKey(name));
+const getSubscription = (name: string) => testEnv.kube.get<Sub>(subscriptionKey(name));
 interface Loc extends KubeObject {
   spec: { overridePolicy: string; priority: number; overrides: unknown[] };
 }
-const getLocalization = (name: string, site = 'a') => bench.kube.get<Loc>(localizationKey(name, site));
+const getLocalization = (name: string, site = 'a') => testEnv.kube.get<Loc>(localizationKey(name, site));
 
 const subscription = (
   block: Omit<SubscriptionAction, 'namespace'>,
   more: { waitReady?: boolean; timeoutMs?: number } = {},
-): Life =>
-  startLife(
-    bench,
+): ActionDriver =>
+  createActionDriver(
+    testEnv,
     subscriptions,
     { type: 'Subscription', subscription: block, waitReady: more.waitReady ?? true },
     { timeoutMs: more.timeoutMs ?? 20_000, params: { site: 'a', mode: 'active' } },
   );
-const localization = (block: Omit<LocalizationAction, 'namespace'>): Life =>
-  startLife(
-    bench,
+const localization = (block: Omit<LocalizationAction, 'namespace'>): ActionDriver =>
+  createActionDriver(
+    testEnv,
     localizations,
     { type: 'Localization', localization: { namespace: siteNamespace('a'), ...block } },
     { params: { mode: 'active' } },
@@ -178,7 +175,7 @@ describe('Subscription', () => {
     expect(await deployed('a')).toEqual({});
   });
 
-  it('moves an application by a patch, waits for the new place only, and moves it back [S3.32] [S3.37]', async () => {
+  it('moves an application with a patch, waits only for the new cluster, and moves it back [S3.32] [S3.37]', async () => {
     const base = subscription({ name: 'moved', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     const move = subscription({ operation: 'Patch', name: 'moved', subscribers: toSites('b') });
@@ -192,7 +189,7 @@ describe('Subscription', () => {
     await base.undo();
   });
 
-  it('does not take an old Success for the new spec [S3.37]', async () => {
+  it('ignores a Success that predates the new spec [S3.37]', async () => {
     const base = subscription({ name: 'stale', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     await annotate('a', FAIL, 'image cannot be pulled');
@@ -221,7 +218,7 @@ describe('Subscription', () => {
     await base.undo();
   });
 
-  it('says what it waits for when the time is up', async () => {
+  it('reports what it was waiting for on timeout', async () => {
     const action = subscription(
       { name: 'never', feeds: [feed('no-such')], subscribers: toSites('a') },
       { timeoutMs: 3500 },
@@ -235,7 +232,7 @@ describe('Subscription', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('replaces by deleting first, and restores what was there [S3.30]', async () => {
+  it('replaces by deleting first, and restores the original on undo [S3.30]', async () => {
     const base = subscription({ name: 'again', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     const old = (await getSubscription('again'))?.metadata.uid;
@@ -256,10 +253,10 @@ describe('Subscription', () => {
     expect((await getSubscription('again'))?.metadata.uid).toBe(now?.metadata.uid);
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getSubscription('again'))?.spec.feeds).toEqual([feed('web')]);
-    await bench.kube.delete(subscriptionKey('again'));
+    await testEnv.kube.delete(subscriptionKey('again'));
   });
 
-  it('keeps what is deployed when the replacement is not valid', async () => {
+  it('keeps the deployed Subscription if the replacement is invalid', async () => {
     const base = subscription({ name: 'kept', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
     const action = subscription({
@@ -273,11 +270,11 @@ describe('Subscription', () => {
     await base.undo();
   });
 
-  it('warns when a cluster that is out of reach cannot confirm the stop [S3.41]', async () => {
+  it('warns when an unreachable cluster cannot confirm the stop [S3.41]', async () => {
     const base = subscription({ name: 'lost', feeds: [feed('web')], subscribers: toSites('a', 'b') });
     await base.run();
     await annotate('b', NOT_READY, 'yes');
-    await eventually(() => clusterReady('b'), 'Unknown');
+    await pollUntilEqual(() => clusterReady('b'), 'Unknown');
     const narrow = subscription(
       { operation: 'Patch', name: 'lost', subscribers: toSites('a') },
       { waitReady: false },
@@ -285,20 +282,20 @@ describe('Subscription', () => {
     await narrow.capture();
     expect(await narrow.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing(`StopUnconfirmed: ${siteNamespace('b')}/site-b is out of reach`),
+      message: containing(`StopUnconfirmed: ${siteNamespace('b')}/site-b is unreachable`),
     });
     await narrow.undo();
-    await eventually(async () => (await getSubscription('lost'))?.spec.subscribers, toSites('a', 'b'));
+    await pollUntilEqual(async () => (await getSubscription('lost'))?.spec.subscribers, toSites('a', 'b'));
     const remove = subscription({ operation: 'Delete', name: 'lost' });
     await remove.capture();
     const result = await remove.run();
     await annotate('b', NOT_READY, null);
-    await eventually(() => clusterReady('b'), 'True');
+    await pollUntilEqual(() => clusterReady('b'), 'True');
     expect(result).toMatchObject({ kind: 'succeeded' });
     expect(await getSubscription('lost')).toBeUndefined();
     expect(await remove.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getSubscription('lost'))?.spec.feeds).toEqual([feed('web')]);
-    await bench.kube.delete(subscriptionKey('lost'));
+    await testEnv.kube.delete(subscriptionKey('lost'));
   });
 
   it.each<[string, Omit<SubscriptionAction, 'namespace'>, string]>([
@@ -312,12 +309,12 @@ describe('Subscription', () => {
     ['no feeds', { name: 'x', subscribers: toSites('a') }, 'InvalidSpec'],
     ['both forms at once', { name: 'x', feeds: [feed('web')], spec: { feeds: [] } }, 'InvalidSpec'],
     ['an unknown operation', { name: 'x', operation: 'Move' }, 'InvalidOperation'],
-  ])('refuses %s before anything is sent [S3.39]', async (_name, block, reason) => {
+  ])('rejects %s before anything is sent [S3.39]', async (_name, block, reason) => {
     expect(await subscription(block).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(await getSubscription('x')).toBeUndefined();
   });
 
-  it('takes an empty affinity as all clusters', async () => {
+  it('treats an empty affinity as all clusters', async () => {
     const action = subscription(
       { name: 'all', feeds: [feed('web')], subscribers: [{ clusterAffinity: {} }] },
       { waitReady: false },
@@ -329,7 +326,7 @@ describe('Subscription', () => {
 
 describe('Localization', () => {
   const override = (value: string, type = 'MergePatch') => [{ name: 'mode', type, value }];
-  let base: Life;
+  let base: ActionDriver;
   beforeAll(async () => {
     base = subscription({ name: 'localized', feeds: [feed('web')], subscribers: toSites('a') });
     await base.run();
@@ -338,7 +335,7 @@ describe('Localization', () => {
     await base.undo();
   });
 
-  it('takes effect at once by default, and is taken back [S3.31]', async () => {
+  it('takes effect immediately by default, and can be undone [S3.31]', async () => {
     const action = localization({
       name: 'promote',
       feed: feed('web'),
@@ -353,18 +350,18 @@ describe('Localization', () => {
       overridePolicy: 'ApplyNow',
       priority: 500,
     });
-    await eventually(() => deployed('a'), { web: { mode: 'active' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'active' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    await eventually(() => deployed('a'), { web: { mode: 'standby' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'standby' } });
   });
 
-  it('patches only what is written, keeps labels and finalizers, and restores [S3.32]', async () => {
+  it('patches only the given fields, keeps labels and finalizers, and restores them on undo [S3.32]', async () => {
     const base = localization({
       name: 'patched',
       spec: { priority: 600, feed: feed('web'), overrides: override('data: {mode: first}') },
     });
     await base.run();
-    await eventually(
+    await pollUntilEqual(
       async () => Object.keys((await getLocalization('patched'))?.metadata.labels ?? {}).length,
       3,
     );
@@ -380,14 +377,14 @@ describe('Localization', () => {
     expect(patched?.spec).toMatchObject({ priority: 600, overridePolicy: 'ApplyNow' });
     expect(Object.keys(patched?.metadata.labels ?? {})).toEqual(Object.keys(before?.metadata.labels ?? {}));
     expect(patched?.metadata.finalizers).toEqual(before?.metadata.finalizers);
-    await eventually(() => deployed('a'), { web: { mode: 'second' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'second' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    await eventually(() => deployed('a'), { web: { mode: 'first' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'first' } });
     expect((await getLocalization('patched'))?.spec).toEqual(before?.spec);
     await base.undo();
   });
 
-  it('keeps ApplyNow when an apply leaves it out the second time', async () => {
+  it('keeps ApplyNow when a second apply omits it', async () => {
     const first = localization({
       operation: 'Apply',
       name: 'applied',
@@ -408,14 +405,14 @@ describe('Localization', () => {
       overridePolicy: 'ApplyNow',
       priority: 500,
     });
-    await eventually(() => deployed('a'), { web: { mode: 'two' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'two' } });
     await second.undo();
-    await eventually(() => deployed('a'), { web: { mode: 'one' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'one' } });
     await first.undo();
     expect(await getLocalization('applied')).toBeUndefined();
   });
 
-  it('makes the delete of an ApplyLater one effective, and creates it again as it was', async () => {
+  it('makes the deletion of an ApplyLater Localization take effect, and recreates it unchanged on undo', async () => {
     const base = localization({
       name: 'later',
       overridePolicy: 'ApplyLater',
@@ -423,7 +420,7 @@ describe('Localization', () => {
       overrides: override('data: {mode: later}'),
     });
     expect(await base.run()).toMatchObject({ message: containing('ApplyLater') });
-    await eventually(
+    await pollUntilEqual(
       async () => Object.keys((await getLocalization('later'))?.metadata.labels ?? {}).length,
       3,
     );
@@ -433,13 +430,13 @@ describe('Localization', () => {
       kind: 'succeeded',
       outputs: { localizationRef: { name: 'later' } },
     });
-    await eventually(() => deployed('a'), { web: { mode: 'standby' } });
+    await pollUntilEqual(() => deployed('a'), { web: { mode: 'standby' } });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await getLocalization('later'))?.spec).toMatchObject({ overridePolicy: 'ApplyLater' });
-    await bench.kube.delete(localizationKey('later'));
+    await testEnv.kube.delete(localizationKey('later'));
   });
 
-  it('refuses to be retargeted', async () => {
+  it('rejects a change of feed', async () => {
     const base = localization({ name: 'aimed', feed: feed('web'), overrides: override('data: {}') });
     await base.run();
     const action = localization({ operation: 'Patch', name: 'aimed', feed: feed('shop') });
@@ -454,12 +451,12 @@ describe('Localization', () => {
 
   it.each<[string, Omit<LocalizationAction, 'namespace'>, string]>([
     [
-      'a value that is no YAML',
+      'a value that is not valid YAML',
       { name: 'y', feed: feed('web'), overrides: override('{a: [') },
       'InvalidOverride',
     ],
     [
-      'a JSONPatch that is no list',
+      'a JSONPatch that is not a list',
       { name: 'y', feed: feed('web'), overrides: override('a: 1', 'JSONPatch') },
       'InvalidOverride',
     ],
@@ -475,15 +472,15 @@ describe('Localization', () => {
     ],
     ['no feed', { name: 'y' }, 'InvalidSpec'],
     ['Replace', { name: 'y', operation: 'Replace' }, 'InvalidOperation'],
-  ])('refuses %s', async (_name, block, reason) => {
+  ])('rejects %s', async (_name, block, reason) => {
     expect(await localization(block).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
     expect(await getLocalization('y')).toBeUndefined();
   });
 
-  it('hints that nothing is in the namespace it is written to', async () => {
-    const action = startLife(bench, localizations, {
+  it('warns if its namespace has no ManagedCluster', async () => {
+    const action = createActionDriver(testEnv, localizations, {
       type: 'Localization',
-      localization: { name: 'astray', namespace: bench.namespace, feed: feed('web') },
+      localization: { name: 'astray', namespace: testEnv.namespace, feed: feed('web') },
     });
     expect(await action.run()).toMatchObject({ kind: 'succeeded', message: containing('no ManagedCluster') });
     await action.undo();

@@ -2,27 +2,27 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createKubernetesResourceHandler } from '../../activities/plan/actions/objects/kubernetes-resource.js';
 import type { Action } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, matching, openBench, startLife } from '../support/attempts.js';
-import type { Bench, Life } from '../support/attempts.js';
+import { containing, matching, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment, ActionDriver } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 
 const KEY = 'dr.bkbcs.tencent.com/key';
 const handler = createKubernetesResourceHandler({ finalizerWaitMs: 2000 });
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
 });
-afterAll(() => bench.close());
+afterAll(() => testEnv.close());
 
-const life = (
+const resourceAction = (
   operation: string,
   manifest: string,
   more: Partial<NonNullable<Action['resource']>> = {},
   options = {},
-): Life =>
-  startLife(
-    bench,
+): ActionDriver =>
+  createActionDriver(
+    testEnv,
     handler,
     { type: 'KubernetesResource', resource: { operation, manifest, ...more } },
     options,
@@ -35,41 +35,46 @@ interface ConfigMap extends KubeObject {
   data?: Record<string, string>;
 }
 const get = (name: string): Promise<ConfigMap | undefined> =>
-  bench.kube.get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
+  testEnv.kube.get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name });
 const put = (name: string, data: Record<string, string>, metadata = {}): Promise<ConfigMap> =>
-  bench.kube.create<ConfigMap>(
+  testEnv.kube.create<ConfigMap>(
     {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      metadata: { name, namespace: bench.namespace, ...metadata },
+      metadata: { name, namespace: testEnv.namespace, ...metadata },
       data,
     },
     { fieldManager: 'somebody' },
   );
 const edit = (name: string, patch: unknown): Promise<unknown> =>
-  bench.kube.patch({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name }, patch, {
+  testEnv.kube.patch({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name }, patch, {
     kind: 'merge',
     fieldManager: 'somebody',
   });
 const erase = (name: string): Promise<boolean> =>
-  bench.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name });
+  testEnv.kube.delete({ apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name });
 
 describe('Create', () => {
-  it("makes an object in the execution's namespace, marked, and deletes it on undo [S3.7]", async () => {
-    const action = life('Create', configMap('made', { a: '{{ .params.x }}' }), {}, { params: { x: 'one' } });
+  it("creates a marked object in the execution's namespace, and deletes it on undo [S3.7]", async () => {
+    const action = resourceAction(
+      'Create',
+      configMap('made', { a: '{{ .params.x }}' }),
+      {},
+      { params: { x: 'one' } },
+    );
     const result = await action.run();
     const made = await get('made');
     expect(made).toMatchObject({
       data: { a: 'one' },
       metadata: {
-        labels: { 'dr.bkbcs.tencent.com/execution': bench.run.uid },
-        annotations: { [KEY]: containing(bench.run.uid) },
+        labels: { 'dr.bkbcs.tencent.com/execution': testEnv.run.uid },
+        annotations: { [KEY]: containing(testEnv.run.uid) },
       },
     });
     const reference = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      namespace: bench.namespace,
+      namespace: testEnv.namespace,
       name: 'made',
       uid: made?.metadata.uid,
     };
@@ -85,8 +90,8 @@ describe('Create', () => {
     });
   });
 
-  it('adopts what a lost attempt made, also in a later round [S3.9]', async () => {
-    const action = life('Create', configMap('adopted', { a: '1' }));
+  it('adopts an object created by a lost attempt, even in a later round [S3.9]', async () => {
+    const action = resourceAction('Create', configMap('adopted', { a: '1' }));
     await action.run();
     const { uid } = (await get('adopted'))?.metadata ?? {};
     expect(await action.settle()).toMatchObject({ kind: 'succeeded', outputs: { created: [{ uid }] } });
@@ -94,10 +99,10 @@ describe('Create', () => {
     expect(await action.run(1)).toMatchObject({ kind: 'succeeded', outputs: { created: [{ uid }] } });
   });
 
-  it('fails on what is not ours, and touches nothing [S3.9]', async () => {
+  it('fails without changing anything if an object exists and is not its own [S3.9]', async () => {
     await put('foreign', { a: 'theirs' });
     const before = await get('foreign');
-    const action = life(
+    const action = resourceAction(
       'Create',
       `${configMap('first', { a: '1' })}\n---\n${configMap('foreign', { a: 'ours' })}`,
     );
@@ -105,40 +110,42 @@ describe('Create', () => {
       kind: 'failed',
       reason: 'AlreadyExists',
       effect: 'None',
-      message: containing(`ConfigMap ${bench.namespace}/foreign exists already and is not this action's`),
+      message: containing(
+        `ConfigMap ${testEnv.namespace}/foreign already exists and does not belong to this action`,
+      ),
     });
     expect(await get('foreign')).toEqual(before);
     expect(await get('first')).toBeUndefined();
     expect(await action.settle()).toMatchObject({ kind: 'failed', effect: 'None' });
   });
 
-  it('leaves an object alone that took the name of the created one [S3.52] [S5.47]', async () => {
-    const action = life('Create', configMap('retaken', { a: '1' }));
+  it('does not delete another object that has taken the name of the created one [S3.52] [S5.47]', async () => {
+    const action = resourceAction('Create', configMap('retaken', { a: '1' }));
     await action.run();
     await erase('retaken');
     await put('retaken', { a: 'theirs' });
     expect(await action.undo()).toMatchObject({
       kind: 'succeeded',
-      message: containing('created anew by someone else'),
+      message: containing('recreated by another client'),
     });
     expect((await get('retaken'))?.data).toEqual({ a: 'theirs' });
   });
 
-  it('says what is done when a later object fails, and undoes that [S3.45]', async () => {
+  it('reports partial progress when a later object fails, and undoes it [S3.45]', async () => {
     const bad = JSON.stringify({
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 'bad' },
       spec: { ports: [{ port: -1 }] },
     });
-    const action = life('Create', `${configMap('partial', { a: '1' })}\n---\n${bad}`);
+    const action = resourceAction('Create', `${configMap('partial', { a: '1' })}\n---\n${bad}`);
     const result = await action.run();
     expect(result).toMatchObject({
       kind: 'failed',
       reason: 'Invalid',
       effect: 'Done',
       outputs: { created: [{ name: 'partial' }], resourceRefs: [{ name: 'partial' }] },
-      message: containing('done before it: 1 of 2'),
+      message: containing('already done: 1 of 2'),
     });
     expect(result).not.toHaveProperty('outputs.resourceRef');
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
@@ -146,22 +153,22 @@ describe('Create', () => {
   });
 
   it('undoes a lost attempt by its mark', async () => {
-    const action = life('Create', configMap('lost', { a: '1' }));
+    const action = resourceAction('Create', configMap('lost', { a: '1' }));
     await handler.run(action.attempt());
     await action.settle();
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await get('lost')).toBeUndefined();
   });
 
-  it('[F8] takes a definition and its objects in any order, and gives no namespace to cluster-wide kinds [S3.45]', async () => {
-    const { definition, thing } = aKind('early');
-    const action = life('Create', `${JSON.stringify(thing)}\n---\n${JSON.stringify(definition)}`);
+  it('accepts a CRD and its objects in any order, and sets no namespace on cluster-scoped kinds [S3.45]', async () => {
+    const { definition: crd, thing } = buildCrdAndObject('early');
+    const action = resourceAction('Create', `${JSON.stringify(thing)}\n---\n${JSON.stringify(crd)}`);
     const result = await action.run();
     expect(result).toMatchObject({
       kind: 'succeeded',
       outputs: {
-        // As they are written, whatever was made first.
-        resourceRefs: [{ kind: 'Thing', namespace: bench.namespace }, { kind: 'CustomResourceDefinition' }],
+        // In manifest order, regardless of creation order.
+        resourceRefs: [{ kind: 'Thing', namespace: testEnv.namespace }, { kind: 'CustomResourceDefinition' }],
         created: [{ kind: 'CustomResourceDefinition' }, { kind: 'Thing' }],
       },
     });
@@ -169,26 +176,28 @@ describe('Create', () => {
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('[F8] ends a definition only when its kind is served, so that the next action finds it', async () => {
-    const { definition, thing } = aKind('next');
-    // What was not there a moment ago is not taken for missing now.
-    expect(await life('Create', JSON.stringify(thing)).run()).toMatchObject({ reason: 'KindNotFound' });
-    const first = life('Apply', JSON.stringify(definition));
+  it('waits until a CRD is served, so that the next action can use it', async () => {
+    const { definition: crd, thing } = buildCrdAndObject('next');
+    // An earlier failed lookup must not make the kind appear missing later.
+    expect(await resourceAction('Create', JSON.stringify(thing)).run()).toMatchObject({
+      reason: 'KindNotFound',
+    });
+    const first = resourceAction('Apply', JSON.stringify(crd));
     await first.capture();
     expect(await first.run()).toMatchObject({ kind: 'succeeded' });
-    const second = life('Apply', JSON.stringify(thing));
+    const second = resourceAction('Apply', JSON.stringify(thing));
     await second.capture();
     expect(await second.run()).toMatchObject({ kind: 'succeeded' });
     expect(await second.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await first.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('[F8] says why a definition is never served', async () => {
-    const { definition } = aKind('taken');
-    const other = structuredClone(definition);
+  it('reports why a CRD is never served', async () => {
+    const { definition: crd } = buildCrdAndObject('taken');
+    const other = structuredClone(crd);
     other.metadata.name = `others.${other.spec.group}`;
     other.spec.names.plural = 'others';
-    const action = life('Create', `${JSON.stringify(definition)}\n---\n${JSON.stringify(other)}`);
+    const action = resourceAction('Create', `${JSON.stringify(crd)}\n---\n${JSON.stringify(other)}`);
     expect(await action.run()).toMatchObject({
       kind: 'failed',
       reason: 'NotServed',
@@ -197,8 +206,8 @@ describe('Create', () => {
     await action.undo();
   });
 
-  it('[F8] takes a namespace and what is in it in any order, and a List for its items [S3.45]', async () => {
-    const namespace = `${bench.namespace}-inner`;
+  it('accepts a namespace and its contents in any order, and expands a List [S3.45]', async () => {
+    const namespace = `${testEnv.namespace}-inner`;
     const list = {
       apiVersion: 'v1',
       kind: 'List',
@@ -207,16 +216,16 @@ describe('Create', () => {
         { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
       ],
     };
-    const action = life('Create', JSON.stringify(list));
+    const action = resourceAction('Create', JSON.stringify(list));
     expect(await action.run()).toMatchObject({ kind: 'succeeded', outputs: { created: { length: 2 } } });
-    await bench.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
+    await testEnv.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
   });
 });
 
-/** A kind of this test's own, and an object of it. */
-function aKind(prefix: string) {
-  const group = `${prefix}-${bench.namespace.slice(-8)}.example.org`;
-  const definition = {
+/** Builds a CRD that is unique to this test, and an object of that kind. */
+function buildCrdAndObject(prefix: string) {
+  const group = `${prefix}-${testEnv.namespace.slice(-8)}.example.org`;
+  const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: `things.${group}` },
@@ -229,10 +238,10 @@ function aKind(prefix: string) {
       ],
     },
   };
-  return { definition, thing: { apiVersion: `${group}/v1`, kind: 'Thing', metadata: { name: 'one' } } };
+  return { definition: crd, thing: { apiVersion: `${group}/v1`, kind: 'Thing', metadata: { name: 'one' } } };
 }
 
-describe('what does not fit its kind', () => {
+describe('schema validation', () => {
   const deployment = (name: string, spec: object, metadata = {}): string =>
     JSON.stringify({ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name, ...metadata }, spec });
   const secret = (more: object): string =>
@@ -256,13 +265,13 @@ describe('what does not fit its kind', () => {
     ['Apply', 'a wrong type', deployment('bad', { replicas: 'three' }), /\.spec\.replicas/],
     [
       'Apply',
-      'a label that is no text',
+      'a non-string label',
       deployment('bad', {}, { labels: { v: 1.1 } }),
       /metadata\.labels\.v.*in quotes/,
     ],
     [
       'Create',
-      'an annotation that is no text',
+      'a non-string annotation',
       deployment('bad', {}, { annotations: { on: true } }),
       /metadata\.annotations\.on.*in quotes/,
     ],
@@ -270,7 +279,7 @@ describe('what does not fit its kind', () => {
       'Patch',
       'a wrong type',
       JSON.stringify({ ...JSON.parse(configMap('typed', {})), data: { a: 1 } }),
-      /no text: data\.a/,
+      /not a string: data\.a/,
     ],
     [
       'Patch',
@@ -283,18 +292,18 @@ describe('what does not fit its kind', () => {
       'Patch',
       'a wrong type',
       JSON.stringify({ ...JSON.parse(configMap('typed', {})), data: { a: 1 } }),
-      /no text: data\.a/,
+      /not a string: data\.a/,
       { patchType: 'strategic' },
     ],
-    ['Create', 'a secret that is no text', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
-    ['Apply', 'a secret that is no text', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
+    ['Create', 'a non-string Secret value', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
+    ['Apply', 'a non-string Secret value', secret({ stringData: { pin: 918273 } }), /stringData\.pin/],
   ])(
-    '[F7] %s with %s is Invalid at once, with the path and without the content [S3.50]',
+    '%s with %s fails immediately as Invalid, reporting the path but not the value [S3.50]',
     async (operation, _, manifest, message, more = {}) => {
       if (operation === 'Patch' || operation === 'Replace') {
         await put('typed', { password: 'hunter2-canary' }).catch(() => undefined);
       }
-      const action = life(operation, manifest, more);
+      const action = resourceAction(operation, manifest, more);
       await action.capture();
       const result = await action.run();
       expect(result).toMatchObject({
@@ -307,22 +316,25 @@ describe('what does not fit its kind', () => {
     },
   );
 
-  it('[F7] is dropped where the action says so, and never refused to an undo [S3.50]', async () => {
+  it('drops unknown fields with fieldValidation: Warn, and never blocks an undo [S3.50]', async () => {
     const lenient = { fieldValidation: 'Warn' as const };
     const manifest = JSON.stringify({ ...JSON.parse(configMap('lenient', { a: '1' })), dta: {} });
-    const action = life('Create', manifest, lenient);
+    const action = resourceAction('Create', manifest, lenient);
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect((await get('lenient'))?.data).toEqual({ a: '1' });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('is told of a manifest that holds for one state of its object only', async () => {
-    const action = life('Apply', deployment('pinned', {}, { uid: 'aaaa-bbb', resourceVersion: '1' }));
+  it('explains a conflict caused by a uid or resourceVersion in the manifest', async () => {
+    const action = resourceAction(
+      'Apply',
+      deployment('pinned', {}, { uid: 'aaaa-bbb', resourceVersion: '1' }),
+    );
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
       reason: 'Conflict',
-      message: containing('remove them, unless that is what is meant'),
+      message: containing('remove them unless that is intended'),
     });
   });
 });
@@ -340,31 +352,33 @@ describe('bad input', () => {
       'InvalidManifest',
     ],
     ['an empty manifest', '# nothing', 'InvalidManifest'],
-    [
-      'an object that stands twice',
-      `${configMap('twice', {})}\n---\n${configMap('twice', {})}`,
-      'InvalidManifest',
-    ],
-  ])('refuses %s', async (_name, manifest, reason) => {
-    expect(await life('Create', manifest).run()).toMatchObject({ kind: 'failed', reason, effect: 'None' });
+    ['a duplicate object', `${configMap('twice', {})}\n---\n${configMap('twice', {})}`, 'InvalidManifest'],
+  ])('rejects %s', async (_name, manifest, reason) => {
+    expect(await resourceAction('Create', manifest).run()).toMatchObject({
+      kind: 'failed',
+      reason,
+      effect: 'None',
+    });
   });
 
-  it('refuses YAML that cannot be read, and unknown operations', async () => {
-    await expect(life('Create', 'a: [').run()).rejects.toThrow(/line 1/);
-    expect(await life('Upsert', configMap('x', {})).run()).toMatchObject({ reason: 'InvalidOperation' });
+  it('rejects invalid YAML and unknown operations', async () => {
+    await expect(resourceAction('Create', 'a: [').run()).rejects.toThrow(/line 1/);
+    expect(await resourceAction('Upsert', configMap('x', {})).run()).toMatchObject({
+      reason: 'InvalidOperation',
+    });
   });
 
-  it('names the missing right on 403 [S3.6]', async () => {
-    const nobody = bench.kube.as({ user: `system:serviceaccount:${bench.namespace}:nobody` });
-    const action = life('Create', configMap('forbidden', {}), {}, { kube: nobody });
+  it('fails as Forbidden on a 403 [S3.6]', async () => {
+    const nobody = testEnv.kube.as({ user: `system:serviceaccount:${testEnv.namespace}:nobody` });
+    const action = resourceAction('Create', configMap('forbidden', {}), {}, { kube: nobody });
     expect(await action.run()).toMatchObject({ kind: 'failed', reason: 'Forbidden', effect: 'None' });
     expect(await get('forbidden')).toBeUndefined();
   });
 });
 
 describe('Apply', () => {
-  it('creates what is absent and removes it on undo', async () => {
-    const action = life('Apply', configMap('applied', { a: '1' }));
+  it('creates a missing object and deletes it on undo', async () => {
+    const action = resourceAction('Apply', configMap('applied', { a: '1' }));
     await action.capture();
     const result = await action.run();
     expect(result).toMatchObject({
@@ -376,9 +390,9 @@ describe('Apply', () => {
     expect(await get('applied')).toBeUndefined();
   });
 
-  it('takes over fields, names whose they were, and restores them [S3.15] [S3.45] [S3.48]', async () => {
+  it('takes ownership of fields, reports their previous manager, and restores them [S3.15] [S3.45] [S3.48]', async () => {
     await put('shared', { a: 'theirs', b: 'kept' });
-    const action = life('Apply', configMap('shared', { a: 'ours', c: 'new' }));
+    const action = resourceAction('Apply', configMap('shared', { a: 'ours', c: 'new' }));
     await action.capture();
     const result = await action.run();
     expect(result).toMatchObject({
@@ -388,7 +402,7 @@ describe('Apply', () => {
     expect(result).not.toHaveProperty('outputs.created');
     expect((await get('shared'))?.data).toEqual({ a: 'ours', b: 'kept', c: 'new' });
     await edit('shared', { data: { d: 'later' }, metadata: { labels: { later: 'yes' } } });
-    // A capture that is repeated after the effect must not become the truth.
+    // A capture that is repeated after the effect must not replace the stored prior state.
     await action.capture();
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     const restored = await get('shared');
@@ -403,7 +417,7 @@ describe('Apply', () => {
 
   it('respects ownership with force: false [S3.45] [S3.48]', async () => {
     await put('owned', { a: 'theirs' });
-    const action = life('Apply', configMap('owned', { a: 'ours' }), { force: false });
+    const action = resourceAction('Apply', configMap('owned', { a: 'ours' }), { force: false });
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -414,11 +428,11 @@ describe('Apply', () => {
     expect((await get('owned'))?.data).toEqual({ a: 'theirs' });
   });
 
-  it('[F5] leaves alone what another action has applied [S3.46]', async () => {
-    const first = life('Apply', configMap('shared-out', { a: '1' }));
+  it('keeps the fields that another action has applied [S3.46]', async () => {
+    const first = resourceAction('Apply', configMap('shared-out', { a: '1' }));
     await first.capture();
     await first.run();
-    const second = life('Apply', configMap('shared-out', { b: '2' }));
+    const second = resourceAction('Apply', configMap('shared-out', { b: '2' }));
     await second.capture();
     const result = await second.run();
     expect(result).toMatchObject({ kind: 'succeeded' });
@@ -427,12 +441,12 @@ describe('Apply', () => {
     expect(await first.undo()).toMatchObject({ kind: 'succeeded' });
   });
 
-  it('[F5] takes what earlier releases had applied, and removes nothing of it [S3.47]', async () => {
-    const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: bench.namespace, name: 'inherited' };
+  it('takes over fields applied by earlier releases without removing any [S3.47]', async () => {
+    const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: testEnv.namespace, name: 'inherited' };
     const { apiVersion, kind, ...metadata } = key;
     const before = { apiVersion, kind, metadata, data: { a: '1', b: '1' } };
-    await bench.kube.patch(key, before, { kind: 'apply', fieldManager: 'drover', force: true });
-    const action = life('Apply', configMap('inherited', { a: '2' }), { force: false });
+    await testEnv.kube.patch(key, before, { kind: 'apply', fieldManager: 'drover', force: true });
+    const action = resourceAction('Apply', configMap('inherited', { a: '2' }), { force: false });
     await action.capture();
     const result = await action.run();
     expect(result).toMatchObject({ kind: 'succeeded' });
@@ -442,58 +456,61 @@ describe('Apply', () => {
     expect((await get('inherited'))?.data).toEqual({ a: '1', b: '1' });
   });
 
-  it('[F5] is in conflict with another action of ours, and names it when it takes over [S3.48]', async () => {
-    const first = life('Apply', configMap('rivals', { a: '1' }), {}, { name: 'first' });
+  it('conflicts with another Drover action, and names that action when forced [S3.48]', async () => {
+    const first = resourceAction('Apply', configMap('rivals', { a: '1' }), {}, { name: 'first' });
     await first.capture();
     await first.run();
-    const polite = life('Apply', configMap('rivals', { a: '2' }), { force: false });
+    const polite = resourceAction('Apply', configMap('rivals', { a: '2' }), { force: false });
     await polite.capture();
     expect(await polite.run()).toMatchObject({
       kind: 'failed',
       reason: 'Conflict',
       message: matching(/"drover\/plan\/first\/[0-9a-f]{12}" owns data\.a, and force is false/),
     });
-    const forced = life('Apply', configMap('rivals', { a: '2' }), { force: true });
+    const forced = resourceAction('Apply', configMap('rivals', { a: '2' }), { force: true });
     await forced.capture();
     expect(await forced.run()).toMatchObject({
       kind: 'succeeded',
-      message: matching(/took over from others: "drover\/plan\/first\/[0-9a-f]{12}" owns data\.a$/),
+      message: matching(
+        /took ownership from other managers: "drover\/plan\/first\/[0-9a-f]{12}" owns data\.a$/,
+      ),
     });
   });
 
-  it('[F5] leaves one entry an action, however often they run and are undone [S3.46]', async () => {
+  it('keeps one managedFields entry per action across repeated runs and undos [S3.46]', async () => {
     await put('often', { a: 'theirs', kept: '1' });
-    const one = (name: string, data: Record<string, string>): Life =>
-      life('Apply', configMap('often', data), {}, { name });
+    const one = (name: string, data: Record<string, string>): ActionDriver =>
+      resourceAction('Apply', configMap('often', data), {}, { name });
     const seen: string[][] = [];
     for (let run = 0; run < 6; run += 1) {
-      const lives = [one('often-1', { a: `${run}`, b: '1' }), one('often-2', { a: 'x', c: `${run}` })];
-      for (const action of lives) {
+      const actions = [one('often-1', { a: `${run}`, b: '1' }), one('often-2', { a: 'x', c: `${run}` })];
+      for (const action of actions) {
         await action.capture();
         expect(await action.run()).toMatchObject({ kind: 'succeeded' });
       }
       const { managedFields = [] } = (await get('often'))?.metadata ?? {};
       seen.push(managedFields.map(({ manager, operation }) => `${manager} ${operation}`).sort());
-      for (const action of lives.reverse()) expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
+      for (const action of actions.reverse())
+        expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
       expect((await get('often'))?.data).toEqual({ a: 'theirs', kept: '1' });
     }
     const last = seen.at(-1) ?? [];
     expect(last.filter((entry) => entry.endsWith('Apply'))).toHaveLength(2);
     expect(new Set(last).size).toBe(last.length);
-    // From the second run on nothing comes to it.
+    // No entries are added after the second run.
     expect(seen.slice(1).every((entries) => entries.join() === last.join())).toBe(true);
   });
 
-  it('[F5] names what it takes away of what it had applied before, and restores it [S3.47]', async () => {
+  it('reports previously applied fields that it removes, and restores them [S3.47]', async () => {
     const name = 'narrows';
-    const first = life('Apply', configMap('narrowed', { a: '1', b: '1' }), {}, { name });
+    const first = resourceAction('Apply', configMap('narrowed', { a: '1', b: '1' }), {}, { name });
     await first.capture();
     await first.run();
-    const second = life('Apply', configMap('narrowed', { a: '2' }), {}, { name });
+    const second = resourceAction('Apply', configMap('narrowed', { a: '2' }), {}, { name });
     await second.capture();
     expect(await second.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing('took away what this action had set before and no longer names: data.b'),
+      message: containing('removed fields that this action set earlier and no longer specifies: data.b'),
     });
     expect((await get('narrowed'))?.data).toEqual({ a: '2' });
     expect(await second.undo()).toMatchObject({ kind: 'succeeded' });
@@ -502,9 +519,9 @@ describe('Apply', () => {
     expect(await get('narrowed')).toBeUndefined();
   });
 
-  it('does not undo over a later change of the same field [S3.16]', async () => {
+  it('does not overwrite a later change to the same field on undo [S3.16]', async () => {
     await put('contested', { a: 'before' });
-    const action = life('Apply', configMap('contested', { a: 'ours' }));
+    const action = resourceAction('Apply', configMap('contested', { a: 'ours' }));
     await action.capture();
     await action.run();
     await edit('contested', { data: { a: 'later' } });
@@ -516,29 +533,29 @@ describe('Apply', () => {
     expect((await get('contested'))?.data).toEqual({ a: 'later' });
   });
 
-  it('restores after an attempt that ended without a word [S3.13]', async () => {
+  it('restores after an attempt that recorded no result [S3.13]', async () => {
     await put('silent', { a: 'before', b: 'b' });
-    const action = life('Apply', configMap('silent', { a: 'ours' }));
+    const action = resourceAction('Apply', configMap('silent', { a: 'ours' }));
     await action.capture();
     await action.run();
     expect(await action.settle()).toMatchObject({ kind: 'succeeded' });
-    // As if neither run nor settle had told what was left behind.
+    // Simulate that neither run nor settle recorded the resulting state.
     const secret = {
       apiVersion: 'v1',
       kind: 'Secret',
-      namespace: bench.namespace,
+      namespace: testEnv.namespace,
       name: action.prior()?.name ?? '',
     };
-    await bench.kube.patch(secret, { data: { 'after.json': null } }, { kind: 'merge' });
+    await testEnv.kube.patch(secret, { data: { 'after.json': null } }, { kind: 'merge' });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
     expect((await get('silent'))?.data).toEqual({ a: 'before', b: 'b' });
   });
 });
 
 describe('Patch', () => {
-  it('sends only what is written, and puts it back [S3.49]', async () => {
+  it('sends only the given fields, and restores them on undo [S3.49]', async () => {
     await put('patched', { a: '1', b: '2' });
-    const action = life(
+    const action = resourceAction(
       'Patch',
       JSON.stringify({
         apiVersion: 'v1',
@@ -554,19 +571,19 @@ describe('Patch', () => {
     expect((await get('patched'))?.data).toEqual({ a: '1', b: '2' });
   });
 
-  it('[F8] says what is lost of lists that it replaces, and keeps the rest as a strategic patch [S3.51]', async () => {
+  it('reports the list items that a merge patch drops, and keeps them with a strategic patch [S3.51]', async () => {
     const name = 'listed';
-    const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: bench.namespace, name };
+    const key = { apiVersion: 'apps/v1', kind: 'Deployment', namespace: testEnv.namespace, name };
     const web = {
       name: 'web',
       image: 'web:1',
       env: [{ name: 'A', value: '1' }],
       ports: [{ containerPort: 80 }],
     };
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
-      metadata: { name, namespace: bench.namespace },
+      metadata: { name, namespace: testEnv.namespace },
       spec: {
         replicas: 0,
         selector: { matchLabels: { app: name } },
@@ -577,15 +594,15 @@ describe('Patch', () => {
       },
     });
     const containers = async (): Promise<{ name: string; image: string; env?: unknown }[]> =>
-      (await bench.kube.get<{ spec: { template: { spec: { containers: never } } } }>(key))?.spec.template.spec
-        .containers ?? [];
+      (await testEnv.kube.get<{ spec: { template: { spec: { containers: never } } } }>(key))?.spec.template
+        .spec.containers ?? [];
     const manifest = JSON.stringify({
       apiVersion: 'apps/v1',
       kind: 'Deployment',
       metadata: { name },
       spec: { template: { spec: { containers: [{ name: 'web', image: 'web:2' }] } } },
     });
-    const strategic = life('Patch', manifest, { patchType: 'strategic' });
+    const strategic = resourceAction('Patch', manifest, { patchType: 'strategic' });
     await strategic.capture();
     const kept = await strategic.run();
     expect(kept).toMatchObject({ kind: 'succeeded' });
@@ -593,40 +610,43 @@ describe('Patch', () => {
     expect(await containers()).toMatchObject([{ image: 'web:2', env: web.env }, { name: 'sidecar' }]);
     expect(await strategic.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await containers()).toMatchObject([{ image: 'web:1', env: web.env }, { name: 'sidecar' }]);
-    const merge = life('Patch', manifest);
+    const merge = resourceAction('Patch', manifest);
     await merge.capture();
     expect(await merge.run()).toMatchObject({
       kind: 'succeeded',
-      message: containing('spec.template.spec.containers: item "sidecar"; of "web": env, ports'),
+      message: containing('spec.template.spec.containers: item "sidecar"; fields of "web": env, ports'),
     });
     expect(await containers()).toHaveLength(1);
     expect(await merge.undo()).toMatchObject({ kind: 'succeeded' });
     expect(await containers()).toMatchObject([web, { name: 'sidecar' }]);
   });
 
-  it('[F6] gives back what the server has taken away with what was patched [S3.17]', async () => {
-    const key = { apiVersion: 'v1', kind: 'Service', namespace: bench.namespace, name: 'moved' };
-    const before = await bench.kube.create<KubeObject>({
+  it('restores fields that the API server removed as a side effect of the patch [S3.17]', async () => {
+    const key = { apiVersion: 'v1', kind: 'Service', namespace: testEnv.namespace, name: 'moved' };
+    const before = await testEnv.kube.create<KubeObject>({
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { name: 'moved', namespace: bench.namespace },
+      metadata: { name: 'moved', namespace: testEnv.namespace },
       spec: { type: 'NodePort', ports: [{ port: 80 }] },
     });
     const spec = { type: 'ExternalName', externalName: 'site-b.example.org' };
     const { apiVersion, kind } = key;
-    const action = life('Patch', JSON.stringify({ apiVersion, kind, metadata: { name: 'moved' }, spec }));
+    const action = resourceAction(
+      'Patch',
+      JSON.stringify({ apiVersion, kind, metadata: { name: 'moved' }, spec }),
+    );
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
-    expect((await bench.kube.get(key))?.spec).not.toHaveProperty('clusterIP');
+    expect((await testEnv.kube.get(key))?.spec).not.toHaveProperty('clusterIP');
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    expect((await bench.kube.get(key))?.spec).toEqual(before.spec);
+    expect((await testEnv.kube.get(key))?.spec).toEqual(before.spec);
   });
 
-  it('says that kinds of others know no strategic patch', async () => {
-    const { definition, thing } = aKind('plain');
-    const made = life('Create', `${JSON.stringify(definition)}\n---\n${JSON.stringify(thing)}`);
+  it('reports that custom resources do not support strategic merge patch', async () => {
+    const { definition: crd, thing } = buildCrdAndObject('plain');
+    const made = resourceAction('Create', `${JSON.stringify(crd)}\n---\n${JSON.stringify(thing)}`);
     await made.run();
-    const action = life('Patch', JSON.stringify(thing), { patchType: 'strategic' });
+    const action = resourceAction('Patch', JSON.stringify(thing), { patchType: 'strategic' });
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -637,16 +657,16 @@ describe('Patch', () => {
   });
 
   it('fails when there is nothing to patch', async () => {
-    const action = life('Patch', configMap('nowhere', { a: '1' }));
+    const action = resourceAction('Patch', configMap('nowhere', { a: '1' }));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'failed', reason: 'NotFound', effect: 'None' });
   });
 });
 
 describe('Replace', () => {
-  it('replaces the whole, keeps finalizers, and restores the whole', async () => {
+  it('replaces the whole object, keeps its finalizers, and restores it on undo', async () => {
     await put('replaced', { a: '1', b: '2' }, { labels: { l: '1' }, finalizers: ['example.org/keep'] });
-    const action = life('Replace', configMap('replaced', { c: '3' }));
+    const action = resourceAction('Replace', configMap('replaced', { c: '3' }));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     const now = await get('replaced');
@@ -660,35 +680,35 @@ describe('Replace', () => {
   });
 
   it('keeps the address of a Service', async () => {
-    const key = { apiVersion: 'v1', kind: 'Service', namespace: bench.namespace, name: 'svc' };
+    const key = { apiVersion: 'v1', kind: 'Service', namespace: testEnv.namespace, name: 'svc' };
     const service = {
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { name: 'svc', namespace: bench.namespace },
+      metadata: { name: 'svc', namespace: testEnv.namespace },
       spec: { ports: [{ port: 80 }] },
     };
-    const before = await bench.kube.create<{ spec: { clusterIP: string } }>(service);
-    const action = life('Replace', JSON.stringify({ ...service, spec: { ports: [{ port: 81 }] } }));
+    const before = await testEnv.kube.create<{ spec: { clusterIP: string } }>(service);
+    const action = resourceAction('Replace', JSON.stringify({ ...service, spec: { ports: [{ port: 81 }] } }));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
-    const after = await bench.kube.get<{ spec: { clusterIP: string; ports: unknown[] } }>(key);
+    const after = await testEnv.kube.get<{ spec: { clusterIP: string; ports: unknown[] } }>(key);
     expect(after?.spec).toMatchObject({ clusterIP: before.spec.clusterIP, ports: [{ port: 81 }] });
     expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
-    expect(await bench.kube.get(key)).toMatchObject({ spec: { ports: [{ port: 80 }] } });
+    expect(await testEnv.kube.get(key)).toMatchObject({ spec: { ports: [{ port: 80 }] } });
   });
 });
 
 describe('Delete', () => {
-  it('succeeds when there is nothing, and has nothing to undo [S3.52]', async () => {
-    const action = life('Delete', configMap('never', {}));
+  it('succeeds if the object does not exist, and has nothing to undo [S3.52]', async () => {
+    const action = resourceAction('Delete', configMap('never', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect(await action.undo()).toMatchObject({ kind: 'skipped' });
   });
 
-  it('deletes, and creates again on undo', async () => {
+  it('deletes the object, and recreates it on undo', async () => {
     await put('doomed', { a: '1' }, { labels: { l: '1' } });
-    const action = life('Delete', configMap('doomed', {}));
+    const action = resourceAction('Delete', configMap('doomed', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({ kind: 'succeeded' });
     expect(await get('doomed')).toBeUndefined();
@@ -700,13 +720,13 @@ describe('Delete', () => {
     expect(await get('doomed')).toMatchObject({ data: { a: '1' }, metadata: { labels: { l: '1' } } });
     expect(await action.undo()).toMatchObject({
       kind: 'succeeded',
-      message: containing('there again'),
+      message: containing('already been recreated'),
     });
   });
 
-  it('leaves alone what was created after it, forward and back [S3.52]', async () => {
+  it('does not touch an object that was recreated later, on retry or on undo [S3.52]', async () => {
     await put('reborn', { a: '1' });
-    const action = life('Delete', configMap('reborn', {}));
+    const action = resourceAction('Delete', configMap('reborn', {}));
     await action.capture();
     await action.run();
     await put('reborn', { a: 'theirs' });
@@ -718,9 +738,9 @@ describe('Delete', () => {
     expect((await get('reborn'))?.data).toEqual({ a: 'theirs' });
   });
 
-  it('waits for finalizers within bounds and names them [S3.52]', async () => {
+  it('waits a bounded time for finalizers and lists them [S3.52]', async () => {
     await put('stuck', {}, { finalizers: ['example.org/hold'] });
-    const action = life('Delete', configMap('stuck', {}));
+    const action = resourceAction('Delete', configMap('stuck', {}));
     await action.capture();
     expect(await action.run()).toMatchObject({
       kind: 'failed',
@@ -736,29 +756,29 @@ describe('Delete', () => {
   });
 });
 
-describe('an account with few rights', () => {
+describe('an account with minimal permissions', () => {
   it('may delete and wait without list and watch', async () => {
     const rbac = 'rbac.authorization.k8s.io';
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: `${rbac}/v1`,
       kind: 'Role',
-      metadata: { name: 'deleter', namespace: bench.namespace },
+      metadata: { name: 'deleter', namespace: testEnv.namespace },
       rules: [{ apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'delete'] }],
     });
-    await bench.kube.create({
+    await testEnv.kube.create({
       apiVersion: `${rbac}/v1`,
       kind: 'RoleBinding',
-      metadata: { name: 'deleter', namespace: bench.namespace },
+      metadata: { name: 'deleter', namespace: testEnv.namespace },
       roleRef: { apiGroup: rbac, kind: 'Role', name: 'deleter' },
       subjects: [{ apiGroup: rbac, kind: 'User', name: 'deleter' }],
     });
     await put('slow', {}, { finalizers: ['example.org/hold'] });
     const patient = createKubernetesResourceHandler({ finalizerWaitMs: 10_000 });
-    const action = startLife(
-      bench,
+    const action = createActionDriver(
+      testEnv,
       patient,
       { type: 'KubernetesResource', resource: { operation: 'Delete', manifest: configMap('slow', {}) } },
-      { kube: bench.kube.as({ user: 'deleter' }) },
+      { kube: testEnv.kube.as({ user: 'deleter' }) },
     );
     await action.capture();
     setTimeout(() => void edit('slow', { metadata: { finalizers: null } }), 500);
@@ -768,8 +788,8 @@ describe('an account with few rights', () => {
 });
 
 describe('interruption', () => {
-  it('keeps the outputs of what is done [S3.13]', async () => {
-    const action = life('Create', `${configMap('cut-1', {})}\n---\n${configMap('cut-2', {})}`);
+  it('keeps the outputs of the completed part [S3.13]', async () => {
+    const action = resourceAction('Create', `${configMap('cut-1', {})}\n---\n${configMap('cut-2', {})}`);
     const controller = new AbortController();
     let effects = 0;
     const result = await handler.run(
@@ -795,11 +815,11 @@ describe('interruption', () => {
     expect(await get('cut-1')).toBeUndefined();
   });
 
-  it('keeps large prior state compressed, and refuses what no Secret can hold [S5.18]', async () => {
+  it('compresses a large prior state, and rejects one that does not fit in a Secret [S5.18]', async () => {
     const noise = Array.from({ length: 500_000 }, () => Math.random().toString(36)[2] ?? '').join('');
     await put('large-1', { a: noise });
     await put('large-2', { a: noise.split('').reverse().join('') });
-    const one = life('Delete', configMap('large-1', {}));
+    const one = resourceAction('Delete', configMap('large-1', {}));
     await one.capture();
     expect(one.prior()?.key).toBe('prior.json.gz');
     await one.run();
@@ -808,7 +828,7 @@ describe('interruption', () => {
     await put('large-3', { a: noise.slice(0, 400_000).toUpperCase() });
     await put('large-4', { a: noise.slice(100_000).split('').reverse().join('') });
     const names = ['large-1', 'large-2', 'large-3', 'large-4'];
-    const many = life('Delete', names.map((name) => configMap(name, {})).join('\n---\n'));
+    const many = resourceAction('Delete', names.map((name) => configMap(name, {})).join('\n---\n'));
     await expect(many.capture()).rejects.toThrow(/PriorStateTooLarge.*900 KiB/);
     expect(await get('large-1')).toBeDefined();
   });

@@ -1,34 +1,38 @@
-/** Subscriptions per cluster, through bridge, Temporal and worker, against the simulator of Clusternet. */
+/** Per-cluster Subscriptions, tested through the bridge, Temporal and the worker against the Clusternet simulator. */
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import { createSubscriptionHandler } from '../../activities/plan/actions/clusternet/subscription.js';
-import { perCluster } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
+import { withPerClusterMode } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { containing, openBench, startLife } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { containing, openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { servers } from '../support/servers.js';
-import { APPS, eventually, openSites } from '../support/sites.js';
+import { APPS, openSites } from '../support/sites.js';
 import type { Sites } from '../support/sites.js';
 import { actionAt, condition, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
 let stack: Stack;
 let sites: Sites;
-let bench: Bench;
+let testEnv: ActionTestEnvironment;
 beforeAll(async () => {
-  [stack, bench] = await Promise.all([openStack('clusters'), openBench(servers.kubeconfig)]);
+  [stack, testEnv] = await Promise.all([
+    openStack('clusters'),
+    openActionTestEnvironment(servers.kubeconfig),
+  ]);
   sites = await openSites(stack.kube, { sites: ['a', 'b', 'c'], feeds: ['web', 'shop'] });
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(async () => {
   await sites.close();
-  await bench.close();
+  await testEnv.close();
   await stack.close();
 });
 
-const roll = (
+const rollout = (
   name: string,
   more: Partial<Action> = {},
   block: Record<string, unknown> = {},
@@ -63,12 +67,12 @@ const phases = (execution: DRPlanExecution, action = 0): string[] =>
     ({ cluster, phase, reason }) =>
       `${cluster.split('site-').at(-1) ?? ''} ${phase}${reason === undefined ? '' : ` ${reason}`}`,
   );
-const shown = (execution: DRPlanExecution, expected: string[], action = 0) =>
+const untilPhases = (execution: DRPlanExecution, expected: string[], action = 0) =>
   stack.until(execution, (now) => phases(now, action).join() === expected.join());
 
 describe('a Subscription per cluster', () => {
-  it('is written for each cluster, tells the state of each, and is taken back everywhere by a revert [S3.42]', async () => {
-    await stack.simplePlan('each', [roll('each')]);
+  it('is created for each cluster, reports the state of each, and is removed everywhere by a revert [S3.42]', async () => {
+    await stack.simplePlan('each', [rollout('each')]);
     const execution = await stack.ended(await stack.execute('each'));
     expect(execution.status?.phase).toBe('Succeeded');
     expect(phases(execution)).toEqual(['a Succeeded', 'b Succeeded', 'c Succeeded']);
@@ -99,22 +103,22 @@ describe('a Subscription per cluster', () => {
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'True' });
     expect(phases(revert)).toEqual(['a Succeeded', 'b Succeeded', 'c Succeeded']);
     for (const site of ['a', 'b', 'c']) expect(await child('each', site)).toBeUndefined();
-    await eventually(() => sites.deployed('a'), {});
+    await pollUntilEqual(() => sites.deployed('a'), {});
   });
 
   it(
-    'goes on where it was when the worker is killed in the middle, and repeats nothing that was done [S3.42]',
+    'resumes after the worker is killed, without repeating completed clusters [S3.42]',
     { tags: ['nightly'] },
     async () => {
       await sites.fail('b', 'image cannot be pulled');
-      await stack.simplePlan('killed', [roll('killed', { maxConcurrentClusters: 1 })]);
+      await stack.simplePlan('killed', [rollout('killed', { maxConcurrentClusters: 1 })]);
       const execution = await stack.execute('killed');
-      await shown(execution, ['a Succeeded', 'b Running', 'c Pending']);
-      await eventually(async () => (await uidOf('killed', 'b')) !== undefined, true);
+      await untilPhases(execution, ['a Succeeded', 'b Running', 'c Pending']);
+      await pollUntilEqual(async () => (await uidOf('killed', 'b')) !== undefined, true);
       const before = [await uidOf('killed', 'a'), await uidOf('killed', 'b')];
       await kill('worker');
       await sites.fail('b', null);
-      await heal();
+      await restartDeadComponents();
       const ended = await stack.ended(execution);
       expect(ended.status?.phase).toBe('Succeeded');
       expect([await uidOf('killed', 'a'), await uidOf('killed', 'b')]).toEqual(before);
@@ -128,12 +132,12 @@ describe('a Subscription per cluster', () => {
     },
   );
 
-  it('stops rolling when it is cancelled, and a revert takes back what was begun [S3.43]', async () => {
+  it('stops the rollout when canceled, and a revert undoes the clusters that had started [S3.43]', async () => {
     await sites.fail('b', 'image cannot be pulled');
-    await stack.simplePlan('stopped', [roll('stopped', { maxConcurrentClusters: 1 })]);
+    await stack.simplePlan('stopped', [rollout('stopped', { maxConcurrentClusters: 1 })]);
     const execution = await stack.execute('stopped');
-    await shown(execution, ['a Succeeded', 'b Running', 'c Pending']);
-    await eventually(async () => (await uidOf('stopped', 'b')) !== undefined, true);
+    await untilPhases(execution, ['a Succeeded', 'b Running', 'c Pending']);
+    await pollUntilEqual(async () => (await uidOf('stopped', 'b')) !== undefined, true);
     await stack.kube.patch(
       {
         apiVersion: API_VERSION,
@@ -155,15 +159,15 @@ describe('a Subscription per cluster', () => {
     for (const site of ['a', 'b']) expect(await child('stopped', site)).toBeUndefined();
   });
 
-  it('keeps to the clusters of its beginning: one that goes is passed over, one that comes has to wait [S3.43]', async () => {
+  it('keeps its initial set of clusters: it skips a removed cluster and ignores a new one [S3.43]', async () => {
     await sites.add('d');
     await sites.fail('a', 'image cannot be pulled');
     await stack.simplePlan('changed', [
-      roll('changed', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
-      roll('after', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
+      rollout('changed', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
+      rollout('after', { maxConcurrentClusters: 1 }, {}, ['a', 'd', 'e']),
     ]);
     const execution = await stack.execute('changed');
-    await shown(execution, ['a Running', 'd Pending']);
+    await untilPhases(execution, ['a Running', 'd Pending']);
     await sites.remove('d');
     await sites.add('e');
     await sites.fail('a', null);
@@ -175,13 +179,13 @@ describe('a Subscription per cluster', () => {
     await stack.ended(await stack.revert(ended));
   });
 
-  it('is deleted wherever it was written, and brought back by a revert [S3.42]', async () => {
-    await stack.simplePlan('kept', [roll('kept', {}, {}, ['a', 'b'])]);
+  it('is deleted for every cluster, and recreated by a revert [S3.42]', async () => {
+    await stack.simplePlan('kept', [rollout('kept', {}, {}, ['a', 'b'])]);
     await stack.ended(await stack.execute('kept'));
     const old = await uidOf('kept', 'a');
     await stack.simplePlan('removal', [
       {
-        ...roll('kept'),
+        ...rollout('kept'),
         subscription: { name: 'kept', operation: 'Delete' },
       },
     ]);
@@ -204,12 +208,12 @@ describe('a Subscription per cluster', () => {
 });
 
 describe('one cluster of several', () => {
-  const handler = perCluster(createSubscriptionHandler({ finalizerWaitMs: 10_000 }));
+  const handler = withPerClusterMode(createSubscriptionHandler({ finalizerWaitMs: 10_000 }));
 
-  it('does not take over a Subscription of its name that is not its own [S3.42]', async () => {
-    const { name: _, ...action } = roll('taken');
-    const life = startLife(bench, handler, action);
-    const attempt = life.attempt();
+  it('does not adopt a Subscription with the same name that is not its own [S3.42]', async () => {
+    const { name: _, ...action } = rollout('taken');
+    const lifecycle = createActionDriver(testEnv, handler, action);
+    const attempt = lifecycle.attempt();
     const { at } = attempt.task;
     const part = {
       ...attempt,
@@ -222,7 +226,7 @@ describe('one cluster of several', () => {
     await stack.kube.create({
       apiVersion: APPS,
       kind: 'Subscription',
-      metadata: { name: childName('taken', 'a'), namespace: bench.namespace },
+      metadata: { name: childName('taken', 'a'), namespace: testEnv.namespace },
       spec: { feeds: [sites.feed('shop')], subscribers: [{ clusterAffinity: sites.affinity('b') }] },
     });
     expect(await handler.run(part)).toMatchObject({
@@ -230,21 +234,21 @@ describe('one cluster of several', () => {
       reason: 'AlreadyExists',
       effect: 'None',
     });
-    expect((await child('taken', 'a', bench.namespace))?.spec.feeds).toEqual([sites.feed('shop')]);
+    expect((await child('taken', 'a', testEnv.namespace))?.spec.feeds).toEqual([sites.feed('shop')]);
     await stack.kube.delete({
       apiVersion: APPS,
       kind: 'Subscription',
-      namespace: bench.namespace,
+      namespace: testEnv.namespace,
       name: childName('taken', 'a'),
     });
   });
 
-  it('ends the wait when its cluster is taken out', async () => {
+  it('stops waiting when its cluster is removed', async () => {
     await sites.add('f');
     await sites.fail('f', 'image cannot be pulled');
-    const { name: _, ...action } = roll('lost');
-    const life = startLife(bench, handler, action);
-    const attempt = life.attempt();
+    const { name: _, ...action } = rollout('lost');
+    const lifecycle = createActionDriver(testEnv, handler, action);
+    const attempt = lifecycle.attempt();
     const { at } = attempt.task;
     const running = handler.run({
       ...attempt,
@@ -254,8 +258,8 @@ describe('one cluster of several', () => {
         clusterId: sites.clusterIdOf('f'),
       },
     });
-    await eventually(
-      async () => (await child('lost', 'f', bench.namespace))?.metadata.uid !== undefined,
+    await pollUntilEqual(
+      async () => (await child('lost', 'f', testEnv.namespace))?.metadata.uid !== undefined,
       true,
     );
     await sites.remove('f');

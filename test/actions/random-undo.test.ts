@@ -1,27 +1,33 @@
 /**
- * Random sequences of actions on one object of the real API server, undone to the last byte. More cases of each kind with
- * DROVER_FUZZ_CASES (and --testTimeout), another beginning with DROVER_FUZZ_SEED.
+ * Runs random sequences of actions on one object in a real API server, and checks that undo restores it exactly. Set
+ * DROVER_FUZZ_CASES (and --testTimeout) for more cases per kind, and DROVER_FUZZ_SEED for a different seed.
  */
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { diceOf } from '../fuzz/dice.js';
+import { createDice } from '../fuzz/dice.js';
 import type { Dice } from '../fuzz/dice.js';
-import { dataOf, faultOf, storyOf, tell, THINGS } from '../fuzz/undo/story.js';
-import type { Kind } from '../fuzz/undo/story.js';
-import { openBench } from '../support/attempts.js';
-import type { Bench } from '../support/attempts.js';
+import {
+  generateDataField,
+  describeUndoFailure,
+  generateUndoScenario,
+  runUndoScenario,
+  THINGS,
+} from '../fuzz/undo/scenario.js';
+import type { UndoFuzzKind } from '../fuzz/undo/scenario.js';
+import { openActionTestEnvironment } from '../support/attempts.js';
+import type { ActionTestEnvironment } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
 import { poll } from '../support/stack.js';
 
-const { DROVER_FUZZ_CASES: asked, DROVER_FUZZ_SEED: seed = '6' } = process.env;
+const { DROVER_FUZZ_CASES: requestedCases, DROVER_FUZZ_SEED: seed = '6' } = process.env;
 
-let bench: Bench;
-let things: Kind;
+let testEnv: ActionTestEnvironment;
+let things: UndoFuzzKind;
 beforeAll(async () => {
-  bench = await openBench(servers.kubeconfig);
-  const group = `${bench.namespace}.example.org`;
+  testEnv = await openActionTestEnvironment(servers.kubeconfig);
+  const group = `${testEnv.namespace}.example.org`;
   const anything = { 'x-kubernetes-preserve-unknown-fields': true };
-  await bench.kube.create({
+  await testEnv.kube.create({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: `things.${group}` },
@@ -58,26 +64,26 @@ beforeAll(async () => {
   const identity = { apiVersion: `${group}/v1`, kind: 'Thing' };
   things = { ...THINGS, identity };
   await poll(
-    () => bench.kube.resolve(identity.apiVersion, identity.kind, { anew: true }).catch(() => undefined),
+    () => testEnv.kube.resolve(identity.apiVersion, identity.kind, { refresh: true }).catch(() => undefined),
     (found) => found !== undefined,
   );
 });
 afterAll(async () => {
-  await bench.kube.delete({
+  await testEnv.kube.delete({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    name: `things.${bench.namespace}.example.org`,
+    name: `things.${testEnv.namespace}.example.org`,
   });
-  await bench.close();
+  await testEnv.close();
 });
 
-const configMaps: Kind = {
+const configMaps: UndoFuzzKind = {
   identity: { apiVersion: 'v1', kind: 'ConfigMap' },
-  fields: dataOf,
+  fields: generateDataField,
   isBuiltIn: true,
 };
-/** Addresses and ports are handed out by the server, and taken back with the type. */
-const services: Kind = {
+/** The API server allocates addresses and ports, and releases them when the type changes. */
+const services: UndoFuzzKind = {
   identity: { apiVersion: 'v1', kind: 'Service' },
   isBuiltIn: true,
   fields(dice: Dice) {
@@ -96,26 +102,26 @@ const services: Kind = {
   },
 };
 
-it.each<[string, () => Kind, number]>([
+it.each<[string, () => UndoFuzzKind, number]>([
   ['ConfigMap', () => configMaps, 8],
   ['Service', () => services, 8],
-  ['kind of its own', () => things, 8],
-])('[F6] sequences of actions on a %s are undone to the last byte [S3.17]', async (what, kindOf, cases) => {
+  ['custom resource', () => things, 8],
+])('sequences of actions on a %s are undone exactly [S3.17]', async (what, kindOf, cases) => {
   const kind = kindOf();
   let number = 0;
   let steps = 0;
   await fc.assert(
     fc.asyncProperty(fc.gen(), async (g) => {
-      const story = storyOf(diceOf(g), kind, 4);
+      const sequence = generateUndoScenario(createDice(g), kind, 4);
       const name = `${what.toLowerCase().replaceAll(' ', '-')}-${(number += 1)}`;
-      const told = await tell(story, { bench, kind, name });
-      steps += told.results.filter((result) => result.kind === 'succeeded').length;
-      const fault = faultOf(told);
-      if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(story)}`);
-      // Services take addresses, and there are only some hundred of them.
-      await bench.kube.delete({ ...kind.identity, namespace: bench.namespace, name });
+      const outcome = await runUndoScenario(sequence, { env: testEnv, kind, name });
+      steps += outcome.results.filter((result) => result.kind === 'succeeded').length;
+      const fault = describeUndoFailure(outcome);
+      if (fault !== undefined) throw new Error(`${fault}\n${JSON.stringify(sequence)}`);
+      // Each Service uses a cluster IP, and only a few hundred are available.
+      await testEnv.kube.delete({ ...kind.identity, namespace: testEnv.namespace, name });
     }),
-    { numRuns: Number(asked ?? cases), seed: Number(seed) },
+    { numRuns: Number(requestedCases ?? cases), seed: Number(seed) },
   );
   expect(steps).toBeGreaterThan(cases);
 });

@@ -1,4 +1,4 @@
-/** Approvals on the real servers: who answers is what the API server says. */
+/** Approvals against the real servers. The approver's identity comes from the API server. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -29,8 +29,8 @@ const annotate = (execution: DRPlanExecution, user: string, annotations: object,
 const actionOf = ({ status }: DRPlanExecution) =>
   status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses?.[0];
 
-/** Alice executes a plan that waits for an approval. */
-async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecution> {
+/** Executes a plan as alice and waits until its approval is pending. */
+async function startAwaitingApproval(approval: Partial<ApprovalAction>): Promise<DRPlanExecution> {
   const name = unique('approval');
   await stack.simplePlan(name, [
     {
@@ -50,13 +50,16 @@ async function waiting(approval: Partial<ApprovalAction>): Promise<DRPlanExecuti
   return execution;
 }
 
-it('counts verified, distinct persons other than who asked, and goes on [S3.57]', async () => {
-  const execution = await waiting({ quorum: 2, approvers: { users: ['alice', 'bob'], groups: ['ops'] } });
+it('counts distinct verified approvers other than the requester, then continues [S3.57]', async () => {
+  const execution = await startAwaitingApproval({
+    quorum: 2,
+    approvers: { users: ['alice', 'bob'], groups: ['ops'] },
+  });
   expect(actionOf(await stack.get(execution))?.message).toBe(
-    `waits for approval (0/2): run ${execution.metadata.name}?`,
+    `waiting for approval (0/2): run ${execution.metadata.name}?`,
   );
   await expect(annotate(execution, 'alice', { [approve]: 'true' })).rejects.toThrow(
-    'alice asked for this execution and may not approve it',
+    'alice requested this execution and cannot approve it',
   );
   await expect(annotate(execution, 'mallory', { [approve]: 'true' })).rejects.toThrow(
     'not among the approvers',
@@ -73,7 +76,7 @@ it('counts verified, distinct persons other than who asked, and goes on [S3.57]'
   const halfway = await stack.until(execution, (now) => actionOf(now)?.message?.includes('(1/2)') === true);
   expect(actionOf(halfway)?.phase).toBe('Running');
   await expect(annotate(execution, 'bob', { [approve]: 'again' })).rejects.toThrow(
-    'bob has answered already',
+    'bob has already answered',
   );
   await annotate(execution, 'carol', { [approve]: 'true' }, ['ops']);
   const ended = await stack.ended(execution);
@@ -90,14 +93,14 @@ it('counts verified, distinct persons other than who asked, and goes on [S3.57]'
       },
     },
   });
-  await expect(annotate(execution, 'bob', { [approve]: 'true' })).rejects.toThrow('waits for an approval');
+  await expect(annotate(execution, 'bob', { [approve]: 'true' })).rejects.toThrow('waiting for approval');
 
   const revert = await stack.ended(await stack.revert(ended));
   expect(revert.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-it('ends Failed, Rejected, with what was said [S3.57]', async () => {
-  const execution = await waiting({});
+it("fails with reason Rejected and the approver's comment [S3.57]", async () => {
+  const execution = await startAwaitingApproval({});
   await annotate(execution, 'bob', { [reject]: 'not before noon' });
   const ended = await stack.ended(execution);
   expect(ended.status?.phase).toBe('Failed');
@@ -108,8 +111,8 @@ it('ends Failed, Rejected, with what was said [S3.57]', async () => {
   });
 });
 
-it('is answered from the command line as the user of the kubeconfig', async () => {
-  const execution = await waiting({ approvers: { users: ['drover:admin'] } });
+it("accepts an approval from the CLI as the kubeconfig's user", async () => {
+  const execution = await startAwaitingApproval({ approvers: { users: ['drover:admin'] } });
   const run = (...args: string[]) =>
     promisify(execFile)(
       process.execPath,
@@ -123,17 +126,17 @@ it('is answered from the command line as the user of the kubeconfig', async () =
   });
   const { stderr } = await run('approve', name, '--action', 'ok', '--comment', 'by hand', '--yes');
   expect(stderr).toContain('sent approve for ok');
-  expect(stderr).not.toContain('nothing verifies');
+  expect(stderr).not.toContain('no admission webhook');
   expect(actionOf(await stack.ended(execution))).toMatchObject({
     message: 'approved by drover:admin',
     outputs: { approval: { answers: [{ comment: 'by hand' }] } },
   });
 });
 
-it('expires, and can be cancelled while it waits [S3.57]', async () => {
-  const expiring = await waiting({ timeout: '2s' });
+it('lets a pending approval expire or be cancelled [S3.57]', async () => {
+  const expiring = await startAwaitingApproval({ timeout: '2s' });
   expect(actionOf(await stack.ended(expiring))).toMatchObject({ phase: 'Failed', reason: 'ApprovalExpired' });
-  const cancelled = await waiting({});
+  const cancelled = await startAwaitingApproval({});
   await annotate(cancelled, 'alice', { [ANNOTATIONS.cancel]: 'true' });
   expect((await stack.ended(cancelled)).status?.phase).toBe('Cancelled');
 });

@@ -1,18 +1,21 @@
-/** Certificates change under load and nobody notices. */
+/** Webhook certificates rotate under load without failing any request. */
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ownCertificates, TLS_SECRET } from '../../crd-bridge/webhook/certificate-source.js';
+import {
+  createSelfSignedCertificateSource,
+  TLS_SECRET,
+} from '../../crd-bridge/webhook/certificate-source.js';
 import type { Endpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { readState } from '../../local/state.js';
-import { issueCertificate, makeAuthority } from '../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority } from '../../runtime/x509.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { heal } from '../support/parts.js';
+import { restartDeadComponents } from '../support/stack-processes.js';
 
 let stack: Stack;
 beforeAll(async () => {
@@ -23,12 +26,12 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A bridge that makes its certificates anew. */
+/** Restarts the bridge without its TLS Secret, so that it issues new certificates. */
 async function restart(environment: Record<string, string> = {}): Promise<void> {
   const { pids } = JSON.parse(await readFile(join(servers.dataDir, 'endpoints.json'), 'utf8')) as Endpoints;
   if (pids.bridge !== null) process.kill(pids.bridge, 'SIGKILL');
   await stack.kube.delete(secretKey);
-  await heal(environment);
+  await restartDeadComponents(environment);
 }
 
 const secretKey = { apiVersion: 'v1', kind: 'Secret', namespace: 'drover-system', name: TLS_SECRET };
@@ -38,19 +41,24 @@ interface Secret {
 }
 async function secret(): Promise<Secret> {
   const found = await stack.kube.get<Secret>(secretKey);
-  if (found === undefined) throw new Error('there is no Secret');
+  if (found === undefined) throw new Error('the TLS Secret does not exist');
   return found;
 }
 
-it('are shared by replicas that start at once', async () => {
+it('shares one certificate among replicas that start at the same time', async () => {
   const lifetimes = { servingMs: 3_600_000, authorityMs: 36_000_000 };
   const sources = Array.from({ length: 5 }, () =>
-    ownCertificates({ kube: stack.kube, namespace: stack.namespace, hosts: ['127.0.0.1'], lifetimes }),
+    createSelfSignedCertificateSource({
+      kube: stack.kube,
+      namespace: stack.namespace,
+      hosts: ['127.0.0.1'],
+      lifetimes,
+    }),
   );
   const served = await Promise.all(sources.map((source) => source.read()));
   expect(new Set(served.map(({ cert }) => cert)).size).toBe(1);
-  // One of them finds the life over; the others take what it has made.
-  const late = ownCertificates({
+  // One replica finds the certificate due for renewal, and the others pick up the renewed one.
+  const late = createSelfSignedCertificateSource({
     kube: stack.kube,
     namespace: stack.namespace,
     hosts: ['127.0.0.1'],
@@ -63,50 +71,55 @@ it('are shared by replicas that start at once', async () => {
   expect((await sources[0]?.read())?.cert).toBe(renewed.cert);
 });
 
-it('are renewed, replaced and made again without one create that fails', { tags: ['nightly'] }, async () => {
-  // Long enough for a busy machine, short enough to see several: each is renewed after two thirds of it.
-  await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
-  const failures: string[] = [];
-  const stop = new AbortController();
-  let created = 0;
-  const load = (async () => {
-    while (!stop.signal.aborted) {
-      await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] }).then(
-        () => (created += 1),
-        (error: unknown) => failures.push(String(error)),
+it(
+  'renews, replaces and recreates certificates without failing a create',
+  { tags: ['nightly'] },
+  async () => {
+    // Long enough for a busy machine, but short enough to see several renewals. Each happens at two thirds of the
+    // lifetime.
+    await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
+    const failures: string[] = [];
+    const stop = new AbortController();
+    let created = 0;
+    const load = (async () => {
+      while (!stop.signal.aborted) {
+        await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] }).then(
+          () => (created += 1),
+          (error: unknown) => failures.push(String(error)),
+        );
+        await sleep(50);
+      }
+    })();
+    const certificates = new Set<string | undefined>();
+    const waitForCertificates = (wanted: number): Promise<unknown> =>
+      poll(
+        async () => certificates.add((await secret()).data['tls.crt']),
+        (all) => all.size >= wanted,
       );
-      await sleep(50);
-    }
-  })();
-  const certificates = new Set<string | undefined>();
-  const seen = (wanted: number): Promise<unknown> =>
-    poll(
-      async () => certificates.add((await secret()).data['tls.crt']),
-      (all) => all.size >= wanted,
+    await waitForCertificates(2);
+    const countCas = async (): Promise<number> =>
+      Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
+        .toString()
+        .split('BEGIN').length - 1;
+    expect(await countCas()).toBe(1);
+    // A CA whose key is lost is replaced with a new one.
+    await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
+    await poll(countCas, (count) => count === 2);
+    await waitForCertificates(4);
+    await stack.kube.delete(secretKey);
+    await poll(
+      () => stack.kube.get(secretKey),
+      (found) => found !== undefined,
     );
-  await seen(2);
-  const authorities = async (): Promise<number> =>
-    Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
-      .toString()
-      .split('BEGIN').length - 1;
-  expect(await authorities()).toBe(1);
-  // An authority whose key is lost is followed by another.
-  await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
-  await poll(authorities, (count) => count === 2);
-  await seen(4);
-  await stack.kube.delete(secretKey);
-  await poll(
-    () => stack.kube.get(secretKey),
-    (found) => found !== undefined,
-  );
-  await seen(6);
-  stop.abort();
-  await load;
-  expect(failures).toEqual([]);
-  expect(created).toBeGreaterThan(50);
-});
+    await waitForCertificates(6);
+    stop.abort();
+    await load;
+    expect(failures).toEqual([]);
+    expect(created).toBeGreaterThan(50);
+  },
+);
 
-it('and configurations that somebody takes away come back', async () => {
+it('recreates a deleted webhook configuration', async () => {
   const key = {
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
@@ -121,7 +134,7 @@ it('and configurations that somebody takes away come back', async () => {
 });
 
 it(
-  'from files that expire make the bridge say so, and a new one mends it without a restart',
+  'reports an expired certificate file, and recovers without a restart when it is replaced',
   { tags: ['nightly'] },
   async () => {
     const folder = await mkdtemp(join(tmpdir(), 'drover-webhook-'));
@@ -134,9 +147,9 @@ it(
       notBefore: new Date(Date.now() - 60_000),
       notAfter: new Date(Date.now() + ms),
     });
-    const authority = await makeAuthority('of a test', validFor(3_600_000));
+    const ca = await createCertificateAuthority('of a test', validFor(3_600_000));
     const provide = async (ms: number): Promise<void> => {
-      const { cert, key } = await issueCertificate(authority, {
+      const { cert, key } = await issueCertificate(ca, {
         commonName: 'webhook',
         hosts: ['127.0.0.1'],
         usage: ['server'],
@@ -145,13 +158,13 @@ it(
       await writeFile(files.DROVER_WEBHOOK_CERT, cert);
       await writeFile(files.DROVER_WEBHOOK_KEY, key);
     };
-    await writeFile(files.DROVER_WEBHOOK_CA, authority.cert);
+    await writeFile(files.DROVER_WEBHOOK_CA, ca.cert);
     await provide(30_000);
     await restart(files);
     const port = (await readState(dataPaths(servers.dataDir).state))?.ports.bridgeHealth;
     const readiness = () => fetch(`http://127.0.0.1:${port}/readyz`);
     const unready = await poll(readiness, ({ ok }) => !ok);
-    expect(await unready.text()).toMatch(/tls\.crt.* has expired on .*: put a new one there/);
+    expect(await unready.text()).toMatch(/tls\.crt.* expired on .*: renew it/);
     await provide(3_000_000);
     await poll(readiness, ({ ok }) => ok);
     await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] });

@@ -1,10 +1,10 @@
-/** What the definitions let in, refuse and show, and when a workflow itself is Invalid. */
+/** What the CRD schemas accept, reject and default, and when a DRWorkflow is Invalid. */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import type { Action, DRWorkflow } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { ask } from './asking.js';
+import { submitObject } from './submit-object.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
@@ -31,20 +31,22 @@ const write = (operation: string): Action => ({
   rollback: { type: 'Wait', wait: { duration: '1s' } },
 });
 
-describe('the definition of a workflow', () => {
+describe('the DRWorkflow CRD', () => {
   it.each<[string, object]>([
-    ['no timeout, and many retries', { actions: [http({ timeout: '0s', retryPolicy: { limit: 1000 } })] }],
+    ['a zero timeout and many retries', { actions: [http({ timeout: '0s', retryPolicy: { limit: 1000 } })] }],
     [
       'any success codes',
       { actions: [http({}, { successCodes: Array.from({ length: 300 }, (_, i) => i + 400) })] },
     ],
-    ['a method in any case, or of a parameter', { actions: [http({}, { method: 'get' })] }],
+    ['a lowercase method', { actions: [http({}, { method: 'get' })] }],
     [
-      'an operation of a parameter',
+      'an operation that comes from a parameter',
       { parameters: [{ name: 'op', default: 'Apply' }], actions: [write('{{ .params.op }}')] },
     ],
-  ])('[F26] lets in %s [S1.8]', async (_, spec) => {
-    expect(await ask(stack.namespace, 'DRWorkflow', unique('wide'), spec)).toMatchObject({ status: 201 });
+  ])('accepts %s [S1.8]', async (_, spec) => {
+    expect(await submitObject(stack.namespace, 'DRWorkflow', unique('wide'), spec)).toMatchObject({
+      status: 201,
+    });
   });
 
   it.each<[string, object, RegExp]>([
@@ -68,22 +70,19 @@ describe('the definition of a workflow', () => {
       { actions: [http()], executor: { type: 'Tekton' } },
       /executor\.type: Unsupported value: "Tekton"/,
     ],
-  ])(
-    '[F26] refuses unknown %s where no webhook looks, and names the known ones',
-    async (_, spec, message) => {
-      const asked = await ask(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
-      expect(asked.status).toBe(422);
-      expect(asked.message).toMatch(message);
-    },
-  );
+  ])('rejects unknown %s without the webhook, and lists the supported values', async (_, spec, message) => {
+    const asked = await submitObject(unreviewed.namespace, 'DRWorkflow', unique('narrow'), spec);
+    expect(asked.status).toBe(422);
+    expect(asked.message).toMatch(message);
+  });
 
-  it('[F26] shows defaults, but none inside lists, which tools would take for changes [S1.8]', async () => {
+  it('applies defaults except inside lists, where tools would report them as drift [S1.8]', async () => {
     const { spec } = await unreviewed.workflow(unique('plain'), { actions: [http()], executor: {} });
     expect(spec).toEqual({ actions: [http()], executor: { type: 'Native' }, failurePolicy: 'FailFast' });
   });
 
-  it('[F26] leaves alone what earlier releases have stored [S1.8]', async () => {
-    // The definition of an earlier release, as a kind of its own.
+  it('keeps accepting objects stored by earlier releases [S1.8]', async () => {
+    // Install an earlier release's CRD under a separate API group.
     const group = `${unique('g')}.example.com`;
     const now = parse(readFileSync('deploy/crds/dr.bkbcs.tencent.com_drworkflows.yaml', 'utf8')) as {
       metadata: { name: string };
@@ -110,7 +109,7 @@ describe('the definition of a workflow', () => {
     const { apiVersion, kind, metadata } = stored;
     await poll(
       () =>
-        unreviewed.kube.resolve(apiVersion, kind, { anew: true }).then(
+        unreviewed.kube.resolve(apiVersion, kind, { refresh: true }).then(
           () => true,
           () => false,
         ),
@@ -123,7 +122,7 @@ describe('the definition of a workflow', () => {
       name: now.metadata.name,
     };
     await unreviewed.kube.patch(definition, { spec: now.spec }, { kind: 'merge' });
-    // As soon as a new object of that kind is refused, the new definition counts.
+    // The new CRD is in effect once a new object of that kind is rejected.
     await poll(
       () =>
         unreviewed.kube
@@ -155,8 +154,8 @@ describe('the definition of a workflow', () => {
   });
 });
 
-describe('a workflow that uses a parameter which it does not declare', () => {
-  const phaseOf = (name: string, phase: string): Promise<DRWorkflow | undefined> =>
+describe('a workflow that uses an undeclared parameter', () => {
+  const waitForPhase = (name: string, phase: string): Promise<DRWorkflow | undefined> =>
     poll(
       () =>
         stack.kube.get<DRWorkflow>({
@@ -168,18 +167,18 @@ describe('a workflow that uses a parameter which it does not declare', () => {
       (workflow) => workflow?.status?.phase === phase,
     );
 
-  it('[F26] is Invalid until a plan supplies it, and again when none does [S2.4]', async () => {
+  it('is Invalid unless a plan supplies the parameter [S2.4]', async () => {
     const name = unique('open');
     const action = http({}, { url: 'https://gslb.example/{{ .params.site }}' });
     await stack.workflow(name, { actions: [action] });
-    const invalid = await phaseOf(name, 'Invalid');
+    const invalid = await waitForPhase(name, 'Invalid');
     expect(invalid?.status?.conditions?.[0]).toMatchObject({
       reason: 'UndeclaredParameter',
       message: expect.stringContaining('and no plan supplies') as string,
     });
     const stages = [{ name: 's', workflows: [{ workflowRef: { name } }] }];
     await stack.plan(name, { stages, globalParams: [{ name: 'site', value: 'b' }] });
-    const ready = await phaseOf(name, 'Ready');
+    const ready = await waitForPhase(name, 'Ready');
     expect(ready?.status?.conditions?.[0]).toMatchObject({ reason: 'ValidWithWarnings' });
     await stack.kube.delete({
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
@@ -187,6 +186,6 @@ describe('a workflow that uses a parameter which it does not declare', () => {
       namespace: stack.namespace,
       name,
     });
-    await phaseOf(name, 'Invalid');
+    await waitForPhase(name, 'Invalid');
   });
 });

@@ -1,4 +1,4 @@
-/** What admission refuses, what it lets in and what it warns of, as the API server tells it. */
+/** What admission rejects, accepts and warns about, as seen through the API server. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { Kind } from '../../api/core/group.js';
@@ -8,8 +8,8 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { ask } from './asking.js';
-import type { Asked } from './asking.js';
+import { submitObject } from './submit-object.js';
+import type { SubmitResult } from './submit-object.js';
 
 let stack: Stack;
 let unreviewed: Stack;
@@ -26,8 +26,11 @@ afterAll(async () => {
   await Promise.all([stack.close(), unreviewed.close()]);
 });
 
-const send = (kind: Kind, spec: unknown, options?: { metadata?: object; name?: string }): Promise<Asked> =>
-  ask(stack.namespace, kind, options?.name ?? unique('x'), spec, options);
+const send = (
+  kind: Kind,
+  spec: unknown,
+  options?: { metadata?: object; name?: string },
+): Promise<SubmitResult> => submitObject(stack.namespace, kind, options?.name ?? unique('x'), spec, options);
 const use = (name: string, more: object = {}) => ({
   name: 's',
   workflows: [{ workflowRef: { name }, ...more }],
@@ -38,15 +41,15 @@ const key = (kind: Kind, name: string) => ({
   namespace: stack.namespace,
   name,
 });
-const expectRefused = (asked: Asked, status: number, message: RegExp): void => {
-  expect(asked.message).toMatch(message);
-  // What one object can tell, its definition may have refused already.
-  expect(asked.message).toMatch(/denied the request|is invalid/);
-  expect(asked.status).toBe(status);
+const expectRejected = (response: SubmitResult, status: number, message: RegExp): void => {
+  expect(response.message).toMatch(message);
+  // The CRD schema may reject an object before the webhook sees it.
+  expect(response.message).toMatch(/denied the request|is invalid/);
+  expect(response.status).toBe(status);
 };
 
-/** How often the bridge has been asked about objects of a kind. */
-async function reviewsOf(kind: Kind): Promise<number> {
+/** Returns the number of admission reviews that the bridge has handled for a kind. */
+async function countReviews(kind: Kind): Promise<number> {
   const page = await (await fetch(servers.endpoints.metrics.bridge ?? '')).text();
   const counts = page.matchAll(/^drover_bridge_admission_seconds_count\{(.*)\} (\d+)$/gm);
   return [...counts].reduce(
@@ -60,31 +63,31 @@ describe('a workflow', () => {
     actions: [{ name: 'a', type: 'KubernetesResource', resource: { operation, manifest: text } }],
   });
 
-  it('names each wrong field with its value and what is allowed, for programs too [S1.9]', async () => {
-    const asked = await send('DRWorkflow', {
+  it('is rejected with each invalid field, its value and the allowed values, also as machine-readable causes [S1.9]', async () => {
+    const response = await send('DRWorkflow', {
       failurePolicy: 'Continue',
       actions: [
         http('a', 'http://x/', { hookType: 'Magic' }),
         http('a', 'http://x/', { totalTimeout: '0s' }),
       ],
     });
-    expectRefused(asked, 422, /spec\.actions\[0\]\.hookType: is "Magic"; allowed are pre-install, /);
-    expect(asked.message).toMatch(/spec\.actions\[1\]\.totalTimeout: is "0s"; must be a duration/);
-    const fields = asked.causes.map(({ field }) => field);
+    expectRejected(response, 422, /spec\.actions\[0\]\.hookType: is "Magic"; must be one of pre-install, /);
+    expect(response.message).toMatch(/spec\.actions\[1\]\.totalTimeout: is "0s"; must be a duration/);
+    const fields = response.causes.map(({ field }) => field);
     expect(fields).toEqual(
       expect.arrayContaining(['spec.actions[0].hookType', 'spec.actions[1].totalTimeout']),
     );
   });
 
   it.each<[string, object, RegExp]>([
-    ['a manifest that is no YAML', manifest('kind: {'), /resource\.manifest/],
+    ['a manifest that is not YAML', manifest('kind: {'), /resource\.manifest/],
     [
-      'Patch without rollback',
+      'a Patch that has no rollback',
       manifest('apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}', 'Patch'),
       /rollback/,
     ],
     [
-      'a rollback of no known type',
+      'a rollback of an unknown type',
       { actions: [http('a', 'http://x/', { rollback: { type: 'Magic' } })] },
       /rollback\.type.*Magic/,
     ],
@@ -93,22 +96,18 @@ describe('a workflow', () => {
       { actions: [http('a', 'http://x/{{ .outputs.b.phase }}'), http('b', 'http://x/')] },
       /"b"/,
     ],
-    [
-      'a hook that there is not',
-      { actions: [http('a', 'http://x/', { hookType: 'pre-flight' })] },
-      /hookType/,
-    ],
-  ])('with %s is refused [S1.9] [S3.53]', async (_, spec, message) => {
-    expectRefused(await send('DRWorkflow', spec), 422, message);
+    ['an unknown hook type', { actions: [http('a', 'http://x/', { hookType: 'pre-flight' })] }, /hookType/],
+  ])('with %s is rejected [S1.9] [S3.53]', async (_, spec, message) => {
+    expectRejected(await send('DRWorkflow', spec), 422, message);
   });
 
-  it('that is legal but dangerous is let in with a warning', async () => {
-    const asked = await send('DRWorkflow', {
+  it('is admitted with a warning if it is valid but risky', async () => {
+    const response = await send('DRWorkflow', {
       executor: { type: 'Argo' },
       actions: [http('a', 'http://x/{{ .params.site }}')],
     });
-    expect(asked.status).toBe(201);
-    expect(asked.warnings).toEqual(
+    expect(response.status).toBe(201);
+    expect(response.warnings).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/spec\.executor\.type: is Argo.*natively/),
         expect.stringMatching(/spec\.actions\[0\]\.http.*"site".*does not declare/),
@@ -116,7 +115,7 @@ describe('a workflow', () => {
     );
   });
 
-  it('is checked on a change of its spec, and left alone on one of its metadata', async () => {
+  it('is validated when its spec changes, but not when only its metadata does', async () => {
     const { metadata } = await unreviewed.workflow('odd', {
       actions: [http('a', 'http://x/', { hookType: 'Magic' })],
     });
@@ -135,7 +134,7 @@ describe('a workflow', () => {
     const answer = await poll(
       () =>
         change(`Magic${unique('')}`).then(
-          () => 'let in',
+          () => 'admitted',
           (error: unknown) => String(error),
         ),
       (text) => text.includes('denied the request'),
@@ -151,12 +150,12 @@ describe('a workflow', () => {
     expect((await change()).spec.actions?.[0]).not.toHaveProperty('hookType');
   });
 
-  it('warns of the plans that a valid change makes invalid', async () => {
+  it('gets a warning about the plans that a valid change makes invalid', async () => {
     const name = unique('used');
     await stack.simplePlan(name, [http('a', 'http://x/{{ .params.site }}')], {
       plan: { globalParams: [{ name: 'site', value: 'b' }] },
     });
-    const change = async (): Promise<Asked> => {
+    const change = async (): Promise<SubmitResult> => {
       const found = await stack.kube.get<DRWorkflow>(key('DRWorkflow', name));
       return send(
         'DRWorkflow',
@@ -167,10 +166,10 @@ describe('a workflow', () => {
         { name, metadata: { resourceVersion: found?.metadata.resourceVersion } },
       );
     };
-    // The bridge may write its status in between.
-    const asked = await poll(change, ({ status }) => status !== 409);
-    expect(asked.status).toBe(200);
-    expect(asked.warnings.join()).toMatch(
+    // Retry on conflict, because the bridge may write the status between the read and the update.
+    const response = await poll(change, ({ status }) => status !== 409);
+    expect(response.status).toBe(200);
+    expect(response.warnings.join()).toMatch(
       new RegExp(`makes DRPlan "${stack.namespace}/${name}" Invalid.*number`),
     );
   });
@@ -186,18 +185,18 @@ describe('a plan', () => {
   });
 
   it.each<[string, object, RegExp]>([
-    ['stages of one name', { stages: [use('ok'), use('ok')] }, /stages\[1\]\.name.*"s"/],
+    ['duplicate stage names', { stages: [use('ok'), use('ok')] }, /stages\[1\]\.name.*"s"/],
     ['a cycle', { stages: [{ ...use('ok'), dependsOn: ['s'] }] }, /dependsOn/],
     [
-      'a value of another type',
+      'a value of the wrong type',
       { stages: [use('typed', { params: [{ name: 'count', value: 'many' }] })] },
       /spec\.stages\[0\]\.workflows\[0\]\.params\[0\].*"many".*number/s,
     ],
-  ])('with %s is refused [S4.3]', async (_, spec, message) => {
-    expectRefused(await send('DRPlan', spec), 422, message);
+  ])('with %s is rejected [S4.3]', async (_, spec, message) => {
+    expectRejected(await send('DRPlan', spec), 422, message);
   });
 
-  it('is let in with a warning before its workflow and before its required parameters', async () => {
+  it('is admitted with a warning if its workflow or a required parameter is missing', async () => {
     const early = await send('DRPlan', { stages: [use('nowhere')] });
     expect(early.status).toBe(201);
     expect(early.warnings.join()).toMatch(/workflowRef: DRWorkflow ".*\/nowhere" does not exist/);
@@ -210,20 +209,20 @@ describe('a plan', () => {
     expect(open.warnings.join()).toMatch(/"site" is required/);
   });
 
-  it('that runs may be changed, and says from when on the change counts [S5.3]', async () => {
+  it('can be changed while it runs, with a warning about when the change applies [S5.3]', async () => {
     const name = unique('live');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const execution = await stack.execute(name);
     await stack.until(execution, (now) => now.status?.phase === 'Running');
     const plan = await stack.getPlan(name);
-    const asked = await send(
+    const response = await send(
       'DRPlan',
       { ...plan.spec, description: 'new' },
       { name, metadata: { resourceVersion: plan.metadata.resourceVersion } },
     );
-    expect(asked).toMatchObject({
+    expect(response).toMatchObject({
       status: 200,
-      warnings: [expect.stringContaining(`"${execution.metadata.name}" goes on with the plan as it was`)],
+      warnings: [expect.stringContaining(`"${execution.metadata.name}" continues with the plan as it was`)],
     });
     recorder.release(`/${name}`);
     await stack.ended(execution);
@@ -231,36 +230,36 @@ describe('a plan', () => {
 });
 
 describe('an execution', () => {
-  const execute = (planRef: string, more: object = {}, metadata?: object): Promise<Asked> =>
+  const execute = (planRef: string, more: object = {}, metadata?: object): Promise<SubmitResult> =>
     send(
       'DRPlanExecution',
       { planRef, operationType: 'Execute', ...more },
       { ...(metadata && { metadata }) },
     );
-  const revert = (planRef: string, revertExecutionRef: string): Promise<Asked> =>
+  const revert = (planRef: string, revertExecutionRef: string): Promise<SubmitResult> =>
     send('DRPlanExecution', { planRef, operationType: 'Revert', revertExecutionRef });
 
-  it('needs a plan that is there and valid', async () => {
-    expectRefused(await execute('nowhere'), 403, /no DRPlan "nowhere"/);
+  it('requires an existing, valid plan', async () => {
+    expectRejected(await execute('nowhere'), 403, /no DRPlan "nowhere"/);
     const name = unique('invalid');
     await send('DRPlan', { stages: [use('absent')] }, { name });
-    expectRefused(await execute(name), 403, /is Invalid \(WorkflowNotFound\).*absent/);
+    expectRejected(await execute(name), 403, /is Invalid \(WorkflowNotFound\).*absent/);
   });
 
-  it('needs a plan that nobody runs on, and one that is Ready or may run again', async () => {
+  it('requires a plan that is not in use, and that is Ready or may be rerun', async () => {
     const name = unique('busy');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}?held`)]);
     const first = await stack.execute(name);
     await stack.until(first, (now) => now.status?.phase === 'Running');
-    expectRefused(await execute(name), 403, new RegExp(`in use: execution "${first.metadata.name}"`));
-    expectRefused(await revert(name, first.metadata.name), 403, /in use|is Running/);
+    expectRejected(await execute(name), 403, new RegExp(`in use: execution "${first.metadata.name}"`));
+    expectRejected(await revert(name, first.metadata.name), 403, /in use|is Running/);
     recorder.release(`/${name}`);
     await stack.ended(first);
-    expectRefused(await execute(name), 403, /was executed by .*rerun: Allowed/);
+    expectRejected(await execute(name), 403, /was executed by .*rerun: Allowed/);
     expect((await execute(name, { rerun: 'Allowed' })).status).toBe(201);
   });
 
-  it('that reverts needs a target of its plan, ended, an Execute, and not reverted yet', async () => {
+  it('can revert only a finished Execute of the same plan that has not been reverted yet', async () => {
     const [name, other] = [unique('back'), unique('other')];
     for (const plan of [name, other]) {
       await stack.simplePlan(plan, [
@@ -269,22 +268,22 @@ describe('an execution', () => {
         }),
       ]);
     }
-    expectRefused(await revert(name, 'nowhere'), 403, /no DRPlanExecution "nowhere"/);
+    expectRejected(await revert(name, 'nowhere'), 403, /no DRPlanExecution "nowhere"/);
     const first = await stack.ended(await stack.execute(name));
-    expectRefused(await revert(other, first.metadata.name), 403, new RegExp(`ran plan "${name}"`));
+    expectRejected(await revert(other, first.metadata.name), 403, new RegExp(`ran plan "${name}"`));
     const undone = await stack.ended(await stack.revert(first));
     expect(undone.status?.phase).toBe('Succeeded');
-    expectRefused(await revert(name, first.metadata.name), 403, /was reverted by/);
-    expectRefused(await revert(name, undone.metadata.name), 403, /only an Execute can be reverted/);
+    expectRejected(await revert(name, first.metadata.name), 403, /was already reverted by/);
+    expectRejected(await revert(name, undone.metadata.name), 403, /only an Execute can be reverted/);
   });
 
-  it('brings the parameters that are missing [S2.2]', async () => {
+  it('must supply the missing parameters [S2.2]', async () => {
     const name = unique('params');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}/{{ .params.count }}`)], {
       workflow: { parameters: [{ name: 'count', type: 'number', required: true }] },
     });
-    expectRefused(await execute(name), 422, /"count" is required/);
-    expectRefused(
+    expectRejected(await execute(name), 422, /"count" is required/);
+    expectRejected(
       await execute(name, { params: [{ name: 'count', value: 'x' }] }),
       422,
       /count.*"x".*number/s,
@@ -292,26 +291,29 @@ describe('an execution', () => {
     expect((await execute(name, { params: [{ name: 'count', value: 2 }] })).status).toBe(201);
   });
 
-  it('that is a copy of another, or uses a name again, is let in to be recorded, and does not start [S5.11] [S5.12]', async () => {
+  it('that is a copy or reuses a name is admitted for the record, but does not start [S5.11] [S5.12]', async () => {
     const name = unique('copy');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
     const copy = unique('copied');
     const spec = { planRef: name, operationType: 'Execute' };
-    const asked = await send('DRPlanExecution', spec, {
+    const response = await send('DRPlanExecution', spec, {
       name: copy,
       metadata: { annotations: { [ANNOTATIONS.stamp]: 'another' } },
     });
-    expect(asked).toMatchObject({ status: 201, warnings: [expect.stringContaining('copy of an execution')] });
+    expect(response).toMatchObject({
+      status: 201,
+      warnings: [expect.stringContaining('copy of an execution')],
+    });
     const ended = await stack.ended({ metadata: { name: copy }, spec } as DRPlanExecution);
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'RestoredCopy' });
     expect(recorder.of(`/${name}`)).toHaveLength(0);
   });
 
-  it('asks for a start deadline of seven days at most; one that is stored with more still starts [F21] [S5.10]', async () => {
+  it('is limited to a start deadline of seven days, but still starts if it was stored with a longer one [S5.10]', async () => {
     const name = unique('patient');
     const years = { startDeadlineSeconds: 63_072_000 };
     const refused = /spec\.startDeadlineSeconds: is 63072000; must be at most 604800 \(7 days\)/;
-    expectRefused(await execute(name, years), 422, refused);
+    expectRejected(await execute(name, years), 422, refused);
     const earlier = await openStack('rules-earlier', { admission: 'disabled' });
     try {
       await earlier.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
@@ -322,7 +324,7 @@ describe('an execution', () => {
     }
   });
 
-  it('cannot be changed, and can be labelled [S5.57]', async () => {
+  it('has an immutable spec, but can be labeled [S5.57]', async () => {
     const name = unique('fixed');
     await stack.simplePlan(name, [http('a', `${recorder.url}/${name}`)]);
     const { metadata } = await stack.ended(await stack.execute(name));
@@ -333,7 +335,7 @@ describe('an execution', () => {
     expect(await patch({ metadata: { labels } })).toMatchObject({ metadata: { labels } });
   });
 
-  it('is let in right after the plan and workflow it needs', async () => {
+  it('is admitted immediately after its plan and workflow are created', async () => {
     for (let n = 0; n < 5; n += 1) {
       const name = unique('at-once');
       await send('DRPlan', { stages: [use(name)] }, { name });
@@ -344,7 +346,7 @@ describe('an execution', () => {
   });
 });
 
-it('status is not asked about', async () => {
+it('does not review status updates', async () => {
   const plan = await stack.kube.create<DRPlan>({
     ...key('DRPlan', 'status'),
     metadata: { name: 'status', namespace: stack.namespace },
@@ -354,7 +356,7 @@ it('status is not asked about', async () => {
     () => stack.getPlan('status'),
     (now) => condition(now, 'Ready')?.status === 'False',
   );
-  const before = await reviewsOf('DRPlan');
+  const before = await countReviews('DRPlan');
   const change = (body: object, subresource?: 'status') =>
     stack.kube.patch<DRPlan>(key('DRPlan', plan.metadata.name), body, {
       kind: 'merge',
@@ -362,7 +364,7 @@ it('status is not asked about', async () => {
     });
   const written = await change({ status: { lastExecutionRef: 'x' } }, 'status');
   expect(written.status?.lastExecutionRef).toBe('x');
-  expect(await reviewsOf('DRPlan')).toBe(before);
+  expect(await countReviews('DRPlan')).toBe(before);
   await change({ spec: { description: 'changed' } });
-  await expect.poll(() => reviewsOf('DRPlan')).toBeGreaterThan(before);
+  await expect.poll(() => countReviews('DRPlan')).toBeGreaterThan(before);
 });

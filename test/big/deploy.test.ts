@@ -1,7 +1,7 @@
 /**
- * The life of an installation in one go, by the commands of the manual (docs/operate/install.md, docs/operate/backup.md): rendered, applied,
- * ready, a run, an upgrade under load, a backup, the loss of cluster and Temporal, a restore, the revert of the old run, and
- * the end: `npm run verify:deploy`. Prints what each step took.
+ * Tests the whole lifecycle of an installation with the commands of the manual (docs/operate/install.md,
+ * docs/operate/backup.md): render, install, run, upgrade under load, back up, lose the cluster and Temporal, restore,
+ * revert the old run and uninstall. Prints the duration of each step. Run it with `npm run verify:deploy`.
  */
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,29 +17,29 @@ import type { Recorder } from '../support/recorder.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import type { SecondTemporal } from '../support/second-temporal.js';
 import { http, poll } from '../support/stack.js';
-import { startProgram } from './chart/programs.js';
-import { blocksOf, openSite, ringIn } from './chart/site.js';
-import type { Site } from './chart/site.js';
-import { tell } from './sizes.js';
+import { startChartComponent } from './chart/components.js';
+import { readManualBlocks, startChartCluster, getSealKeyringData } from './chart/cluster.js';
+import type { ChartCluster } from './chart/cluster.js';
+import { logResult } from './sizes.js';
 
 const SYSTEM = 'drover-system';
 const SHOP = 'shop';
 const FIRST_RUN = 'switch-1';
-/** Runs that an upgrade meets, of which each waits long enough to see both releases. */
+/** The number of runs that are active during the upgrade. Each waits long enough to span both releases. */
 const LOAD = 12;
 const WAIT = '20s';
 
 interface Installation {
-  site: Site;
+  cluster: ChartCluster;
   temporal: SecondTemporal;
-  programs: { stop(): Promise<void> }[];
+  components: { stop(): Promise<void> }[];
 }
 
 let recorder: Recorder;
 let commands: (heading: string) => string[];
 let values: string;
 let archive: string;
-/** Keys of seals when the backup was taken. */
+/** The seal keys at backup time. */
 let keys: Record<string, string> | undefined;
 let first: Installation;
 let second: Installation;
@@ -47,17 +47,17 @@ const times: [step: string, seconds: number][] = [];
 
 beforeAll(async () => {
   recorder = await startRecorder();
-  commands = await blocksOf('docs/operate/install.md', 'sh');
-  [values = ''] = (await blocksOf('docs/operate/install.md', 'yaml'))('Install');
+  commands = await readManualBlocks('docs/operate/install.md', 'sh');
+  [values = ''] = (await readManualBlocks('docs/operate/install.md', 'yaml'))('Install');
   archive = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
 afterAll(async () => {
-  for (const installation of [first, second]) await lose(installation);
+  for (const installation of [first, second]) await destroyInstallation(installation);
   await recorder?.close();
-  for (const [step, seconds] of times) tell(`${step.padEnd(44)} ${seconds.toFixed(1).padStart(6)} s`);
+  for (const [step, seconds] of times) logResult(`${step.padEnd(44)} ${seconds.toFixed(1).padStart(6)} s`);
 });
 
-/** A step of the life, with the time that it takes. */
+/** Defines a test for one step and records its duration. */
 const step = (title: string, work: () => Promise<void>): void => {
   it(title, async () => {
     const began = performance.now();
@@ -66,44 +66,47 @@ const step = (title: string, work: () => Promise<void>): void => {
   });
 };
 
-/** An empty cluster and an empty Temporal. */
-async function open(name: string): Promise<Installation> {
+/** Starts an empty cluster and an empty Temporal server. */
+async function startInstallation(name: string): Promise<Installation> {
   const temporal = await startSecondTemporal();
-  const site = await openSite({ name, temporal: temporal.address });
-  await writeFile(join(site.release, 'drover-values.yaml'), values);
-  return { site, temporal, programs: [] };
+  const cluster = await startChartCluster({ name, temporal: temporal.address });
+  await writeFile(join(cluster.release, 'drover-values.yaml'), values);
+  return { cluster, temporal, components: [] };
 }
 
-/** All of an installation at once. */
-async function lose(installation: Installation | undefined): Promise<void> {
+/** Stops the components, the cluster and Temporal. */
+async function destroyInstallation(installation: Installation | undefined): Promise<void> {
   if (installation === undefined) return;
-  const { site, temporal, programs } = installation;
-  await Promise.all(programs.splice(0).map((program) => program.stop()));
-  await site.stop();
+  const { cluster, temporal, components } = installation;
+  await Promise.all(components.splice(0).map((component) => component.stop()));
+  await cluster.stop();
   await temporal.stop();
 }
 
-/** Starts bridge and worker as the Deployments say, and then ends those of before. */
-async function roll(installation: Installation): Promise<void> {
-  const { site, temporal, programs } = installation;
-  const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
+/** Starts a bridge and a worker from their Deployments, then stops the previous ones. */
+async function rollOutComponents(installation: Installation): Promise<void> {
+  const { cluster, temporal, components } = installation;
+  const { server, ca } = parseKubeconfig(await readFile(cluster.kubeconfig, 'utf8'));
   const options = {
-    kube: site.kube,
+    kube: cluster.kube,
     namespace: SYSTEM,
-    folder: site.release,
+    folder: cluster.release,
     server,
     ca,
     temporal: temporal.address,
-    // What the plans call listens here, and not on another machine.
+    // The plans call a server on the loopback interface.
     env: { DROVER_EGRESS_ALLOW_LOOPBACK: 'true' },
   };
-  const before = programs.splice(0);
-  programs.push(await startProgram('bridge', options), await startProgram('worker', options));
-  await Promise.all(before.map((program) => program.stop()));
+  const before = components.splice(0);
+  components.push(await startChartComponent('bridge', options), await startChartComponent('worker', options));
+  await Promise.all(before.map((component) => component.stop()));
 }
 
-/** What a team brings along, and no backup of Drover has: its namespace is without admission, since pods do not run here. */
-async function bringTeam({ kube }: Site): Promise<void> {
+/**
+ * Creates the team's namespace and ServiceAccount, which a Drover backup does not include. Admission is disabled for
+ * the namespace, because no real pods run in this cluster.
+ */
+async function createTeamNamespace({ kube }: ChartCluster): Promise<void> {
   await kube
     .create({
       apiVersion: 'v1',
@@ -116,127 +119,127 @@ async function bringTeam({ kube }: Site): Promise<void> {
   ]);
 }
 
-const create = ({ kube }: Site, kind: string, name: string, spec: object) =>
+const create = ({ kube }: ChartCluster, kind: string, name: string, spec: object) =>
   kube.create({ apiVersion: API_VERSION, kind, metadata: { namespace: SHOP, name }, spec });
 
-async function plan(site: Site, name: string, actions: Action[]): Promise<void> {
-  await create(site, 'DRWorkflow', name, { actions });
-  await create(site, 'DRPlan', name, {
+async function plan(cluster: ChartCluster, name: string, actions: Action[]): Promise<void> {
+  await create(cluster, 'DRWorkflow', name, { actions });
+  await create(cluster, 'DRPlan', name, {
     serviceAccountName: 'shop-dr',
     stages: [{ name: 'only', workflows: [{ workflowRef: { name } }] }],
   });
 }
 
-const executionOf = ({ kube }: Site, name: string) =>
+const executionOf = ({ kube }: ChartCluster, name: string) =>
   kube.get<DRPlanExecution>({ apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace: SHOP, name });
-const ended = (site: Site, name: string) =>
+const ended = (cluster: ChartCluster, name: string) =>
   poll(
-    () => executionOf(site, name),
+    () => executionOf(cluster, name),
     (found) => ['Succeeded', 'Failed', 'Cancelled'].includes(found?.status?.phase ?? ''),
     120_000,
   );
-const drover = (site: Site, ...args: string[]): Promise<string> =>
-  site.shell(`${process.execPath} bin/drover.js ${args.join(' ')} --use-current-cluster`, process.cwd());
+const drover = (cluster: ChartCluster, ...args: string[]): Promise<string> =>
+  cluster.shell(`${process.execPath} bin/drover.js ${args.join(' ')} --use-current-cluster`, process.cwd());
 
-step('an empty cluster and an empty Temporal', async () => {
-  first = await open('deploy-first');
+step('starts an empty cluster and Temporal', async () => {
+  first = await startInstallation('deploy-first');
 });
 
-step('rendered: nothing to be refused', async () => {
-  const rendered = await first.site.helm.output(
+step('renders the chart', async () => {
+  const rendered = await first.cluster.helm.output(
     ['template', 'drover', 'deploy/chart', '-n', SYSTEM, '--values', 'drover-values.yaml'],
-    { cwd: first.site.release },
+    { cwd: first.cluster.release },
   );
   expect(rendered).toContain('kind: Deployment');
 });
 
-step('installed and ready', async () => {
-  await bringTeam(first.site);
-  for (const line of commands('Install').slice(0, -1)) await first.site.shell(line, first.site.release);
-  await roll(first);
+step('installs Drover, which becomes ready', async () => {
+  await createTeamNamespace(first.cluster);
+  for (const line of commands('Install').slice(0, -1)) await first.cluster.shell(line, first.cluster.release);
+  await rollOutComponents(first);
 });
 
-step('a run', async () => {
+step('runs a plan', async () => {
   const undo = { rollback: { http: { url: `${recorder.url}/first/undo` } } };
-  await plan(first.site, 'switch', [http('call', `${recorder.url}/first/do`, undo)]);
-  await create(first.site, 'DRPlanExecution', FIRST_RUN, { planRef: 'switch', operationType: 'Execute' });
-  expect((await ended(first.site, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
+  await plan(first.cluster, 'switch', [http('call', `${recorder.url}/first/do`, undo)]);
+  await create(first.cluster, 'DRPlanExecution', FIRST_RUN, { planRef: 'switch', operationType: 'Execute' });
+  expect((await ended(first.cluster, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
   expect(recorder.effects('/first/do')).toBe(1);
 });
 
-step(`an upgrade under ${LOAD} runs`, async () => {
+step(`upgrades with ${LOAD} active runs`, async () => {
   const names = Array.from({ length: LOAD }, (_, index) => `load-${index}`);
   for (const name of names) {
-    await plan(first.site, name, [
+    await plan(first.cluster, name, [
       http('before', `${recorder.url}/${name}/before`),
       { name: 'wait', type: 'Wait', wait: { duration: WAIT } },
       http('after', `${recorder.url}/${name}/after`),
     ]);
-    await create(first.site, 'DRPlanExecution', name, { planRef: name, operationType: 'Execute' });
+    await create(first.cluster, 'DRPlanExecution', name, { planRef: name, operationType: 'Execute' });
   }
   await poll(
     () => Promise.resolve(names.filter((name) => recorder.effects(`/${name}/before`) === 1)),
     (begun) => begun.length === LOAD,
     60_000,
   );
-  for (const line of commands('Upgrade')) await first.site.shell(line, first.site.release);
-  await roll(first);
+  for (const line of commands('Upgrade')) await first.cluster.shell(line, first.cluster.release);
+  await rollOutComponents(first);
   expect(names.filter((name) => recorder.effects(`/${name}/after`) > 0)).toEqual([]);
   for (const name of names) {
-    expect((await ended(first.site, name))?.status, name).toMatchObject({ phase: 'Succeeded' });
+    expect((await ended(first.cluster, name))?.status, name).toMatchObject({ phase: 'Succeeded' });
     expect(recorder.effects(`/${name}/before`), name).toBe(1);
     expect(recorder.effects(`/${name}/after`), name).toBe(1);
   }
 });
 
-step('a backup', async () => {
-  keys = await ringIn(first.site, SYSTEM);
+step('takes a backup', async () => {
+  keys = await getSealKeyringData(first.cluster, SYSTEM);
   expect(Object.keys(keys ?? {})).toHaveLength(1);
-  await drover(first.site, 'backup', archive, '--with-secrets');
+  await drover(first.cluster, 'backup', archive, '--with-secrets');
 });
 
-step('cluster and Temporal are lost', async () => {
-  await lose(first);
+step('loses the cluster and Temporal', async () => {
+  await destroyInstallation(first);
 });
 
-step('an empty cluster and an empty Temporal, again', async () => {
-  second = await open('deploy-second');
+step('starts a second empty cluster and Temporal', async () => {
+  second = await startInstallation('deploy-second');
 });
 
-step('restored', async () => {
-  await second.site.shell('kubectl apply --server-side -f deploy/crds', second.site.release);
-  await bringTeam(second.site);
-  await drover(second.site, 'restore', archive, '--create-namespaces', '--yes');
-  expect(await ringIn(second.site, SYSTEM)).toEqual(keys);
-  expect((await executionOf(second.site, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
+step('restores the backup', async () => {
+  await second.cluster.shell('kubectl apply --server-side -f deploy/crds', second.cluster.release);
+  await createTeamNamespace(second.cluster);
+  await drover(second.cluster, 'restore', archive, '--create-namespaces', '--yes');
+  expect(await getSealKeyringData(second.cluster, SYSTEM)).toEqual(keys);
+  expect((await executionOf(second.cluster, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-step('installed again and ready', async () => {
-  // The definitions are there already, and not by Helm.
+step('reinstalls Drover, which becomes ready', async () => {
+  // The CRDs already exist, and Helm does not own them.
   for (const line of commands('Install').slice(0, -1))
-    await second.site.shell(
+    await second.cluster.shell(
       line.replace(/^helm install/, 'helm install --take-ownership'),
-      second.site.release,
+      second.cluster.release,
     );
-  await roll(second);
+  await rollOutComponents(second);
 });
 
-step('the old run is reverted', async () => {
-  await create(second.site, 'DRPlanExecution', 'switch-back', {
+step('reverts the old run', async () => {
+  await create(second.cluster, 'DRPlanExecution', 'switch-back', {
     planRef: 'switch',
     operationType: 'Revert',
     revertExecutionRef: FIRST_RUN,
   });
-  const revert = await ended(second.site, 'switch-back');
+  const revert = await ended(second.cluster, 'switch-back');
   expect(revert?.status, revert?.status?.message).toMatchObject({ phase: 'Succeeded' });
   expect(recorder.effects('/first/undo')).toBe(1);
-  // Nothing that is restored runs again.
+  // A restored execution does not run again.
   expect(recorder.of('/first/do')).toHaveLength(1);
 });
 
-step('uninstalled, and nothing hangs', async () => {
-  for (const line of commands('Uninstall')) await second.site.shell(line, second.site.release);
-  const left = await second.site.kube.list<KubeObject>({ apiVersion: 'apps/v1', kind: 'Deployment' });
+step('uninstalls Drover without hanging', async () => {
+  for (const line of commands('Uninstall')) await second.cluster.shell(line, second.cluster.release);
+  const left = await second.cluster.kube.list<KubeObject>({ apiVersion: 'apps/v1', kind: 'Deployment' });
   expect(left.items.filter(({ metadata }) => metadata.namespace === SYSTEM)).toEqual([]);
-  expect(await executionOf(second.site, FIRST_RUN)).toBeDefined();
+  expect(await executionOf(second.cluster, FIRST_RUN)).toBeDefined();
 });

@@ -1,6 +1,6 @@
-/** Many executions at once, and what became of each. */
+/** Creates many executions at once and tracks their results. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { forAll, within } from '../../bench/lib/load.js';
+import { forEachConcurrently, withBenchTimeout } from '../../bench/lib/load.js';
 import { watchObjects } from '../../bench/lib/object-watch.js';
 import type { ObjectWatch } from '../../bench/lib/object-watch.js';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -8,9 +8,9 @@ import { isTerminalExecution } from '../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflowSpec } from '../../api/plan/types.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { Stack } from '../support/stack.js';
-import { tell } from './sizes.js';
+import { logResult } from './sizes.js';
 
-/** Requests that are open at once, as of a good number of people and pipelines. */
+/** Concurrent requests, as from many users and pipelines. */
 const PARALLEL = 24;
 const PROGRESS_MS = 30_000;
 
@@ -21,53 +21,52 @@ const dr = (stack: Stack, kind: string, name: string, spec: unknown) => ({
   spec,
 });
 
-/** Something that runs in a plan of its own, or in one that others share. */
-export interface Load {
+/** An execution to create. Its plan may be shared with other executions. */
+export interface LoadExecution {
   name: string;
   plan: string;
 }
 
-/** How creations went. */
-interface Creations {
-  /** Requests that were answered with a request to try again. */
-  again: number;
-  /** What admission has said, by name of the object that it did not let in. */
+interface CreationStats {
+  /** The number of retried requests. */
+  retries: number;
+  /** Admission errors, by the name of the rejected object. */
   refused: Map<string, string>;
 }
 
-const noCreations = (): Creations => ({ again: 0, refused: new Map() });
+const emptyCreationStats = (): CreationStats => ({ retries: 0, refused: new Map() });
 
-/** Creates an object, and tries again what a server under load asks everybody to try again. */
-async function create(stack: Stack, object: ReturnType<typeof dr>, creations: Creations): Promise<void> {
+/** Creates an object, and retries the transient errors of an overloaded API server. */
+async function create(stack: Stack, object: ReturnType<typeof dr>, stats: CreationStats): Promise<void> {
   for (;;) {
     try {
       await stack.create(object);
       return;
     } catch (error) {
-      // An answer that did not come in time was a creation all the same.
-      if (isAlreadyExists(error) && creations.again > 0) return;
+      // An earlier request that timed out may have created the object.
+      if (isAlreadyExists(error) && stats.retries > 0) return;
       if (!(error instanceof KubeError)) throw error;
       if (error.code >= 400 && error.code < 500 && error.code !== 429) {
-        creations.refused.set(object.metadata.name, error.message);
+        stats.refused.set(object.metadata.name, error.message);
         return;
       }
-      creations.again += 1;
-      tell(`asked to try again: ${error.message}`);
+      stats.retries += 1;
+      logResult(`retrying after: ${error.message}`);
       await sleep(error.retryAfterMs ?? 1000);
     }
   }
 }
 
-/** Makes workflows, and plans that take turns with them; all plans are Ready in the end. */
-export async function prepare(
+/** Creates the workflows, and plans that use them round-robin. Waits until all plans are Ready. */
+export async function createLoadPlans(
   stack: Stack,
   workflows: readonly { name: string; spec: DRWorkflowSpec }[],
   plans: readonly string[],
 ): Promise<void> {
-  const creations = noCreations();
-  await forAll(
+  const stats = emptyCreationStats();
+  await forEachConcurrently(
     workflows,
-    ({ name, spec }) => create(stack, dr(stack, 'DRWorkflow', name, spec), creations),
+    ({ name, spec }) => create(stack, dr(stack, 'DRWorkflow', name, spec), stats),
     PARALLEL,
   );
   const watch = await watchObjects<DRPlan>(
@@ -79,52 +78,52 @@ export async function prepare(
     plans.map((name) => watch.until(name, ({ status }) => status?.phase === 'Ready')),
   );
   ready.catch(() => undefined);
-  await forAll(
+  await forEachConcurrently(
     [...plans.entries()],
     ([index, name]) => {
       const workflow = workflows[index % workflows.length]?.name ?? '';
       const spec = { stages: [{ name: 'only', workflows: [{ workflowRef: { name: workflow } }] }] };
-      return create(stack, dr(stack, 'DRPlan', name, spec), creations);
+      return create(stack, dr(stack, 'DRPlan', name, spec), stats);
     },
     PARALLEL,
   );
-  if (creations.refused.size > 0) throw new Error([...creations.refused.values()][0]);
-  await within(300_000 + plans.length * 500, () => 'not all plans were Ready', ready);
+  if (stats.refused.size > 0) throw new Error([...stats.refused.values()][0]);
+  await withBenchTimeout(300_000 + plans.length * 500, () => 'not all plans were Ready', ready);
   await watch.close();
 }
 
-/** Executions that were created, and the watch that sees them. */
-export interface Running {
+/** The created executions and their watch. */
+export interface RunningLoad {
   watch: ObjectWatch<DRPlanExecution>;
-  /** Seconds that it took to create them. */
+  /** The time taken to create them, in seconds. */
   createdIn: number;
-  /** How many had not ended when the last was created. */
-  openThen: number;
-  /** Creations that were answered with a request to try again. */
-  again: number;
-  /** What admission has said, by name of the execution that it did not let in. */
+  /** How many were unfinished when the last one was created. */
+  unfinishedAfterCreation: number;
+  /** The number of retried create requests. */
+  retries: number;
+  /** Admission errors, by the name of the rejected execution. */
   refused: ReadonlyMap<string, string>;
-  /** Resolves when so many have ended. */
+  /** Resolves when `count` executions have finished. */
   whenEnded(count: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Creates executions as fast as the API server takes them. */
-export async function createAll(
+/** Creates executions as fast as the API server accepts them. */
+export async function createExecutions(
   stack: Stack,
-  load: readonly Load[],
+  load: readonly LoadExecution[],
   spec: Partial<DRPlanExecution['spec']>,
-): Promise<Running> {
+): Promise<RunningLoad> {
   const watch = await watchObjects<DRPlanExecution>(
     stack.kube,
     { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
     stack.namespace,
   );
-  const ours = new Set(load.map(({ name }) => name));
+  const names = new Set(load.map(({ name }) => name));
   const ended = new Set<string>();
   const waiting = new Set<{ count: number; resolve: () => void }>();
   watch.onChange(({ object }) => {
-    if (!ours.has(object.metadata.name) || !isTerminalExecution(object.status?.phase)) return;
+    if (!names.has(object.metadata.name) || !isTerminalExecution(object.status?.phase)) return;
     ended.add(object.metadata.name);
     for (const waiter of waiting) {
       if (ended.size < waiter.count) continue;
@@ -133,30 +132,30 @@ export async function createAll(
     }
   });
   const progress = setInterval(() => {
-    tell(`${ended.size} of ${load.length} have ended`);
+    logResult(`${ended.size} of ${load.length} have finished`);
   }, PROGRESS_MS).unref();
-  const creations = noCreations();
+  const stats = emptyCreationStats();
   const begun = performance.now();
-  await forAll(
+  await forEachConcurrently(
     load,
     ({ name, plan }) =>
       create(
         stack,
         dr(stack, 'DRPlanExecution', name, { planRef: plan, operationType: 'Execute', ...spec }),
-        creations,
+        stats,
       ),
     PARALLEL,
   );
   return {
     watch,
     createdIn: (performance.now() - begun) / 1000,
-    openThen: load.length - creations.refused.size - ended.size,
-    again: creations.again,
-    refused: creations.refused,
+    unfinishedAfterCreation: load.length - stats.refused.size - ended.size,
+    retries: stats.retries,
+    refused: stats.refused,
     whenEnded: (count) =>
-      within(
+      withBenchTimeout(
         600_000 + load.length * 1000,
-        () => `${load.length - ended.size} of ${load.length} executions have not ended`,
+        () => `${load.length - ended.size} of ${load.length} executions have not finished`,
         new Promise<void>((resolve) => {
           if (ended.size >= count) resolve();
           else waiting.add({ count, resolve });
@@ -170,7 +169,7 @@ export async function createAll(
 }
 
 /** Cancels an execution. @returns seconds from the request to the terminal phase */
-export async function cancel(
+export async function cancelAndMeasure(
   stack: Stack,
   watch: ObjectWatch<DRPlanExecution>,
   name: string,
@@ -182,6 +181,6 @@ export async function cancel(
     { kind: 'merge' },
   );
   const seen = watch.until(name, ({ status }) => isTerminalExecution(status?.phase));
-  const { at } = await within(600_000, () => `${name} was not cancelled`, seen);
+  const { at } = await withBenchTimeout(600_000, () => `${name} was not cancelled`, seen);
   return (at - begun) / 1000;
 }

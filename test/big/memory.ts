@@ -1,21 +1,21 @@
-/** Memory of bridge and worker, and how much of it an installation gives them. */
+/** Reads the memory usage and memory limits of the bridge and worker. */
 import { readFile } from 'node:fs/promises';
 import { parseAllDocuments } from 'yaml';
-import { canMeasure, resetPeak, usageOf } from '../../bench/lib/processes.js';
+import { canMeasureUsage, resetPeak, readProcessUsage } from '../../bench/lib/processes.js';
 import type { Endpoints } from '../../local/endpoints.js';
 
-export type Program = 'bridge' | 'worker';
+export type MeasuredComponent = 'bridge' | 'worker';
 
-const PROGRAMS: readonly Program[] = ['bridge', 'worker'];
+const COMPONENTS: readonly MeasuredComponent[] = ['bridge', 'worker'];
 const MIB: Record<string, number> = { Ki: 1 / 1024, Mi: 1, Gi: 1024 };
 
 /**
- * The memory limit, in MiB, that the manifests set for a program.
+ * Reads the memory limit, in MiB, that the manifests set for a component.
  *
- * @throws Error when they set none: then nothing bounds it
+ * @throws Error if they do not set exactly one
  */
-export async function memoryLimit(program: Program): Promise<number> {
-  const path = `deploy/programs/${program}.yaml`;
+export async function readMemoryLimit(component: MeasuredComponent): Promise<number> {
+  const path = `deploy/programs/${component}.yaml`;
   const limits = parseAllDocuments(await readFile(path, 'utf8'))
     .map((document) => document.toJS() as Manifest | null)
     .filter((object) => object?.kind === 'Deployment')
@@ -35,28 +35,28 @@ interface Manifest {
   };
 }
 
-/** Resident memory in MiB, now and at most since the last look. Empty where that cannot be read. */
-export type Memory = Partial<Record<Program, { rssMiB: number; peakMiB: number }>>;
+/** Current resident memory and its peak since the last reading, in MiB. Empty on platforms that cannot measure it. */
+export type ComponentMemory = Partial<Record<MeasuredComponent, { rssMiB: number; peakMiB: number }>>;
 
-/** Looks at both programs and begins their peaks anew. */
-export async function lookAtMemory({ pids }: Endpoints): Promise<Memory> {
-  if (!canMeasure) return {};
-  const memory: Memory = {};
-  for (const program of PROGRAMS) {
-    const pid = pids[program];
-    if (pid === null) throw new Error(`the ${program} does not run`);
-    const usage = await usageOf(pid);
-    if (usage === undefined) throw new Error(`the ${program}, process ${pid}, is gone`);
-    memory[program] = { rssMiB: usage.rssMiB, peakMiB: usage.peakMiB };
+/** Reads the memory usage of both components and resets their peaks. */
+export async function readMemoryUsage({ pids }: Endpoints): Promise<ComponentMemory> {
+  if (!canMeasureUsage) return {};
+  const memory: ComponentMemory = {};
+  for (const component of COMPONENTS) {
+    const pid = pids[component];
+    if (pid === null) throw new Error(`the ${component} is not running`);
+    const usage = await readProcessUsage(pid);
+    if (usage === undefined) throw new Error(`the ${component} (process ${pid}) has exited`);
+    memory[component] = { rssMiB: usage.rssMiB, peakMiB: usage.peakMiB };
     await resetPeak(pid);
   }
   return memory;
 }
 
-/** For people. */
-export const memoryText = (memory: Memory): string =>
+export const formatMemory = (memory: ComponentMemory): string =>
   Object.entries(memory)
     .map(
-      ([program, { rssMiB, peakMiB }]) => `${program} ${rssMiB.toFixed(0)} (peak ${peakMiB.toFixed(0)}) MiB`,
+      ([component, { rssMiB, peakMiB }]) =>
+        `${component} ${rssMiB.toFixed(0)} (peak ${peakMiB.toFixed(0)}) MiB`,
     )
     .join(', ');

@@ -1,10 +1,13 @@
-/** Updates that carry less than a whole stage: what changed, or that all was told (S6.5). */
+/**
+ * Updates that carry less than a whole stage: only the changes, or a flag that the details were already mirrored
+ * (S6.5).
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../api/plan/types.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import type { MirrorUpdate } from '../../workflows/plan/contract-updates.js';
-import { followChanges } from '../../workflows/plan/changes.js';
+import { trackStageChanges } from '../../workflows/plan/changes.js';
 import { applyMirror } from '../../crd-bridge/plan/status/projection.js';
 
 const now = '2026-01-01T00:00:00.000Z';
@@ -26,7 +29,7 @@ const update = (sequence: number, more: Partial<MirrorUpdate>): MirrorUpdate => 
 });
 
 describe('applyMirror', () => {
-  it('arrives by changes alone at the state that the stage is in [S6.5]', () => {
+  it('reaches the current state of a stage from incremental changes alone [S6.5]', () => {
     const step = fc.record({
       workflow: fc.nat(1),
       action: fc.option(fc.nat(2), { nil: undefined }),
@@ -36,31 +39,31 @@ describe('applyMirror', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         const stage = fresh();
-        const changes = followChanges(0, stage);
+        const changes = trackStageChanges(0, stage);
         let status: DRPlanExecutionStatus = { phase: 'Running', stageStatuses: [fresh()] };
         let sequence = 0;
-        const tell = (): void => {
+        const flush = (): void => {
           sequence += 1;
-          // What travels is a copy, as it is through Temporal.
+          // Serialize the update, as Temporal does.
           const entry = JSON.parse(JSON.stringify(changes.take())) as MirrorUpdate['stages'][number];
           status = applyMirror(status, update(sequence, { stages: [entry] }), now) ?? status;
         };
-        for (const { workflow, action, phase, tell: now_ } of steps) {
+        for (const { workflow, action, phase, tell: shouldFlush } of steps) {
           const item = stage.workflowExecutions?.[workflow];
           if (item === undefined) throw new Error('no workflow');
           item.message = phase;
           const own = action === undefined ? undefined : item.actionStatuses?.[action];
           if (own !== undefined) own.phase = phase;
           changes.mark(workflow, action);
-          if (now_) tell();
+          if (shouldFlush) flush();
         }
-        tell();
+        flush();
         expect(status.stageStatuses?.[0]).toMatchObject(stage);
       }),
     );
   });
 
-  it('keeps the detail that is told already when the run says how the stage ended', () => {
+  it('keeps the mirrored details when the run reports the result of the stage', () => {
     const detailed = fresh();
     const { workflowExecutions, ...shell } = detailed;
     const next = applyMirror(

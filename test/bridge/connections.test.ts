@@ -31,9 +31,9 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => {
     server.listen(0, '127.0.0.1', resolve);
   });
-  const there = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const proxyUrl = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   config.clusters = config.clusters.map((known) =>
-    known.name === cluster.name ? { ...known, server: there } : known,
+    known.name === cluster.name ? { ...known, server: proxyUrl } : known,
   );
   kube = createKubeClient(config);
 });
@@ -44,10 +44,10 @@ afterAll(() => {
 
 const read = () => kube.get({ apiVersion: 'v1', kind: 'Namespace', name: 'default' });
 
-it('a connection to the API server is kept for the next burst, and replaced when it has broken', async () => {
+it('reuses an idle connection to the API server, and replaces a broken one', async () => {
   await read();
   const before = accepted.length;
-  // Longer than HTTP clients keep a connection by themselves.
+  // Longer than the default keep-alive timeout of HTTP clients.
   await sleep(6000);
   await read();
   expect(accepted).toHaveLength(before);

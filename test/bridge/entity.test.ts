@@ -1,10 +1,16 @@
-/** The life of an entity, by a small kind of its own, on the real API server and the real Temporal. */
+/** The entity lifecycle, tested with a small dedicated kind against a real API server and Temporal. */
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createEntityActivities } from '../../activities/core/entities.js';
-import { crd } from '../../api/core/crd.js';
-import { BEACON_API, BEACON_GROUP, beaconKind, beaconRow, COLOUR } from '../support/beacon/kind.js';
+import { buildCrd } from '../../api/core/crd.js';
+import {
+  BEACON_API,
+  BEACON_GROUP,
+  beaconKind,
+  createBeaconController,
+  COLOUR,
+} from '../support/beacon/kind.js';
 import type { Beacon } from '../support/beacon/kind.js';
 import type { BeaconActivities, BeaconSpec } from '../support/beacon/workflow.js';
 import { servers } from '../support/servers.js';
@@ -24,7 +30,7 @@ const replicas: Replica[] = [];
 const join = async (): Promise<Replica> => {
   const replica = await startReplica({
     cluster,
-    rows: (services) => [beaconRow(services)],
+    controllers: (services) => [createBeaconController(services)],
     kinds: [beaconKind],
     flags: ['--previous-controller='],
   });
@@ -34,7 +40,7 @@ const join = async (): Promise<Replica> => {
 
 beforeAll(async () => {
   stack = await openStack('entity');
-  await stack.apply(JSON.stringify(crd(beaconKind)));
+  await stack.apply(JSON.stringify(buildCrd(beaconKind)));
   await poll(
     () => stack.kube.list({ apiVersion: BEACON_API, kind: 'Beacon' }).catch(() => undefined),
     (found) => found !== undefined,
@@ -108,7 +114,7 @@ const setLevel = (name: string, level: string) =>
     },
     { kind: 'apply', force: true, fieldManager: 'test' },
   );
-async function light(spec: Partial<BeaconSpec> = {}): Promise<string> {
+async function createBeacon(spec: Partial<BeaconSpec> = {}): Promise<string> {
   const name = unique('beacon');
   await setLevel(name, 'low');
   await stack.create({
@@ -125,8 +131,8 @@ const shines =
     status?.phase === 'Shining' && status.level === level;
 const handleOf = (found: Beacon) => stack.temporal.workflow.getHandle(found.status?.epoch?.workflowId ?? '');
 
-it('is looked after from its creation by one workflow, though two bridges see it', async () => {
-  const found = await until(await light(), shines('low'));
+it('is managed by a single workflow from creation, although two bridges see it', async () => {
+  const found = await until(await createBeacon(), shines('low'));
   expect(found.status).toMatchObject({ colour: 'red', observedGeneration: 1, requestedBy: 'somebody' });
   expect(found.metadata.finalizers).toEqual([`${BEACON_GROUP}/beacon`]);
   const { uid = '', name } = found.metadata;
@@ -138,8 +144,8 @@ it('is looked after from its creation by one workflow, though two bridges see it
   expect(found.status?.epoch?.firstRunId).toBe(raw.workflowExecutionInfo?.firstRunId);
 });
 
-it('hears of a new spec with its generation, and records what its kind lets it write', async () => {
-  const name = await light();
+it('receives a new spec with its generation, and writes only what its kind allows', async () => {
+  const name = await createBeacon();
   await until(name, shines('low'));
   await stack.kube.patch(keyOf(name), { spec: { colour: 'green' } }, { kind: 'merge' });
   const found = await until(name, ({ status }) => status?.observedGeneration === 2);
@@ -148,8 +154,8 @@ it('hears of a new spec with its generation, and records what its kind lets it w
   expect(found.metadata.annotations).not.toHaveProperty('not.allowed/here');
 });
 
-it('is woken by what it watches, and waits for it without a slot', async () => {
-  const name = await light();
+it('is refreshed when a watched object changes, and holds no activity slot while waiting', async () => {
+  const name = await createBeacon();
   await until(name, shines('low'));
   const before = reads;
   await setLevel(name, 'high');
@@ -157,8 +163,8 @@ it('is woken by what it watches, and waits for it without a slot', async () => {
   expect(reads - before).toBeLessThan(6);
 });
 
-it('continues as new, and goes on where it was', async () => {
-  const name = await light();
+it('continues as new and keeps its state', async () => {
+  const name = await createBeacon();
   const first = await until(name, shines('low'));
   for (let turn = 1; turn <= 30; turn += 1) {
     await setLevel(name, `level-${turn}`);
@@ -170,8 +176,8 @@ it('continues as new, and goes on where it was', async () => {
   expect(found.status?.runId).not.toBe(first.status?.runId);
 });
 
-it('is taken over by the next epoch when its workflow is ended from outside', async () => {
-  const name = await light();
+it('is taken over by the next epoch when its workflow is terminated externally', async () => {
+  const name = await createBeacon();
   const first = await until(name, shines('low'));
   await handleOf(first).terminate('a test');
   await setLevel(name, 'high');
@@ -180,7 +186,7 @@ it('is taken over by the next epoch when its workflow is ended from outside', as
 });
 
 it('is taken over by the next epoch when Temporal has lost it', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const first = await until(name, shines('low'));
   await connection?.workflowService.deleteWorkflowExecution({
     namespace: servers.temporalNamespace,
@@ -191,8 +197,8 @@ it('is taken over by the next epoch when Temporal has lost it', async () => {
   expect(found.status?.epoch?.epoch).toBe(2);
 });
 
-it('is retired when it is deleted: its workflow takes the finalizer off and ends', async () => {
-  const name = await light();
+it('is retired on deletion: its workflow removes the finalizer and ends', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await stack.kube.delete(keyOf(name));
   await poll(
@@ -203,7 +209,7 @@ it('is retired when it is deleted: its workflow takes the finalizer off and ends
 });
 
 it('is retired by the next epoch when its workflow is gone', async () => {
-  const name = await light();
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await handleOf(found).terminate('a test');
   await stack.kube.delete(keyOf(name));
@@ -215,8 +221,8 @@ it('is retired by the next epoch when its workflow is gone', async () => {
   expect(await stack.temporal.workflow.getHandle(next).result()).toEqual({ kind: 'retired' });
 });
 
-it('may end by itself: then nobody looks after it, and it can be deleted', async () => {
-  const name = await light({ endsAt: 'high' });
+it('can end itself, after which it is no longer managed and can be deleted', async () => {
+  const name = await createBeacon({ endsAt: 'high' });
   await until(name, shines('low'));
   await setLevel(name, 'high');
   const found = await until(
@@ -231,8 +237,8 @@ it('may end by itself: then nobody looks after it, and it can be deleted', async
   );
 });
 
-it('speaks for nobody when its input was copied and started again', async () => {
-  const name = await light();
+it('does not accept a workflow that was restarted with a copy of its input', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
   const { raw } = await handle.describe();
@@ -246,13 +252,13 @@ it('speaks for nobody when its input was copied and started again', async () => 
     args: [input],
   });
   await setLevel(name, 'forged');
-  // The bridge does not take the stranger for its own: another epoch looks after the object.
+  // The bridge does not adopt the foreign workflow; a new epoch manages the object.
   const after = await until(name, shines('forged'));
   expect(after.status?.epoch?.epoch).toBe(2);
 });
 
-it('heeds no signal that the bridge has not sent, whatever is in it [F17]', async () => {
-  const name = await light();
+it('ignores signals that the bridge did not send, whatever their payload', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
   const spec = { colour: 'black', watches: name };
@@ -261,21 +267,21 @@ it('heeds no signal that the bridge has not sent, whatever is in it [F17]', asyn
     spec,
     seal: '20200101T000000Z.AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA',
   };
-  for (const said of [undefined, null, 7, {}, { generation: 9 }, { ...forged, seal: '' }])
-    await handle.signal('desired', said);
-  for (const said of [undefined, { reason: 'forged' }, { reason: 'forged', seal: '' }])
-    await handle.signal('retire', said);
+  for (const payload of [undefined, null, 7, {}, { generation: 9 }, { ...forged, seal: '' }])
+    await handle.signal('desired', payload);
+  for (const payload of [undefined, { reason: 'forged' }, { reason: 'forged', seal: '' }])
+    await handle.signal('retire', payload);
   await setLevel(name, 'high');
   const after = await until(name, shines('high'));
   expect(after.status).toMatchObject({ colour: 'red', observedGeneration: 1, epoch: { epoch: 1 } });
   expect(after.metadata.finalizers).toEqual([`${BEACON_GROUP}/beacon`]);
 });
 
-it('passes over an epoch whose workflow id a stranger has taken, and says so [F17]', async () => {
-  const name = await light();
+it('skips an epoch whose workflow id a foreign workflow has taken, and reports it', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const next = (found.status?.epoch?.workflowId ?? '').replace(/\/1$/, '/2');
-  const stranger = await stack.temporal.workflow.start('beacon', {
+  const foreign = await stack.temporal.workflow.start('beacon', {
     workflowId: next,
     taskQueue: `${cluster}-nobody`,
   });
@@ -286,7 +292,7 @@ it('passes over an epoch whose workflow id a stranger has taken, and says so [F1
     epoch: { epoch: 3 },
     held: { reason: 'WorkflowIdTaken', message: expect.stringContaining(next) },
   });
-  await stranger.terminate();
+  await foreign.terminate();
 });
 
 const reset = async (found: Beacon): Promise<void> => {
@@ -308,8 +314,8 @@ const reset = async (found: Beacon): Promise<void> => {
   });
 };
 
-it('goes on after a reset, and its status with it', async () => {
-  const name = await light();
+it('continues after a reset and keeps updating its status', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await setLevel(name, 'high');
   await until(name, shines('high'));
@@ -320,21 +326,21 @@ it('goes on after a reset, and its status with it', async () => {
   expect(after.status?.runId).not.toBe(found.status?.runId);
 });
 
-it('of an epoch that is over does nothing when somebody resets it [F17]', async () => {
-  const name = await light();
+it('does nothing when a superseded epoch is reset', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   await handleOf(found).terminate('a test');
   await setLevel(name, 'high');
   const after = await until(name, (now) => shines('high')(now) && now.status?.epoch?.epoch === 2);
   await reset(found);
   await expect(handleOf(found).result()).rejects.toMatchObject({
-    cause: { cause: { type: 'NotSealed', message: expect.stringContaining('epoch 1 is over') } },
+    cause: { cause: { type: 'NotSealed', message: expect.stringContaining('epoch 1 has been superseded') } },
   });
   expect((await read(name))?.status?.runId).toBe(after.status?.runId);
 });
 
-it('that claims to continue another but was started by hand ends at once [F17]', async () => {
-  const name = await light();
+it('fails immediately if a manually started workflow claims to continue another', async () => {
+  const name = await createBeacon();
   const found = await until(name, shines('low'));
   const handle = handleOf(found);
   const history = await handle.fetchHistory();

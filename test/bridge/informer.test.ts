@@ -48,7 +48,7 @@ const seen = (name: string, value: string | undefined) =>
     (found) => found?.data?.value === value,
   );
 
-it('holds what was there, and follows what comes, changes and goes', async () => {
+it('caches existing objects, and tracks creations, updates and deletions', async () => {
   expect(cached('before')).toMatchObject({ kind: 'ConfigMap', data: { value: 'x' } });
   await write('later', '1');
   await seen('later', '1');
@@ -59,11 +59,11 @@ it('holds what was there, and follows what comes, changes and goes', async () =>
     () => Promise.resolve(cached('later')),
     (found) => found === undefined,
   );
-  const story = changes.filter((change) => change.object.metadata.name === 'later');
-  expect(story.map((change) => change.kind)).toEqual(['set', 'set', 'gone']);
+  const history = changes.filter((change) => change.object.metadata.name === 'later');
+  expect(history.map((change) => change.kind)).toEqual(['set', 'set', 'gone']);
 });
 
-it('sees an own write at once, tells it once, and never goes back to an older state', async () => {
+it('shows its own write immediately, emits it once, and never reverts to an older version', async () => {
   const first = await write('own', '1');
   await seen('own', '1');
   const second = await write('own', '2');
@@ -76,7 +76,7 @@ it('sees an own write at once, tells it once, and never goes back to an older st
   expect(changes.filter((change) => change.object.metadata.name === 'own')).toHaveLength(2);
 });
 
-it('does not bring back what is deleted when the answer of a write comes late', async () => {
+it('does not resurrect a deleted object when a write response arrives late', async () => {
   const late = await write('ghost', '1');
   await seen('ghost', '1');
   await stack.kube.delete(key('ghost'));
@@ -88,41 +88,41 @@ it('does not bring back what is deleted when the answer of a write comes late', 
   expect(cached('ghost')).toBeUndefined();
 });
 
-it('takes an object of the same name for another one', async () => {
+it('treats a recreated object with the same name as a different object', async () => {
   const first = await write('twin', '1');
   await seen('twin', '1');
   await stack.kube.delete(key('twin'));
   const second = await write('twin', '2');
   await seen('twin', '2');
   expect(cached('twin')?.metadata.uid).toBe(second.metadata.uid);
-  const story = changes.filter((change) => change.object.metadata.name === 'twin');
-  expect(story.map((change) => [change.kind, change.object.metadata.uid])).toEqual([
+  const history = changes.filter((change) => change.object.metadata.name === 'twin');
+  expect(history.map((change) => [change.kind, change.object.metadata.uid])).toEqual([
     ['set', first.metadata.uid],
     ['gone', first.metadata.uid],
     ['set', second.metadata.uid],
   ]);
 });
 
-/** An informer of this file's namespace behind a proxy that can lose events, with its story. */
+/** Runs `work` with an informer for this file's namespace, behind a proxy that can drop watch events. */
 async function behindProxy(
   options: { check?: CacheCheck; labelSelector?: string },
   work: (it: {
     proxy: KubeProxy;
     informer: Informer<ConfigMap>;
-    /** What was told of an object: its value, or that it is gone. */
-    story: (name: string) => (string | undefined)[];
+    /** The changes emitted for an object: its values, with undefined for a deletion. */
+    history: (name: string) => (string | undefined)[];
   }) => Promise<void>,
 ): Promise<void> {
   const proxy = await startKubeProxy({
     role: 'bridge',
     source: 'informer',
     upstream: parseKubeconfig(await readFile(servers.kubeconfig, 'utf8')),
-    referee: () => Promise.resolve({ kind: 'pass' }),
+    intercept: () => Promise.resolve({ kind: 'pass' }),
     random: Math.random,
   });
   const authenticate = () => Promise.resolve({ headers: {}, dispatcher: undefined });
   const direct = createEndpointClient({ server: proxy.url, authenticate });
-  // Only what this file does is to be swallowed.
+  // Restrict the informer to this namespace, so that only this file's events are dropped.
   const kube: KubeClient = {
     ...direct,
     watch: (type, more) => direct.watch(type, { ...more, namespace: stack.namespace }),
@@ -130,8 +130,8 @@ async function behindProxy(
   };
   const stop = new AbortController();
   const lossy = createInformer<ConfigMap>({ kube, apiVersion: 'v1', kind: 'ConfigMap', ...options });
-  const told: Change<ConfigMap>[] = [];
-  lossy.onChange((change) => told.push(change));
+  const emitted: Change<ConfigMap>[] = [];
+  lossy.onChange((change) => emitted.push(change));
   const running = lossy.run(stop.signal);
   try {
     await lossy.whenSynced();
@@ -140,11 +140,11 @@ async function behindProxy(
       () => Promise.resolve(lossy.get(stack.namespace, 'watched')),
       (found) => found !== undefined || options.labelSelector !== undefined,
     );
-    const story = (name: string) =>
-      told
+    const history = (name: string) =>
+      emitted
         .filter(({ object }) => object.metadata.name === name)
         .map(({ kind, object }) => (kind === 'gone' ? undefined : object.data?.value));
-    await work({ proxy, informer: lossy, story });
+    await work({ proxy, informer: lossy, history });
   } finally {
     stop.abort();
     await running;
@@ -152,12 +152,12 @@ async function behindProxy(
   }
 }
 
-it('finds out by itself what a watch has lost without breaking off, and tells it once', async () => {
+it('detects events that an unbroken watch has lost, and emits each once', async () => {
   const repairs: string[] = [];
   const check = { everyMs: 1000, graceMs: 500, onRepair: (all: readonly string[]) => repairs.push(...all) };
-  await behindProxy({ check }, async ({ proxy, informer: lossy, story }) => {
+  await behindProxy({ check }, async ({ proxy, informer: lossy, history }) => {
     const lose = async (work: () => Promise<unknown>): Promise<void> => {
-      expect(proxy.strikeWatches({ kind: 'swallow' })).toBe(1);
+      expect(proxy.injectWatchFault({ kind: 'swallow' })).toBe(1);
       await work();
     };
     const is = (name: string, value: string | undefined) =>
@@ -174,18 +174,18 @@ it('finds out by itself what a watch has lost without breaking off, and tells it
     await is('new', '2');
     await lose(() => stack.kube.delete(key('doomed')));
     await is('doomed', undefined);
-    // The watch itself goes on.
+    // The watch itself keeps working.
     await write('after', '1');
     await is('after', '1');
 
-    expect(story('new')).toEqual(['1', '2']);
-    expect(story('doomed')).toEqual(['1', undefined]);
+    expect(history('new')).toEqual(['1', '2']);
+    expect(history('doomed')).toEqual(['1', undefined]);
     const names = ['new', 'new', 'doomed'].map((name) => `${stack.namespace}/${name}`);
     expect(repairs).toEqual(expect.arrayContaining(names));
   });
 });
 
-it('finds out that the last object is gone', async () => {
+it('detects the lost deletion of the last object', async () => {
   const check = { everyMs: 500, graceMs: 200 };
   const set = (value: string) =>
     stack.kube.patch(
@@ -199,27 +199,27 @@ it('finds out that the last object is gone', async () => {
       { kind: 'apply', fieldManager: 'test' },
     );
   await set('1');
-  await behindProxy({ check, labelSelector: 'alone=yes' }, async ({ proxy, informer: lossy, story }) => {
+  await behindProxy({ check, labelSelector: 'alone=yes' }, async ({ proxy, informer: lossy, history }) => {
     const is = (value: string | undefined) =>
       poll(
         () => Promise.resolve(lossy.get(stack.namespace, 'alone')),
         (found) => found?.data?.value === value,
       );
-    // Told by the watch, which is there therefore.
+    // This change arrives through the watch, which proves that the watch is established.
     await set('2');
     await is('2');
-    expect(proxy.strikeWatches({ kind: 'swallow' })).toBe(1);
+    expect(proxy.injectWatchFault({ kind: 'swallow' })).toBe(1);
     await stack.kube.delete(key('alone'));
     await is(undefined);
-    expect(story('alone')).toEqual(['1', '2', undefined]);
+    expect(history('alone')).toEqual(['1', '2', undefined]);
   });
 });
 
-it('takes back an object that comes to match its selector again', async () => {
+it('re-adds an object that matches its selector again', async () => {
   const label = (value: string | null) =>
     stack.kube.patch(key('labelled'), { metadata: { labels: { wanted: value } } }, { kind: 'merge' });
   await write('labelled', '1');
-  await behindProxy({ labelSelector: 'wanted=yes' }, async ({ informer: selecting, story }) => {
+  await behindProxy({ labelSelector: 'wanted=yes' }, async ({ informer: selecting, history }) => {
     const matches = (expected: boolean) =>
       poll(
         () => Promise.resolve(selecting.get(stack.namespace, 'labelled')),
@@ -231,6 +231,6 @@ it('takes back an object that comes to match its selector again', async () => {
     await matches(false);
     await label('yes');
     await matches(true);
-    expect(story('labelled')).toEqual(['1', undefined, '1']);
+    expect(history('labelled')).toEqual(['1', undefined, '1']);
   });
 });

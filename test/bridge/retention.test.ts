@@ -37,7 +37,7 @@ const run = async (plan: string, spec: Partial<DRPlanExecution['spec']> = {}): P
   return execution;
 };
 
-it('keeps as many as the plan says, and what can still be reverted [S5.29]', async () => {
+it('keeps historyLimit executions, plus those that can still be reverted [S5.29]', async () => {
   await stack.simplePlan('limited', [wait], { plan: { historyLimit: 1 } });
   const first = await run('limited');
   const second = await run('limited');
@@ -45,7 +45,7 @@ it('keeps as many as the plan says, and what can still be reverted [S5.29]', asy
 
   const revert = await stack.ended(await stack.revert(second));
   expect(revert.status).toMatchObject({ phase: 'Succeeded' });
-  // Now that it is reverted nobody needs it any more.
+  // It is no longer needed once it is reverted.
   await gone(second);
   expect(await find(revert.metadata.name)).toBeDefined();
 
@@ -53,7 +53,7 @@ it('keeps as many as the plan says, and what can still be reverted [S5.29]', asy
   expect(status?.executionHistory?.map(({ name, phase }) => [name, phase])).toEqual(
     [revert, second, first].map(({ metadata }) => [metadata.name, 'Succeeded']),
   );
-  const told = await poll(
+  const events = await poll(
     () =>
       stack.kube.list<KubeObject & { reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
@@ -61,10 +61,10 @@ it('keeps as many as the plan says, and what can still be reverted [S5.29]', asy
       ),
     ({ items }) => items.some(({ reason }) => reason === 'ExecutionsRemoved'),
   );
-  expect(told.items.map(({ note }) => note).join()).toContain(`"${first.metadata.name}"`);
+  expect(events.items.map(({ note }) => note).join()).toContain(`"${first.metadata.name}"`);
 });
 
-it('removes by age, whoever was away meanwhile, but not what was applied and would start again [S5.29]', async () => {
+it('removes executions by TTL, even after downtime, but keeps applied ones that would start again [S5.29]', async () => {
   await stack.simplePlan('aging', [wait]);
   await replica.stop();
   await stack.apply(`
@@ -79,8 +79,8 @@ spec: { planRef: aging, operationType: Execute, ttlSecondsAfterFinished: 0 }
   );
   const aged = await run('aging', { ttlSecondsAfterFinished: 0 });
   const kept = await run('aging', { ttlSecondsAfterFinished: 3600 });
-  const standing = await run('aging', { ttlSecondsAfterFinished: 0 });
+  const unreverted = await run('aging', { ttlSecondsAfterFinished: 0 });
   replica = await startReplica({ flags: ['--retention-interval=500ms'] });
   await gone(aged);
-  for (const left of [applied, kept, standing]) expect(await find(left?.metadata.name ?? '')).toBeDefined();
+  for (const left of [applied, kept, unreverted]) expect(await find(left?.metadata.name ?? '')).toBeDefined();
 });

@@ -13,8 +13,8 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-/** A writer with a cache that no watch keeps fresh: as late as a cache can be. */
-function lateWriter(): {
+/** A writer whose cache has no watch, and is therefore as stale as possible. */
+function staleWriter(): {
   writer: StatusWriter;
   plans: ReturnType<typeof createInformer<DRPlan>>;
   results: string[];
@@ -27,9 +27,9 @@ function lateWriter(): {
   };
 }
 
-// Its workflow does not exist, so the bridge checks it once and then leaves it alone: that is waited for, or its write
-// would come between a read and a write of a test.
-const makePlan = async (name: string): Promise<DRPlan> => {
+// The plan's workflow does not exist, so the bridge validates the plan once and then leaves it alone. Wait for that
+// write, or it could land between a test's read and write.
+const createPlan = async (name: string): Promise<DRPlan> => {
   await stack.create({
     apiVersion: API_VERSION,
     kind: 'DRPlan',
@@ -53,9 +53,9 @@ const refOf = (plan: DRPlan) => ({
   uid: plan.metadata.uid,
 });
 
-it('loses no write however late the cache is and whoever else writes [S5.25]', async () => {
-  const plan = await makePlan('counter');
-  const sides = [lateWriter(), lateWriter()];
+it('loses no write despite a stale cache and concurrent writers [S5.25]', async () => {
+  const plan = await createPlan('counter');
+  const sides = [staleWriter(), staleWriter()];
   for (const { plans } of sides) plans.learn(plan);
   const count = (status: DRPlanStatus | undefined): number => Number(status?.lastExecutionRef ?? 0);
   await Promise.all(
@@ -72,9 +72,9 @@ it('loses no write however late the cache is and whoever else writes [S5.25]', a
   expect(sides.flatMap(({ results }) => results)).toContain('conflict');
 });
 
-it('writes nothing when nothing differs, and nothing to another object of the name [S5.25]', async () => {
-  const plan = await makePlan('quiet');
-  const { writer, plans, results } = lateWriter();
+it('writes nothing if the status is unchanged or the name belongs to a different object [S5.25]', async () => {
+  const plan = await createPlan('quiet');
+  const { writer, plans, results } = staleWriter();
   expect(await writer.status(plans, refOf(plan), ({ status }) => ({ ...status }))).toMatchObject({
     kind: 'unchanged',
   });
@@ -87,9 +87,9 @@ it('writes nothing when nothing differs, and nothing to another object of the na
   });
 });
 
-it('writes the smaller status when the API server refuses the first [S6.7]', async () => {
+it('writes the smaller status when the API server rejects the first [S6.7]', async () => {
   const execution = await stack.ended(await stack.execute('nowhere'));
-  const { writer } = lateWriter();
+  const { writer } = staleWriter();
   const executions = createInformer<DRPlanExecution>({
     kube: stack.kube,
     apiVersion: API_VERSION,
@@ -99,12 +99,12 @@ it('writes the smaller status when the API server refuses the first [S6.7]', asy
     executions,
     { namespace: stack.namespace, name: execution.metadata.name, uid: execution.metadata.uid },
     ({ status }) => ({ ...status, message: 'x'.repeat(4 * 1024 * 1024) }),
-    { smaller: (status) => ({ ...status, message: 'too large to tell' }) },
+    { smaller: (status) => ({ ...status, message: 'too large to store' }) },
   );
   expect(result.kind).toBe('written');
   expect((await stack.get(execution)).status).toMatchObject({
     phase: 'Failed',
     reason: 'PlanNotFound',
-    message: 'too large to tell',
+    message: 'too large to store',
   });
 });

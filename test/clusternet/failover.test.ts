@@ -1,27 +1,28 @@
-/** A plan moves an application between two member clusters and back, seen in the clusters themselves. */
+/** A plan moves an application between two member clusters and back. The tests verify this in the member clusters. */
 import { spawn } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { pollUntilEqual } from '../support/poll-expect.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { APPS, eventually, openRig } from './rig.js';
-import type { Feed, Rig, Site } from './rig.js';
+import { APPS, openClusternetTestEnv } from './test-env.js';
+import type { Feed, ClusternetTestEnv, Site } from './test-env.js';
 
-let rig: Rig;
+let clusternetEnv: ClusternetTestEnv;
 let stack: Stack;
 
 beforeAll(async () => {
-  [rig, stack] = await Promise.all([openRig(), openStack('failover')]);
+  [clusternetEnv, stack] = await Promise.all([openClusternetTestEnv(), openStack('failover')]);
 });
 afterAll(async () => {
-  const { items } = await rig.parent.list(
+  const { items } = await clusternetEnv.parent.list(
     { apiVersion: APPS, kind: 'Subscription' },
     { namespace: stack.namespace },
   );
-  for (const { metadata } of items) await rig.parent.delete(subscriptionKey(metadata.name));
-  await rig.close();
+  for (const { metadata } of items) await clusternetEnv.parent.delete(subscriptionKey(metadata.name));
+  await clusternetEnv.close();
   await stack.close();
 });
 
@@ -32,23 +33,23 @@ const subscriptionKey = (name: string) => ({
   name,
 });
 
-/** An application that runs in sites before anything fails over. */
+/** Deploys an application to the given sites before a failover. */
 async function application(...sites: Site[]): Promise<Feed> {
   const name = unique('shop');
-  const feed = rig.feed(name);
-  await rig.manifest(feed, { data: { mode: 'standby' } });
-  await rig.parent.create({
+  const feed = clusternetEnv.feed(name);
+  await clusternetEnv.manifest(feed, { data: { mode: 'standby' } });
+  await clusternetEnv.parent.create({
     apiVersion: APPS,
     kind: 'Subscription',
     metadata: { name, namespace: stack.namespace },
-    spec: { feeds: [feed], subscribers: rig.to(...sites) },
+    spec: { feeds: [feed], subscribers: clusternetEnv.to(...sites) },
   });
-  for (const site of sites) await eventually(() => modeIn(site, feed), 'standby');
+  for (const site of sites) await pollUntilEqual(() => modeIn(site, feed), 'standby');
   return feed;
 }
 
 const modeIn = async (site: Site, feed: Feed): Promise<string | undefined> =>
-  (await rig.seen(site, feed))?.data?.mode;
+  (await clusternetEnv.getObject(site, feed))?.data?.mode;
 
 const patch = (feed: Feed, sites: Site[]): Action => ({
   name: 'move',
@@ -58,7 +59,7 @@ const patch = (feed: Feed, sites: Site[]): Action => ({
     operation: 'Patch',
     name: feed.name,
     namespace: stack.namespace,
-    subscribers: rig.to(...sites),
+    subscribers: clusternetEnv.to(...sites),
   },
 });
 const move = (feed: Feed, from: Site[], to: Site[]): Action => ({
@@ -70,7 +71,7 @@ const promote = (feed: Feed, site: Site): Action => ({
   type: 'Localization',
   localization: {
     name: `${feed.name}-active`,
-    namespace: rig.namespaceOf(site),
+    namespace: clusternetEnv.namespaceOf(site),
     feed,
     overrides: [
       { name: 'mode', type: 'JSONPatch', value: '[{op: replace, path: /data/mode, value: active}]' },
@@ -84,48 +85,50 @@ async function run(name: string, actions: Action[]): Promise<DRPlanExecution> {
 }
 
 describe('a failover', () => {
-  it('moves an application and changes it, and a revert brings everything back [S3.38]', async () => {
+  it('moves and changes an application, and a revert restores everything [S3.38]', async () => {
     const feed = await application('a');
     const done = await run('shop', [move(feed, ['a'], ['b']), promote(feed, 'b')]);
     expect(done.status).toMatchObject({ phase: 'Succeeded' });
-    expect(actionAt(done, 0, 0, 0)?.message).toContain(`seen ready in ${rig.binding('b')} itself`);
-    await eventually(() => modeIn('b', feed), 'active');
+    expect(actionAt(done, 0, 0, 0)?.message).toContain(`verified ready in ${clusternetEnv.binding('b')}`);
+    await pollUntilEqual(() => modeIn('b', feed), 'active');
     expect(await modeIn('a', feed)).toBeUndefined();
 
     const reverted = await stack.ended(await stack.revert(done));
     expect(reverted.status).toMatchObject({ phase: 'Succeeded' });
     expect(await modeIn('a', feed)).toBe('standby');
-    await eventually(() => modeIn('b', feed), undefined);
+    await pollUntilEqual(() => modeIn('b', feed), undefined);
     expect(
-      await rig.parent.get({
+      await clusternetEnv.parent.get({
         apiVersion: APPS,
         kind: 'Localization',
-        namespace: rig.namespaceOf('b'),
+        namespace: clusternetEnv.namespaceOf('b'),
         name: `${feed.name}-active`,
       }),
     ).toBeUndefined();
   });
 
-  it('away from a cluster out of reach says StopUnconfirmed: a condition, an Event, and the workload runs on [S3.41]', async () => {
+  it('from an unreachable cluster reports StopUnconfirmed as a condition and an Event, and the workload keeps running [S3.41]', async () => {
     const feed = await application('a', 'b');
-    await rig.quirk('b', 'notReady', 'yes');
+    await clusternetEnv.setFault('b', 'notReady', 'yes');
     const done = await run('lost', [move(feed, ['a', 'b'], ['a'])]);
     const stop = condition(done, 'StopUnconfirmed');
     expect(done.status?.phase).toBe('Succeeded');
     expect(stop).toMatchObject({ status: 'True', reason: 'ClusterDidNotConfirm' });
-    expect(stop?.message).toContain(`"${rig.binding('b')}" (removed by action "move" in stage "stage")`);
-    expect(actionAt(done, 0, 0, 0)?.outputs?.stopUnconfirmed).toEqual([rig.binding('b')]);
-    await eventually(async () => {
-      const events = await rig.parent.list<KubeObject & { reason: string; note: string }>(
+    expect(stop?.message).toContain(
+      `"${clusternetEnv.binding('b')}" (removed by action "move" in stage "stage")`,
+    );
+    expect(actionAt(done, 0, 0, 0)?.outputs?.stopUnconfirmed).toEqual([clusternetEnv.binding('b')]);
+    await pollUntilEqual(async () => {
+      const events = await clusternetEnv.parent.list<KubeObject & { reason: string; note: string }>(
         { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
         { namespace: stack.namespace },
       );
       return events.items.filter(({ reason }) => reason === 'StopUnconfirmed').map(({ note }) => note);
     }, [stop?.message]);
 
-    await rig.quirk('b', 'notReady', null);
+    await clusternetEnv.setFault('b', 'notReady', null);
     expect(await modeIn('b', feed)).toBe('standby');
-    await rig.child('b').kube.delete(feed);
+    await clusternetEnv.child('b').kube.delete(feed);
   });
 });
 
@@ -143,17 +146,19 @@ describe('drover check clusternet', () => {
   };
   const leftovers = async (): Promise<string[]> => {
     const kinds = ['Subscription', 'Localization', 'Manifest', 'Base', 'Description'];
-    const lists = await Promise.all(kinds.map((kind) => rig.parent.list({ apiVersion: APPS, kind })));
+    const lists = await Promise.all(
+      kinds.map((kind) => clusternetEnv.parent.list({ apiVersion: APPS, kind })),
+    );
     return lists.flatMap(({ items }) =>
       items.map(({ metadata }) => metadata.name).filter((name) => name.startsWith('drover-check-')),
     );
   };
 
   it(
-    'finds that everything holds, looks into the clusters, and leaves nothing behind',
+    'passes every check, reads the member clusters, and leaves nothing behind',
     { tags: ['nightly'] },
     async () => {
-      const clusters = `${rig.binding('a')},${rig.binding('b')}`;
+      const clusters = `${clusternetEnv.binding('a')},${clusternetEnv.binding('b')}`;
       const { code, out, err } = await check(
         '--clusters',
         clusters,
@@ -171,26 +176,24 @@ describe('drover check clusternet', () => {
     },
   );
 
-  it('says what did not hold, and removes what it made', { tags: ['nightly'] }, async () => {
-    await rig.quirk('a', 'fail', 'no space left');
-    const { code, out } = await check('--clusters', rig.binding('a'), '--yes', '--timeout', '3');
-    await rig.quirk('a', 'fail', null);
+  it('reports the check that failed, and cleans up', { tags: ['nightly'] }, async () => {
+    await clusternetEnv.setFault('a', 'fail', 'no space left');
+    const { code, out } = await check('--clusters', clusternetEnv.binding('a'), '--yes', '--timeout', '3');
+    await clusternetEnv.setFault('a', 'fail', null);
     expect(code).toBe(1);
-    expect(out).toMatch(/failed .* a Subscription brings its feed .* not within 3 s: .* says "Failure"/);
-    expect(out).toMatch(/skipped .* needs what has just failed/);
+    expect(out).toMatch(
+      /failed .* a Subscription delivers its feed .* timed out after 3 s: .* reports "Failure"/,
+    );
+    expect(out).toMatch(/skipped .* depends on a check that failed/);
     expect(await leftovers()).toEqual([]);
   });
 
-  it(
-    'does not begin without a yes, nor with a cluster that is not there',
-    { tags: ['nightly'] },
-    async () => {
-      expect(await check('--clusters', rig.binding('a'))).toMatchObject({ code: 4 });
-      const unknown = await check('--clusters', 'nowhere', '--yes');
-      expect(unknown).toMatchObject({
-        code: 3,
-        err: expect.stringContaining('there is no ManagedCluster nowhere'),
-      });
-    },
-  );
+  it('does not start without --yes or with an unknown cluster', { tags: ['nightly'] }, async () => {
+    expect(await check('--clusters', clusternetEnv.binding('a'))).toMatchObject({ code: 4 });
+    const unknown = await check('--clusters', 'nowhere', '--yes');
+    expect(unknown).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('ManagedCluster nowhere not found'),
+    });
+  });
 });

@@ -1,16 +1,16 @@
-/** Attempts, timeouts and requests of real actions in real runs (docs/dev/contracts/plans.md#3-actions). */
+/** Attempts, timeouts and HTTP requests of real actions in real runs (docs/dev/contracts/plans/3-actions.md#3-actions). */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
-import { podAnnotations } from '../../local/fake-node/stages.js';
+import { fakePodAnnotations } from '../../local/fake-node/stages.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { historyText } from './history.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -22,8 +22,8 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A row: how the action is written, how it has to end, and how many requests it takes. */
-interface Row {
+/** A test case: the action, its expected status, and the expected number of requests and idempotency keys. */
+interface ActionCase {
   name: string;
   action: Omit<Action, 'name'>;
   status: Partial<ActionStatus>;
@@ -34,14 +34,16 @@ interface Row {
 
 const ONCE = { limit: 0 };
 const TWICE = { limit: 1, interval: '50ms' };
+/** The egress policy blocks the unspecified address. If it failed to, the request would only reach the recorder. */
+const blockedUrl = (): string => `http://0.0.0.0:${new URL(recorder.url).port}/blocked`;
 const get = (path: string, more: Partial<Action['http'] & object> = {}): Omit<Action, 'name'> => ({
   type: 'HTTP',
   http: { url: `${recorder.url}/${path}`, method: 'GET', ...more },
   retryPolicy: TWICE,
 });
-const answer = (status: number, more?: Partial<Action['http'] & object>) =>
+const respondWith = (status: number, more?: Partial<Action['http'] & object>) =>
   get(`status-${status}${more === undefined ? '' : '-codes'}?status=${status}`, more);
-/** Redirects of so many steps. */
+/** Returns a URL that redirects `steps` times. */
 const chain = (steps: number): string =>
   steps === 0
     ? `${recorder.url}/chain-end`
@@ -63,74 +65,75 @@ const job = (annotations: Record<string, string>, spec: object = {}): Omit<Actio
   },
 });
 
-/** Runs all rows at once, as independent actions of one workflow that goes on after failures. */
-async function runAll(plan: string, rows: readonly Row[]): Promise<DRPlanExecution> {
-  const actions = rows.map((row): Action => ({ name: row.name, ...row.action }));
+/** Runs all cases concurrently, as independent actions of one workflow with failurePolicy Continue. */
+async function runAll(plan: string, cases: readonly ActionCase[]): Promise<DRPlanExecution> {
+  const actions = cases.map((testCase): Action => ({ name: testCase.name, ...testCase.action }));
   const first = { name: 'first', type: 'HTTP', http: { url: `${recorder.url}/first` } };
   await stack.simplePlan(plan, [first, ...actions.map((action) => ({ ...action, dependsOn: ['first'] }))], {
     workflow: { failurePolicy: 'Continue' },
   });
   const ended = await stack.ended(await stack.execute(plan));
-  await expectWhole(stack, ended);
+  await expectConsistentFinalStatus(stack, ended);
   return ended;
 }
 
-function expectRows(ended: DRPlanExecution, rows: readonly Row[]): void {
-  for (const [index, row] of rows.entries()) {
+function expectCases(ended: DRPlanExecution, cases: readonly ActionCase[]): void {
+  for (const [index, testCase] of cases.entries()) {
     const status = actionAt(ended, 0, 0, index + 1);
-    expect(status, row.name).toMatchObject({ name: row.name, ...row.status });
-    if (row.message !== undefined) expect(status?.message, row.name).toMatch(row.message);
-    const path = new URL(row.action.http?.url ?? 'http://x/none').pathname;
-    if (row.requests !== undefined) expect(recorder.of(path), row.name).toHaveLength(row.requests);
-    if (row.keys !== undefined) expect(recorder.effects(path), row.name).toBe(row.keys);
+    expect(status, testCase.name).toMatchObject({ name: testCase.name, ...testCase.status });
+    if (testCase.message !== undefined) expect(status?.message, testCase.name).toMatch(testCase.message);
+    const path = new URL(testCase.action.http?.url ?? 'http://x/none').pathname;
+    if (testCase.requests !== undefined)
+      expect(recorder.of(path), testCase.name).toHaveLength(testCase.requests);
+    if (testCase.keys !== undefined) expect(recorder.effects(path), testCase.name).toBe(testCase.keys);
   }
 }
 
-describe('requests', () => {
-  it('succeed, are retried or fail by their answer, and keep it [S1.6] [S3.2] [S3.3] [S3.6] [S3.19] [S3.20]', async () => {
+describe('HTTP requests', () => {
+  it('succeed, are retried or fail depending on the response, which is recorded [S1.6] [S3.2] [S3.3] [S3.6] [S3.19] [S3.20]', async () => {
     const succeeded = { phase: 'Succeeded' };
     const failed = { phase: 'Failed', reason: 'HTTPStatus' };
-    const rows: Row[] = [
-      { name: 'no-content', action: answer(204), status: succeeded, requests: 1 },
-      { name: 'last-of-2xx', action: answer(299), status: succeeded, requests: 1 },
+    const cases: ActionCase[] = [
+      { name: 'no-content', action: respondWith(204), status: succeeded, requests: 1 },
+      { name: 'last-of-2xx', action: respondWith(299), status: succeeded, requests: 1 },
       {
         name: 'empty-codes',
-        action: answer(201, { successCodes: [] }),
+        action: respondWith(201, { successCodes: [] }),
         status: succeeded,
         requests: 1,
       },
       {
         name: 'code-of-its-own',
-        action: answer(404, { successCodes: [404] }),
+        action: respondWith(404, { successCodes: [404] }),
         status: { ...succeeded, outputs: { httpResponse: { statusCode: 404, body: 'ok' } } },
         requests: 1,
       },
       {
         name: 'only-these-codes',
-        action: answer(200, { successCodes: [202] }),
+        action: respondWith(200, { successCodes: [202] }),
         status: failed,
-        message: /answered 200/,
+        message: /returned 200/,
         requests: 1,
       },
       ...[400, 401, 403, 404, 409, 422].map((code) => ({
         name: `final-${code}`,
-        action: answer(code),
+        action: respondWith(code),
         status: { ...failed, effect: 'None' as const },
-        message: new RegExp(`answered ${code} \\("ok"\\)`),
+        message: new RegExp(`returned ${code} \\("ok"\\)`),
         requests: 1,
       })),
       ...[408, 425, 429, 500, 503].map((code) => ({
         name: `retried-${code}`,
-        action: answer(code),
+        action: respondWith(code),
         status: { ...failed, retryCount: 1, outputs: { httpResponse: { statusCode: code, body: 'ok' } } },
         message: /2 attempts/,
         requests: 2,
-        // Each definite failure is followed by an effect of its own.
+        // After a definite failure, the retry uses a new idempotency key.
         keys: 2,
       })),
       ...[502, 504].map((code) => ({
         name: `unclear-${code}`,
-        action: answer(code),
+        action: respondWith(code),
         status: { ...failed, retryCount: 1, effect: 'Unknown' as const },
         requests: 2,
         keys: 1,
@@ -169,14 +172,14 @@ describe('requests', () => {
       },
       {
         name: 'redirected-away',
-        action: get(`away?status=302&location=${encodeURIComponent('http://169.254.169.254/latest')}`),
+        action: get(`away?status=302&location=${encodeURIComponent(blockedUrl())}`),
         status: { phase: 'Failed', reason: 'EgressRefused', effect: 'Unknown' },
-        message: /169\.254\.169\.254/,
+        message: /0\.0\.0\.0/,
         requests: 1,
       },
       {
-        name: 'metadata',
-        action: { type: 'HTTP', http: { url: 'http://169.254.169.254/latest' } },
+        name: 'blocked-address',
+        action: { type: 'HTTP', http: { url: blockedUrl() } },
         status: { phase: 'Failed', reason: 'EgressRefused', effect: 'None' },
         message: /egress allow list/,
       },
@@ -202,7 +205,7 @@ describe('requests', () => {
           totalTimeout: '5s',
         },
         status: { phase: 'Failed', reason: 'TotalTimeout' },
-        message: /totalTimeout 5s is used up.*503/,
+        message: /totalTimeout 5s expired.*503/,
       },
       {
         name: 'nobody-there',
@@ -211,19 +214,22 @@ describe('requests', () => {
         message: /127\.0\.0\.1:9/,
       },
     ];
-    const ended = await runAll('answers', rows);
-    expectRows(ended, rows);
+    const ended = await runAll('answers', cases);
+    expectCases(ended, cases);
 
-    const named = (name: string) => actionAt(ended, 0, 0, rows.findIndex((row) => row.name === name) + 1);
-    const told = named('told-to-wait');
-    expect(Date.parse(told?.completionTime ?? '') - Date.parse(told?.startTime ?? '')).toBeGreaterThan(1990);
+    const named = (name: string) =>
+      actionAt(ended, 0, 0, cases.findIndex((testCase) => testCase.name === name) + 1);
+    const delayed = named('told-to-wait');
+    expect(Date.parse(delayed?.completionTime ?? '') - Date.parse(delayed?.startTime ?? '')).toBeGreaterThan(
+      1990,
+    );
     expect(recorder.of('/all-attempts').length).toBeGreaterThan(1);
     expect(recorder.of('/all-attempts').length).toBeLessThan(12);
   });
 });
 
 describe('timeouts', () => {
-  it('bound one attempt of every type, and the outputs so far survive [S3.1] [S3.26]', async () => {
+  it('limit a single attempt of every action type and preserve its outputs [S3.1] [S3.26]', async () => {
     await stack.create({
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -231,12 +237,12 @@ describe('timeouts', () => {
     });
     const timedOut = { phase: 'Failed', reason: 'Timeout' };
     const short = { timeout: '2s', retryPolicy: ONCE };
-    const rows: Row[] = [
+    const cases: ActionCase[] = [
       {
         name: 'http',
         action: { ...get('slow?delay=20000'), ...short },
         status: { ...timedOut, effect: 'Unknown' },
-        message: /2s|has not answered/,
+        message: /2s|has not responded/,
         requests: 1,
       },
       {
@@ -244,12 +250,12 @@ describe('timeouts', () => {
         action: { ...get('slow-twice?delay=20000'), ...short, retryPolicy: TWICE },
         status: { ...timedOut, retryCount: 1 },
         requests: 2,
-        // It may have had its effect: the same effect is asked for again.
+        // The first request may have taken effect, so the retry uses the same idempotency key.
         keys: 1,
       },
       {
         name: 'job',
-        action: { ...job({ [podAnnotations.hang]: 'true' }), ...short },
+        action: { ...job({ [fakePodAnnotations.hang]: 'true' }), ...short },
         status: timedOut,
         message: /delete/,
       },
@@ -276,14 +282,14 @@ describe('timeouts', () => {
         message: /example\.com\/held/,
       },
     ];
-    const ended = await runAll('late', rows);
-    expectRows(ended, rows);
-    for (const [index, row] of rows.entries()) {
+    const ended = await runAll('late', cases);
+    expectCases(ended, cases);
+    for (const [index, testCase] of cases.entries()) {
       const { startTime = '', completionTime = '' } = actionAt(ended, 0, 0, index + 1) ?? {};
       const took = Date.parse(completionTime) - Date.parse(startTime);
-      // A wait for finalizers ends a little early, so that it can say what it waited for.
-      expect(took, row.name).toBeGreaterThan(row.name === 'delete' ? 500 : 1500);
-      expect(took, row.name).toBeLessThan(18_000);
+      // A wait for finalizers ends slightly early so that it can report which finalizers remain.
+      expect(took, testCase.name).toBeGreaterThan(testCase.name === 'delete' ? 500 : 1500);
+      expect(took, testCase.name).toBeLessThan(18_000);
     }
     const ref = actionAt(ended, 0, 0, 3)?.outputs?.jobRef;
     expect(ref).toMatchObject({ name: expect.any(String), uid: expect.any(String) });
@@ -297,13 +303,13 @@ describe('timeouts', () => {
   });
 });
 
-describe('Jobs', () => {
-  it('end as the Job ends, and say what its pod said [S3.28]', async () => {
-    const rows: Row[] = [
+describe('Job actions', () => {
+  it("end with the result of the Job and report its pod's termination message [S3.28]", async () => {
+    const cases: ActionCase[] = [
       { name: 'good', action: job({}), status: { phase: 'Succeeded' } },
       {
         name: 'bad',
-        action: job({ [podAnnotations.exitCode]: '3', [podAnnotations.message]: 'disk is full' }),
+        action: job({ [fakePodAnnotations.exitCode]: '3', [fakePodAnnotations.message]: 'disk is full' }),
         status: { phase: 'Failed' },
         message: /3.*disk is full|disk is full.*3/s,
       },
@@ -313,12 +319,12 @@ describe('Jobs', () => {
         status: { phase: 'Succeeded' },
       },
     ];
-    expectRows(await runAll('jobs', rows), rows);
+    expectCases(await runAll('jobs', cases), cases);
   });
 });
 
 describe('a secret in a header', () => {
-  it('is in no status, event, history, log or object that is kept [S3.20] [S3.24] [S6.14]', async () => {
+  it('does not appear in any status, Event, history, log or stored object [S3.20] [S3.24] [S6.14]', async () => {
     const secret = 'S3cret-Value-0987';
     await stack.create({
       apiVersion: 'v1',
@@ -329,7 +335,7 @@ describe('a secret in a header', () => {
     const headersFrom = [
       { name: 'Authorization', prefix: 'Bearer ', secretKeyRef: { name: 'token', key: 'token' } },
     ];
-    // The server says it back, in a good answer and in a bad one.
+    // The server echoes the header in both a successful and a failed response.
     const echo = (path: string, status: number) => ({
       name: path,
       type: 'HTTP' as const,
@@ -339,7 +345,7 @@ describe('a secret in a header', () => {
     const execution = await stack.ended(await stack.execute('secret'));
     expect(recorder.of('/echo-good')[0]?.headers.authorization).toBe(`Bearer ${secret}`);
     expect(actionAt(execution, 0, 0, 0)?.outputs?.httpResponse?.body).toMatch(/^authorization: /);
-    expect(actionAt(execution, 0, 0, 1)?.message).toMatch(/answered 400/);
+    expect(actionAt(execution, 0, 0, 1)?.message).toMatch(/returned 400/);
 
     const { items: events } = await stack.kube.list(
       { apiVersion: 'events.k8s.io/v1', kind: 'Event' },

@@ -1,4 +1,7 @@
-/** Order and failure on the real servers: who runs, who is skipped and why (docs/dev/contracts/plans.md#4-order-and-failure). */
+/**
+ * Ordering and failure handling on real servers: what runs, what is skipped and why
+ * (docs/dev/contracts/plans/4-ordering.md#4-ordering-and-failure-handling).
+ */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Action, DRPlanExecution, DRPlanSpec, DRWorkflowSpec, Stage } from '../../api/plan/types.js';
 import { startRecorder } from '../support/recorder.js';
@@ -6,7 +9,7 @@ import type { Recorder } from '../support/recorder.js';
 import { condition, http, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { phasesOf } from '../support/scripted.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -22,7 +25,7 @@ const call = (plan: string, name: string, more: Partial<Action> & { query?: stri
   const { query = '', ...rest } = more;
   return http(name, `${recorder.url}/${plan}/${name}${query}`, rest);
 };
-/** A plan of the stages, each with its workflows, run to its end. */
+/** Creates a plan with the given stages and their workflows, and runs it to completion. */
 async function run(
   plan: string,
   stages: (Omit<Stage, 'workflows'> & { workflows: (Partial<DRWorkflowSpec> & { actions: Action[] })[] })[],
@@ -42,26 +45,26 @@ async function run(
   );
   await stack.plan(plan, { ...spec, stages: referenced });
   const ended = await stack.ended(await stack.execute(plan));
-  await expectWhole(stack, ended);
+  await expectConsistentFinalStatus(stack, ended);
   return ended;
 }
-const came = (plan: string): string[] =>
+const requestedActions = (plan: string): string[] =>
   recorder.requests
     .filter(({ path }) => path.startsWith(`/${plan}/`))
     .map(({ path }) => path.slice(plan.length + 2));
-const beside = (plan: string): number[] =>
+const concurrentRequestCounts = (plan: string): number[] =>
   recorder.requests
     .filter(({ path }) => path.startsWith(`/${plan}/`))
-    .map((request) => request.beside.filter((path) => path.startsWith(`/${plan}/`)).length);
+    .map((request) => request.concurrentPaths.filter((path) => path.startsWith(`/${plan}/`)).length);
 const phases = (execution: DRPlanExecution): string[] => phasesOf(execution.status?.stageStatuses ?? []);
 
-interface Row {
+interface PolicyCase {
   workflow: 'FailFast' | 'Continue';
   stage: 'Stop' | 'FailFast' | 'Continue' | undefined;
   plan: 'Stop' | 'Continue';
   parallel: boolean;
 }
-const MATRIX: Row[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
+const MATRIX: PolicyCase[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
   ([undefined, 'Stop', 'FailFast', 'Continue'] as const).flatMap((stage) =>
     (['Stop', 'Continue'] as const).flatMap((plan) =>
       [false, true].map((parallel) => ({ workflow, stage, plan, parallel })),
@@ -69,8 +72,8 @@ const MATRIX: Row[] = (['FailFast', 'Continue'] as const).flatMap((workflow) =>
   ),
 );
 
-/** What the semantics say of a stage whose first workflow fails, beside a slow one, and of what comes after it. */
-function expected({ workflow, stage, plan, parallel }: Row): string[] {
+/** The specified phases for a stage with one failing and one slow workflow, and for the stages after it. */
+function expected({ workflow, stage, plan, parallel }: PolicyCase): string[] {
   const policy = stage ?? plan;
   const after = workflow === 'Continue' ? 'after=Succeeded' : 'after=Skipped/FailFast';
   const rest = {
@@ -82,26 +85,26 @@ function expected({ workflow, stage, plan, parallel }: Row): string[] {
       ? 'Failed:slow=Failed/StageFailed,next=Skipped/StageFailed'
       : 'Skipped:slow=Skipped/StageFailed,next=Skipped/StageFailed',
   }[policy];
-  const goesOn = policy === 'Continue';
+  const continues = policy === 'Continue';
   const skipped = (name: string, reason: string) => `${name}=Skipped(Skipped:${name}=Skipped/${reason})`;
   return [
     `s=Failed(Failed:bad=Failed/HTTPStatus,${after} | ${rest})`,
-    goesOn ? 't=Succeeded(Succeeded:t=Succeeded)' : skipped('t', 'PlanStopped'),
-    skipped('u', goesOn ? 'DependencyFailed' : 'PlanStopped'),
-    skipped('v', goesOn ? 'DependencyFailed' : 'PlanStopped'),
+    continues ? 't=Succeeded(Succeeded:t=Succeeded)' : skipped('t', 'PlanStopped'),
+    skipped('u', continues ? 'DependencyFailed' : 'PlanStopped'),
+    skipped('v', continues ? 'DependencyFailed' : 'PlanStopped'),
   ];
 }
 
 describe('failure policies', () => {
-  it('of workflow, stage and plan, in order and in parallel: the whole matrix [S4.8] [S4.9] [S5.22]', async () => {
+  it('apply in every combination of workflow, stage and plan policy, sequential and parallel [S4.8] [S4.9] [S5.22]', async () => {
     const waiting = [...MATRIX.entries()];
     const seen = new Map<number, DRPlanExecution>();
     const worker = async (): Promise<void> => {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        const [n, row] = next;
+        const [n, policies] = next;
         const plan = `matrix-${n}`;
-        // What is cut short may not end by itself before, on a busy machine either.
-        const delay = (row.stage ?? row.plan) === 'FailFast' ? 30_000 : 1500;
+        // An action that should be interrupted must not finish first, even on a busy machine.
+        const delay = (policies.stage ?? policies.plan) === 'FailFast' ? 30_000 : 1500;
         const single = (name: string) => [{ actions: [call(plan, name)] }];
         seen.set(
           n,
@@ -110,11 +113,11 @@ describe('failure policies', () => {
             [
               {
                 name: 's',
-                parallel: row.parallel,
-                ...(row.stage !== undefined && { failurePolicy: row.stage }),
+                parallel: policies.parallel,
+                ...(policies.stage !== undefined && { failurePolicy: policies.stage }),
                 workflows: [
                   {
-                    failurePolicy: row.workflow,
+                    failurePolicy: policies.workflow,
                     actions: [call(plan, 'bad', { query: '?status=400' }), call(plan, 'after')],
                   },
                   { actions: [call(plan, 'slow', { query: `?delay=${delay}` }), call(plan, 'next')] },
@@ -124,33 +127,40 @@ describe('failure policies', () => {
               { name: 'u', dependsOn: ['s'], workflows: single('u') },
               { name: 'v', dependsOn: ['u'], workflows: single('v') },
             ],
-            { failurePolicy: row.plan },
+            { failurePolicy: policies.plan },
           ),
         );
       }
     };
     await Promise.all(Array.from({ length: 8 }, worker));
-    for (const [n, row] of MATRIX.entries()) {
+    for (const [n, policies] of MATRIX.entries()) {
       const execution = seen.get(n);
-      expect({ ...row, phases: execution && phases(execution) }).toEqual({ ...row, phases: expected(row) });
+      expect({ ...policies, phases: execution && phases(execution) }).toEqual({
+        ...policies,
+        phases: expected(policies),
+      });
       expect(execution?.status).toMatchObject({ phase: 'Failed', reason: 'StageFailed' });
-      // What is said to have run has run, and nothing else.
-      const ran = expected(row)
+      // Exactly the actions that are reported as having run sent a request.
+      const ran = expected(policies)
         .join()
         .match(/\w+(?=\/?\w*=(Succeeded|Failed))/g);
       expect(ran).not.toBeNull();
       for (const name of ['after', 'slow', 'next', 't', 'u', 'v']) {
-        const isMeant = new RegExp(`[:,]${name}=(Succeeded|Failed)`).test(expected(row).join());
-        expect({ ...row, name, calls: came(`matrix-${n}`).filter((path) => path === name).length }).toEqual({
-          ...row,
+        const shouldRun = new RegExp(`[:,]${name}=(Succeeded|Failed)`).test(expected(policies).join());
+        expect({
+          ...policies,
           name,
-          calls: isMeant ? 1 : 0,
+          calls: requestedActions(`matrix-${n}`).filter((path) => path === name).length,
+        }).toEqual({
+          ...policies,
+          name,
+          calls: shouldRun ? 1 : 0,
         });
       }
     }
   });
 
-  it('let a failure spread along dependencies of actions, past what is independent [S4.10]', async () => {
+  it('skip the transitive dependents of a failed action and still run independent actions [S4.10]', async () => {
     const plan = 'spread';
     const ended = await run(plan, [
       {
@@ -193,7 +203,7 @@ describe('failure policies', () => {
 });
 
 describe('conditions', () => {
-  it('that are false satisfy who depends on the skipped, for stages and actions alike [S4.7] [S4.10]', async () => {
+  it('that are false do not block the dependents of the skipped stage or action [S4.7] [S4.10]', async () => {
     const plan = 'meant';
     const ended = await run(plan, [
       { name: 'last', dependsOn: ['skipped'], workflows: [{ actions: [call(plan, 'last')] }] },
@@ -216,15 +226,15 @@ describe('conditions', () => {
       'actions=Succeeded(Succeeded:off=Skipped/WhenFalse,then=Succeeded)',
     ]);
     expect(ended.status?.phase).toBe('Succeeded');
-    expect(came(plan)).toEqual(['last', 'then']);
+    expect(requestedActions(plan)).toEqual(['last', 'then']);
   });
 
-  it('that skip everything on purpose make a success, and a run that did nothing else a failure [S4.11]', async () => {
+  it('that skip every action let the run succeed, while a run whose only action failed fails [S4.11]', async () => {
     const none = await run('none', [
       { name: 's', workflows: [{ actions: [call('none', 'a', { when: 'false' })] }] },
     ]);
     expect(none.status).toMatchObject({ phase: 'Succeeded' });
-    expect(came('none')).toEqual([]);
+    expect(requestedActions('none')).toEqual([]);
     const plan = 'nothing';
     const ended = await run(
       plan,
@@ -242,23 +252,23 @@ describe('conditions', () => {
   });
 });
 
-describe('order', () => {
-  it('of stages is that of the list without dependsOn, whatever maxConcurrentStages says [S4.1]', async () => {
+describe('ordering', () => {
+  it('runs stages in list order without dependsOn, regardless of maxConcurrentStages [S4.1]', async () => {
     const plan = 'list';
     const stage = (name: string) => ({
       name,
       workflows: [{ actions: [call(plan, name, { query: '?delay=300' })] }],
     });
     await run(plan, ['c', 'a', 'b'].map(stage), { maxConcurrentStages: 3 });
-    expect(came(plan)).toEqual(['c', 'a', 'b']);
-    expect(beside(plan)).toEqual([0, 0, 0]);
+    expect(requestedActions(plan)).toEqual(['c', 'a', 'b']);
+    expect(concurrentRequestCounts(plan)).toEqual([0, 0, 0]);
   });
 
   it.each([
     [undefined, ['left', 'right', 'other', 'join'], [0, 0, 0, 0]],
     [2, ['left', 'right', 'other', 'join'], [0, 1, 1, 0]],
   ] as const)(
-    'of stages is a graph with dependsOn, forward too, up to maxConcurrentStages %s at once [S4.2]',
+    'runs stages as a graph with dependsOn, including forward references, with maxConcurrentStages %s [S4.2]',
     async (limit, order, together) => {
       const plan = `graph-${limit ?? 'one'}`;
       const stage = (name: string, ...dependsOn: string[]) => ({
@@ -272,12 +282,15 @@ describe('order', () => {
         limit === undefined ? {} : { maxConcurrentStages: limit },
       );
       const first = limit ?? 1;
-      expect([...came(plan).slice(0, first).sort(), ...came(plan).slice(first)]).toEqual(order);
-      expect(beside(plan)).toEqual(together);
+      expect([
+        ...requestedActions(plan).slice(0, first).sort(),
+        ...requestedActions(plan).slice(first),
+      ]).toEqual(order);
+      expect(concurrentRequestCounts(plan)).toEqual(together);
     },
   );
 
-  it('of workflows is all at once with parallel, up to maxConcurrency, else one by one [S4.5]', async () => {
+  it('runs workflows concurrently up to maxConcurrency in a parallel stage, and otherwise one at a time [S4.5]', async () => {
     const stage = (plan: string) => ({
       name: 's',
       workflows: ['a', 'b', 'c'].map((name) => ({
@@ -289,14 +302,14 @@ describe('order', () => {
       run('wf-all', [{ ...stage('wf-all'), parallel: true }]),
       run('wf-two', [{ ...stage('wf-two'), parallel: true, maxConcurrency: 2 }]),
     ]);
-    expect(came('wf-one')).toEqual(['a', 'b', 'c']);
-    expect(beside('wf-one')).toEqual([0, 0, 0]);
-    expect(beside('wf-all')).toEqual([0, 1, 2]);
-    expect(came('wf-two').at(-1)).toBe('c');
-    expect(beside('wf-two')).toEqual([0, 1, 1]);
+    expect(requestedActions('wf-one')).toEqual(['a', 'b', 'c']);
+    expect(concurrentRequestCounts('wf-one')).toEqual([0, 0, 0]);
+    expect(concurrentRequestCounts('wf-all')).toEqual([0, 1, 2]);
+    expect(requestedActions('wf-two').at(-1)).toBe('c');
+    expect(concurrentRequestCounts('wf-two')).toEqual([0, 1, 1]);
   });
 
-  it('of actions is that of the list, or a graph with any dependsOn [S4.6]', async () => {
+  it('runs actions in list order, or as a graph if any has dependsOn [S4.6]', async () => {
     const action = (plan: string, name: string, dependsOn?: string[]) =>
       call(plan, name, { query: '?delay=600', ...(dependsOn && { dependsOn }) });
     await Promise.all([
@@ -318,14 +331,14 @@ describe('order', () => {
         },
       ]),
     ]);
-    expect(came('act-list')).toEqual(['b', 'a']);
-    expect(beside('act-list')).toEqual([0, 0]);
-    expect(came('act-graph').at(-1)).toBe('z');
-    expect(beside('act-graph')).toEqual([0, 1, 0]);
+    expect(requestedActions('act-list')).toEqual(['b', 'a']);
+    expect(concurrentRequestCounts('act-list')).toEqual([0, 0]);
+    expect(requestedActions('act-graph').at(-1)).toBe('z');
+    expect(concurrentRequestCounts('act-graph')).toEqual([0, 1, 0]);
   });
 });
 
-describe('many plans at once', () => {
+describe('concurrent plans', () => {
   it('do not wait for each other [S5.17]', async () => {
     const names = Array.from({ length: 20 }, (_, n) => `many-${n}`);
     const executions = await Promise.all(
@@ -338,7 +351,7 @@ describe('many plans at once', () => {
     expect(ended.map(({ status }) => status?.phase)).toEqual(names.map(() => 'Succeeded'));
     const together = recorder.requests
       .filter(({ path }) => path.startsWith('/many-'))
-      .map((request) => request.beside.filter((path) => path.startsWith('/many-')).length);
+      .map((request) => request.concurrentPaths.filter((path) => path.startsWith('/many-')).length);
     expect(Math.max(...together)).toBe(names.length - 1);
   });
 });

@@ -1,4 +1,4 @@
-/** The life of executions and what it leaves on their plan (docs/dev/contracts/plans.md#5-executions). */
+/** The lifecycle of executions and its effect on their plan (docs/dev/contracts/plans/5-executions.md#5-executions). */
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -10,13 +10,13 @@ import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { historyText } from './history.js';
-import { expectWhole } from './whole.js';
+import { expectConsistentFinalStatus } from './final-status.js';
 
 let stack: Stack;
-let unreviewed: Stack;
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('runs'),
     openStack('runs-unreviewed', { admission: 'disabled' }),
     startRecorder(),
@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 const key = (kind: 'DRPlan' | 'DRPlanExecution' | 'DRWorkflow', name: string, of = stack) => ({
@@ -34,12 +34,12 @@ const key = (kind: 'DRPlan' | 'DRPlanExecution' | 'DRWorkflow', name: string, of
   name,
 });
 const status = [{ name: 'status', default: 200 }];
-const again = (value: number) => ({
+const rerunWithStatus = (value: number) => ({
   rerun: 'Allowed' as const,
   params: [{ name: 'status', value }],
 });
 
-/** A schema, as far as it names fields. */
+/** The parts of an OpenAPI schema that declare fields. */
 interface Schema {
   properties?: Record<string, Schema>;
   items?: Schema;
@@ -49,7 +49,7 @@ const fieldsOf = ({ properties = {}, items }: Schema): string[] => [
   ...(items === undefined ? [] : fieldsOf(items)),
 ];
 
-/** All changes of a kind in the namespace, until stopped. */
+/** Records every change to objects of a kind in the namespace until stopped. */
 function watch<T extends { metadata: { resourceVersion?: string } }>(kind: 'DRPlan' | 'DRPlanExecution') {
   const stop = new AbortController();
   const seen: T[] = [];
@@ -81,7 +81,7 @@ const version = (object: { metadata: { resourceVersion?: string } } | undefined)
   Number(object?.metadata.resourceVersion);
 
 describe('an execution', () => {
-  it('cannot change what its plan fixes: other fields are not kept, and a strict client is refused [SEC4]', async () => {
+  it("cannot override its plan's fields: they are pruned, or rejected under strict validation [SEC4]", async () => {
     await stack.simplePlan('fixed', [http('a', `${recorder.url}/fixed`)]);
     const fields = {
       serviceAccountName: 'admin',
@@ -108,7 +108,7 @@ describe('an execution', () => {
     }
   });
 
-  it('keeps no field but its own, whatever plans, workflows and actions have [SEC4]', async () => {
+  it('prunes every field that belongs only to plans, workflows or actions [SEC4]', async () => {
     const own = ['planRef', 'operationType', 'revertExecutionRef', 'params', 'mode', 'runMode'];
     own.push('rerun', 'force', 'startDeadlineSeconds', 'ttlSecondsAfterFinished', 'requestedAt');
     const definition = async (kind: string) => {
@@ -118,7 +118,7 @@ describe('an execution', () => {
     };
     const executions = await definition('drplanexecutions');
     expect(Object.keys(executions.properties ?? {}).sort()).toEqual([...own].sort());
-    // A parameter may have any value, and nothing else may.
+    // Only parameter values may contain arbitrary fields.
     const { params: _, ...others } = executions.properties ?? {};
     expect(JSON.stringify(others)).not.toContain('preserve-unknown-fields');
 
@@ -130,7 +130,7 @@ describe('an execution', () => {
         {
           apiVersion: API_VERSION,
           kind: 'DRPlanExecution',
-          metadata: { name: unique('all'), namespace: unreviewed.namespace },
+          metadata: { name: unique('all'), namespace: withoutAdmission.namespace },
           spec: {
             ...Object.fromEntries(names.map((name) => [name, value])),
             planRef: 'fixed',
@@ -143,7 +143,7 @@ describe('an execution', () => {
     }
   });
 
-  it('is marked, then takes its plan, then starts; and the plan is free before it has ended [S1.3] [S1.16] [S5.1] [S5.2] [S5.21]', async () => {
+  it('gets its finalizer, locks its plan, starts, and unlocks the plan before it reaches a terminal phase [S1.3] [S1.16] [S5.1] [S5.2] [S5.21]', async () => {
     await stack.simplePlan('sequence', [http('a', `${recorder.url}/sequence`)]);
     const executions = watch<DRPlanExecution>('DRPlanExecution');
     const plans = watch<DRPlan>('DRPlan');
@@ -176,15 +176,15 @@ describe('an execution', () => {
       uid: execution.metadata.uid,
       phase: 'Running',
     });
-    await expectWhole(stack, ended);
-    // `Validating` belongs to an old drawing, and `Canceled` to another release.
+    await expectConsistentFinalStatus(stack, ended);
+    // No other phase may appear, including the legacy phases `Validating` and `Canceled`.
     const phases = new Set(executions.seen.map((seen) => seen.status?.phase ?? ''));
     expect([...phases].filter((phase) => !['', 'Pending', 'Running', 'Succeeded'].includes(phase))).toEqual(
       [],
     );
   });
 
-  it('carries a parameter of a megabyte to its action, and its history does not carry it [S6.11] [S6.14]', async () => {
+  it('passes a 1 MB parameter to its action without storing it in the history [S6.11] [S6.14]', async () => {
     const value = 'v'.repeat(1_000_000);
     await stack.simplePlan(
       'megabyte',
@@ -206,30 +206,38 @@ describe('an execution', () => {
     expect(JSON.stringify(ended.status).length).toBeLessThan(20_000);
   });
 
-  it('of more than 8 MiB is not started, and says what to do [S5.20]', { tags: ['nightly'] }, async () => {
-    const body = 'b'.repeat(1_000_000);
-    const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
-    await Promise.all(
-      names.map((name) =>
-        unreviewed.workflow(name, {
-          actions: [{ name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } }],
-        }),
-      ),
-    );
-    await unreviewed.create({
-      ...key('DRPlan', 'huge', unreviewed),
-      metadata: { name: 'huge', namespace: unreviewed.namespace },
-      spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
-    });
-    const ended = await unreviewed.ended(await unreviewed.execute('huge'));
-    expect(ended.status).toMatchObject({ phase: 'Failed' });
-    expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
-    expect(recorder.of('/huge')).toHaveLength(0);
-    expect((await unreviewed.getPlan('huge')).status?.currentExecution).toBeUndefined();
-    await Promise.all(names.map((name) => unreviewed.kube.delete(key('DRWorkflow', name, unreviewed))));
-  });
+  it(
+    'does not start if it exceeds 8 MiB, and reports how to fix that [S5.20]',
+    { tags: ['nightly'] },
+    async () => {
+      const body = 'b'.repeat(1_000_000);
+      const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
+      await Promise.all(
+        names.map((name) =>
+          withoutAdmission.workflow(name, {
+            actions: [
+              { name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } },
+            ],
+          }),
+        ),
+      );
+      await withoutAdmission.create({
+        ...key('DRPlan', 'huge', withoutAdmission),
+        metadata: { name: 'huge', namespace: withoutAdmission.namespace },
+        spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
+      });
+      const ended = await withoutAdmission.ended(await withoutAdmission.execute('huge'));
+      expect(ended.status).toMatchObject({ phase: 'Failed' });
+      expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
+      expect(recorder.of('/huge')).toHaveLength(0);
+      expect((await withoutAdmission.getPlan('huge')).status?.currentExecution).toBeUndefined();
+      await Promise.all(
+        names.map((name) => withoutAdmission.kube.delete(key('DRWorkflow', name, withoutAdmission))),
+      );
+    },
+  );
 
-  it('is told in Events, whatever becomes of it [S5.22] [S5.28]', async () => {
+  it('emits Events for every outcome [S5.22] [S5.28]', async () => {
     await stack.simplePlan(
       'told',
       [
@@ -243,7 +251,7 @@ describe('an execution', () => {
       ],
       { workflow: { parameters: [...status, { name: 'delay', default: 0 }] } },
     );
-    const failed = await stack.ended(await stack.execute('told', again(400)));
+    const failed = await stack.ended(await stack.execute('told', rerunWithStatus(400)));
     const cancelled = await stack.execute('told', {
       params: [{ name: 'delay', value: 20_000 }],
     });
@@ -254,9 +262,9 @@ describe('an execution', () => {
       { kind: 'merge' },
     );
     await stack.ended(cancelled);
-    const good = await stack.ended(await stack.execute('told', again(200)));
-    const half = await stack.ended(await stack.revert(good));
-    expect(half.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
+    const good = await stack.ended(await stack.execute('told', rerunWithStatus(200)));
+    const partial = await stack.ended(await stack.revert(good));
+    expect(partial.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
     const undone = await stack.ended(await stack.revert(good));
     expect(undone.status?.phase).toBe('Succeeded');
 
@@ -264,7 +272,7 @@ describe('an execution', () => {
       [failed, ['ActionFailed', 'ExecutionFailed', 'ExecutionStarted']],
       [cancelled, ['ActionFailed', 'ExecutionCancelled', 'ExecutionStarted']],
       [good, ['ExecutionStarted', 'ExecutionSucceeded']],
-      [half, ['ActionFailed', 'RevertFailed', 'RevertStarted']],
+      [partial, ['ActionFailed', 'RevertFailed', 'RevertStarted']],
       [undone, ['RevertStarted', 'RevertSucceeded']],
     ]);
     const reasons = async (): Promise<string[][]> => {
@@ -282,39 +290,40 @@ describe('an execution', () => {
       [...expected.values()].every((wanted, n) => wanted.every((reason) => now[n]?.includes(reason))),
     );
     expect(all.map((found) => found.sort())).toEqual([...expected.values()]);
-    for (const one of [failed, await stack.get(cancelled), half, undone]) await expectWhole(stack, one);
+    for (const one of [failed, await stack.get(cancelled), partial, undone])
+      await expectConsistentFinalStatus(stack, one);
   });
 
-  it('of the original loses its finalizer when it is met [S1.11]', async () => {
-    await unreviewed.simplePlan('legacy', [http('a', `${recorder.url}/legacy`)]);
+  it('has the finalizer of bcs-drplan-controller removed when it is reconciled [S1.11]', async () => {
+    await withoutAdmission.simplePlan('legacy', [http('a', `${recorder.url}/legacy`)]);
     const create = (name: string) =>
-      unreviewed.create<DRPlanExecution>({
-        ...key('DRPlanExecution', name, unreviewed),
-        metadata: { name, namespace: unreviewed.namespace, finalizers: [FINALIZERS.legacyExecution] },
+      withoutAdmission.create<DRPlanExecution>({
+        ...key('DRPlanExecution', name, withoutAdmission),
+        metadata: { name, namespace: withoutAdmission.namespace, finalizers: [FINALIZERS.legacyExecution] },
         spec: { planRef: 'legacy', operationType: 'Execute' },
       });
-    const ended = await unreviewed.ended(await create('met'));
+    const ended = await withoutAdmission.ended(await create('met'));
     expect(ended.status?.phase).toBe('Succeeded');
     await poll(
-      () => unreviewed.get(ended),
+      () => withoutAdmission.get(ended),
       ({ metadata }) => metadata.finalizers === undefined,
     );
-    // One that the original ended, and never let go.
+    // An execution that bcs-drplan-controller finished without removing its finalizer.
     await create('old');
-    await unreviewed.ended({ ...ended, metadata: { ...ended.metadata, name: 'old' } });
-    await unreviewed.kube.patch(
-      key('DRPlanExecution', 'old', unreviewed),
+    await withoutAdmission.ended({ ...ended, metadata: { ...ended.metadata, name: 'old' } });
+    await withoutAdmission.kube.patch(
+      key('DRPlanExecution', 'old', withoutAdmission),
       { metadata: { finalizers: [FINALIZERS.legacyExecution] } },
       { kind: 'merge' },
     );
-    await unreviewed.kube.delete(key('DRPlanExecution', 'old', unreviewed));
+    await withoutAdmission.kube.delete(key('DRPlanExecution', 'old', withoutAdmission));
     await poll(
-      () => unreviewed.kube.get(key('DRPlanExecution', 'old', unreviewed)),
+      () => withoutAdmission.kube.get(key('DRPlanExecution', 'old', withoutAdmission)),
       (found) => found === undefined,
     );
   });
 
-  it('that somebody resets in Temporal is followed: its stage ends first, and is begun again under the same keys [S5.43]', async () => {
+  it('follows a Temporal reset: its stage ends first, then restarts with the same idempotency keys [S5.43]', async () => {
     await stack.simplePlan('reset', [
       http('one', `${recorder.url}/reset-one`),
       http('two', `${recorder.url}/reset-two?delay=6000`, { interruptible: false }),
@@ -336,9 +345,9 @@ describe('an execution', () => {
     const now = await stack.temporal.workflow.getHandle(workflowId).describe();
     expect(now.runId).not.toBe(runId);
     expect(ended.status).toMatchObject({ phase: 'Succeeded', temporal: { workflowId, runId: now.runId } });
-    await expectWhole(stack, ended);
+    await expectConsistentFinalStatus(stack, ended);
     for (const path of ['/reset-one', '/reset-two', '/reset-three']) expect(recorder.effects(path)).toBe(1);
-    // The action that may not be interrupted was over before it was begun again.
+    // The non-interruptible action finished before it was restarted.
     expect(recorder.of('/reset-two')).toHaveLength(2);
   });
 });
@@ -350,13 +359,13 @@ describe('a plan', () => {
     });
     const ended: DRPlanExecution[] = [];
     for (let n = 0; n < 12; n += 1) {
-      const last = await stack.ended(await stack.execute('ten', again(n === 11 ? 400 : 200)));
+      const last = await stack.ended(await stack.execute('ten', rerunWithStatus(n === 11 ? 400 : 200)));
       ended.push(last);
     }
-    const rows = [...ended].reverse().slice(0, 10);
+    const newest = [...ended].reverse().slice(0, 10);
     const history = async () => (await stack.getPlan('ten')).status?.executionHistory;
     expect(await history()).toMatchObject(
-      rows.map(({ metadata, status: { phase, completionTime } = {} }) => ({
+      newest.map(({ metadata, status: { phase, completionTime } = {} }) => ({
         name: metadata.name,
         namespace: stack.namespace,
         uid: metadata.uid,
@@ -382,13 +391,13 @@ describe('a plan', () => {
         ),
       ({ items }) => items.every(({ spec }) => spec.planRef !== 'ten'),
     );
-    expect((await history())?.map(({ uid }) => uid)).toEqual(rows.map(({ metadata }) => metadata.uid));
-    // A name that is used again is another execution.
-    const name = rows[1]?.metadata.name ?? '';
-    const twin = await stack.ended(await stack.execute('ten', again(200), name));
-    expect((await history())?.filter((row) => row.name === name).map(({ uid }) => uid)).toEqual([
+    expect((await history())?.map(({ uid }) => uid)).toEqual(newest.map(({ metadata }) => metadata.uid));
+    // An execution that reuses a name gets its own history entry.
+    const name = newest[1]?.metadata.name ?? '';
+    const twin = await stack.ended(await stack.execute('ten', rerunWithStatus(200), name));
+    expect((await history())?.filter((entry) => entry.name === name).map(({ uid }) => uid)).toEqual([
       twin.metadata.uid,
-      rows[1]?.metadata.uid,
+      newest[1]?.metadata.uid,
     ]);
 
     await stack.kube.patch(key('DRPlan', 'ten'), { spec: { description: 'edited' } }, { kind: 'merge' });
@@ -399,8 +408,8 @@ describe('a plan', () => {
     expect(edited.status).toMatchObject({ phase: 'Executed', lastExecutionRef: name });
   });
 
-  it('uses workflows of its own namespace unless another is named, and is labelled with a single one [S1.15] [S1.16]', async () => {
-    for (const where of [stack, unreviewed]) {
+  it('uses workflows from its own namespace by default, and is labeled with its workflow if it has only one [S1.15] [S1.16]', async () => {
+    for (const where of [stack, withoutAdmission]) {
       await where.workflow('shared', {
         actions: [http('a', `${recorder.url}/shared-${where === stack ? 'own' : 'other'}`)],
       });
@@ -411,7 +420,7 @@ describe('a plan', () => {
     await stack.plan('own', { stages: [{ name: 's', workflows: [use()] }] });
     await stack.plan('both', {
       stages: [
-        { name: 's', workflows: [use(unreviewed.namespace)] },
+        { name: 's', workflows: [use(withoutAdmission.namespace)] },
         { name: 't', workflows: [use()] },
       ],
     });
@@ -425,7 +434,7 @@ describe('a plan', () => {
     expect(recorder.of('/shared-other')).toHaveLength(1);
   });
 
-  it('and workflow say in Ready what was looked at, and change its time with its status only [S1.10]', async () => {
+  it('reports Ready with observedGeneration, and updates lastTransitionTime only when the status changes [S1.10]', async () => {
     const plan = await stack.simplePlan('ready', [http('a', `${recorder.url}/ready`)]);
     const ready = condition(plan, 'Ready');
     expect(ready).toMatchObject({ status: 'True', reason: 'Valid', observedGeneration: 1 });
@@ -445,7 +454,7 @@ describe('a plan', () => {
 });
 
 describe('executor Argo', () => {
-  it('warns, and runs natively all the same [S1.14]', async () => {
+  it('warns and still runs natively [S1.14]', async () => {
     await stack.simplePlan('argo', [http('a', `${recorder.url}/argo`)], {
       workflow: {
         executor: {

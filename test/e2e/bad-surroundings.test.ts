@@ -1,6 +1,6 @@
 /**
- * What bridge and worker say of surroundings in which they cannot work: each ends at once, with one sentence that says what
- * is wrong and what to do.
+ * Startup errors of the bridge and the worker: each exits immediately, with one message that gives the cause and the
+ * fix.
  */
 import { spawn } from 'node:child_process';
 import { mkdtemp, writeFile } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { dataPaths } from '../../local/paths.js';
 import { startDetached, stopProcess } from '../../local/processes.js';
 import { freePort } from '../../runtime/free-port.js';
 import { listen } from '../../runtime/listen.js';
-import { makeAuthority, validFor } from '../../runtime/x509.js';
+import { createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import { drover } from '../support/drover.js';
 import { recordServer } from '../support/leftovers.js';
 import { servers } from '../support/servers.js';
@@ -23,29 +23,29 @@ import { startTlsTemporal } from '../support/tls-temporal.js';
 import type { TlsTemporal } from '../support/tls-temporal.js';
 
 const HOUR_MS = 3_600_000;
-const PROGRAMS = ['crd-bridge', 'worker'] as const;
-const taken = createServer();
+const COMPONENTS = ['crd-bridge', 'worker'] as const;
+const portHolder = createServer();
 
 let temporal: TlsTemporal;
 let folder: string;
 beforeAll(async () => {
   temporal = await startTlsTemporal();
   folder = await mkdtemp(join(tmpdir(), 'drover-surroundings-'));
-  await listen(taken, { host: '127.0.0.1', port: 0, setting: 'test' });
+  await listen(portHolder, { host: '127.0.0.1', port: 0, setting: 'test' });
   const now = new Date();
   const past = {
     notBefore: new Date(now.getTime() - 2 * HOUR_MS),
     notAfter: new Date(now.getTime() - HOUR_MS),
   };
-  const [client, expired, stranger] = await Promise.all([
+  const [client, expired, otherCa] = await Promise.all([
     temporal.client(),
     temporal.client(past),
-    makeAuthority('stranger', validFor(now, HOUR_MS)),
+    createCertificateAuthority('stranger', validFor(now, HOUR_MS)),
   ]);
   const files = {
     ca: temporal.authority.cert,
-    'strange-ca': stranger.cert,
-    'strange-key': stranger.key,
+    'strange-ca': otherCa.cert,
+    'strange-key': otherCa.key,
     cert: client.cert,
     key: client.key,
     'expired-cert': expired.cert,
@@ -55,13 +55,13 @@ beforeAll(async () => {
 });
 afterAll(() => {
   temporal.close();
-  taken.close();
+  portHolder.close();
 });
 
-/** Variables of a program that would work here; those of certificates name files of the folder. */
-const surroundings = (tls: { ca?: string; cert?: string; key?: string }): Record<string, string> => ({
+/** Returns environment variables that work here. The certificate settings are file names in the test directory. */
+const buildEnv = (tls: { ca?: string; cert?: string; key?: string }): Record<string, string> => ({
   DROVER_KUBECONFIG: servers.kubeconfig,
-  DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
+  DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
   TEMPORAL_ADDRESS: temporal.address,
   TEMPORAL_NAMESPACE: servers.temporalNamespace,
   ...(tls.ca !== undefined && { TEMPORAL_TLS_SERVER_CA_CERT_PATH: join(folder, tls.ca) }),
@@ -70,13 +70,13 @@ const surroundings = (tls: { ca?: string; cert?: string; key?: string }): Record
 });
 const GOOD = { ca: 'ca', cert: 'cert', key: 'key' };
 
-/** Runs a program to its end. */
-async function ended(
-  program: (typeof PROGRAMS)[number],
+/** Runs a component until it exits. */
+async function runUntilExit(
+  component: (typeof COMPONENTS)[number],
   env: Record<string, string>,
-): Promise<{ code: number | null; said: string }> {
+): Promise<{ code: number | null; message: string }> {
   const health = { DROVER_HEALTH_PORT: String(await freePort()) };
-  const child = spawn(process.execPath, [`dist/programs/${program}.js`], {
+  const child = spawn(process.execPath, [`dist/programs/${component}.js`], {
     stdio: ['ignore', 'pipe', 'inherit'],
     env: { PATH: process.env.PATH, ...health, ...env },
   });
@@ -84,64 +84,64 @@ async function ended(
   child.stdout.on('data', (chunk: Buffer) => (out += chunk.toString()));
   const code = await new Promise<number | null>((resolve) => child.once('close', resolve));
   const last = out.trim().split('\n').at(-1) ?? '';
-  return { code, said: (JSON.parse(last) as { msg: string }).msg };
+  return { code, message: (JSON.parse(last) as { msg: string }).msg };
 }
 
-describe('bridge and worker end with a sentence', () => {
+describe('the bridge and the worker exit with a clear message', () => {
   it.each<[string, () => Record<string, string>, RegExp]>([
     [
-      'where Temporal does not have the namespace',
-      () => ({ ...surroundings(GOOD), TEMPORAL_NAMESPACE: 'nowhere' }),
+      'if the Temporal namespace does not exist',
+      () => ({ ...buildEnv(GOOD), TEMPORAL_NAMESPACE: 'nowhere' }),
       /Temporal at localhost:\d+ has no namespace "nowhere": create it \("temporal operator namespace create --namespace nowhere"\), or set TEMPORAL_NAMESPACE/,
     ],
     [
       'with the CA of another Temporal',
-      () => surroundings({ ...GOOD, ca: 'strange-ca' }),
-      /Temporal at localhost:\d+ cannot be reached: .*signed by no authority that is trusted here: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
+      () => buildEnv({ ...GOOD, ca: 'strange-ca' }),
+      /Temporal at localhost:\d+ cannot be reached: .*signed by an untrusted CA: set TEMPORAL_TLS_SERVER_CA_CERT_PATH/,
     ],
     [
       'without a client certificate',
-      () => surroundings({ ca: 'ca' }),
-      /cannot be reached: the server wants a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
+      () => buildEnv({ ca: 'ca' }),
+      /cannot be reached: the server requires a client certificate: set TEMPORAL_TLS_CLIENT_CERT_PATH/,
     ],
     [
       'with a client certificate that does not match its key',
-      () => surroundings({ ...GOOD, key: 'strange-key' }),
-      /client certificate for Temporal \(.*\/cert\) does not belong to the client key for Temporal \(.*strange-key\): put/,
+      () => buildEnv({ ...GOOD, key: 'strange-key' }),
+      /Temporal client certificate \(.*\/cert\) does not match the Temporal client key \(.*strange-key\): provide/,
     ],
     [
       'with a client certificate that has expired',
-      () => surroundings({ ...GOOD, cert: 'expired-cert', key: 'expired-key' }),
-      /client certificate for Temporal \(.*expired-cert\) has expired on .*: put a new one there/,
+      () => buildEnv({ ...GOOD, cert: 'expired-cert', key: 'expired-key' }),
+      /Temporal client certificate \(.*expired-cert\) expired on .*: renew it/,
     ],
     [
-      'where nobody listens',
-      () => ({ ...surroundings({}), TEMPORAL_ADDRESS: 'localhost:1' }),
-      /Temporal at localhost:1 cannot be reached: nobody listens at localhost:1: check TEMPORAL_ADDRESS/,
+      'if the connection to Temporal is refused',
+      () => ({ ...buildEnv({}), TEMPORAL_ADDRESS: 'localhost:1' }),
+      /Temporal at localhost:1 cannot be reached: connection to localhost:1 refused: check TEMPORAL_ADDRESS/,
     ],
     [
-      'where the port for metrics is taken',
+      'if the metrics port is in use',
       () => ({
-        ...surroundings(GOOD),
-        DROVER_METRICS_PORT: String((taken.address() as AddressInfo).port),
+        ...buildEnv(GOOD),
+        DROVER_METRICS_PORT: String((portHolder.address() as AddressInfo).port),
       }),
-      /127\.0\.0\.1:\d+ \(--health-port or --metrics-port\) is taken by somebody else: stop what listens there, or set another port/,
+      /127\.0\.0\.1:\d+ \(--health-port or --metrics-port\) is already in use: stop the process that listens on it, or set another port/,
     ],
   ])('%s', async (_, env, message) => {
-    for (const end of await Promise.all(PROGRAMS.map((program) => ended(program, env())))) {
-      expect(end.said).toMatch(message);
-      expect(end.said).toMatch(/^(bridge|worker) cannot go on: /);
+    for (const end of await Promise.all(COMPONENTS.map((component) => runUntilExit(component, env())))) {
+      expect(end.message).toMatch(message);
+      expect(end.message).toMatch(/^(bridge|worker) cannot continue: /);
       expect(end.code).toBe(1);
     }
   });
 
-  it('and not where all of that is right', async () => {
+  it('but not if the configuration is correct', async () => {
     const port = await freePort();
     const worker = await startDetached({
       name: 'worker',
       command: process.execPath,
       args: ['dist/programs/worker.js'],
-      env: { ...surroundings(GOOD), DROVER_HEALTH_PORT: String(port) },
+      env: { ...buildEnv(GOOD), DROVER_HEALTH_PORT: String(port) },
       log: join(folder, 'worker.log'),
     });
     await recordServer(folder, 'worker', worker);
@@ -150,22 +150,22 @@ describe('bridge and worker end with a sentence', () => {
         const { body } = await request(`http://127.0.0.1:${port}/readyz`);
         return body.text();
       };
-      const said = await poll(
+      const response = await poll(
         () => ready().catch(String),
         (text) => text === 'ok\n',
       );
-      expect(said).toBe('ok\n');
+      expect(response).toBe('ok\n');
     } finally {
       await stopProcess(worker, 0);
     }
   });
 });
 
-it('the command line says the same of a Temporal', async () => {
+it('the CLI reports the same Temporal connection errors', async () => {
   const check = (...args: string[]) => drover('upgrade', '--check', ...args);
   const refused = await check('--temporal', 'localhost:1');
   expect(refused.code).toBe(3);
-  expect(refused.err).toMatch(/Temporal at localhost:1 does not answer: nobody listens at localhost:1/);
+  expect(refused.err).toMatch(/cannot reach Temporal at localhost:1: connection to localhost:1 refused/);
   const plain = await check('--temporal', temporal.address);
-  expect(plain.err).toMatch(/does not answer: what answers there speaks TLS.*set TEMPORAL_TLS=true/);
+  expect(plain.err).toMatch(/cannot reach Temporal at \S+: the server requires TLS.*set TEMPORAL_TLS=true/);
 });

@@ -7,11 +7,11 @@ import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 
 let stack: Stack;
-/** For what admission refuses before the bridge can. */
-let unreviewed: Stack;
+/** Admission is disabled here, for cases that it would reject before the bridge sees them. */
+let withoutAdmission: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
-  [stack, unreviewed, recorder] = await Promise.all([
+  [stack, withoutAdmission, recorder] = await Promise.all([
     openStack('run'),
     openStack('run-unreviewed', { admission: 'disabled' }),
     startRecorder(),
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await recorder.close();
-  await Promise.all([stack.close(), unreviewed.close()]);
+  await Promise.all([stack.close(), withoutAdmission.close()]);
 });
 
 async function eventReasons(name: string): Promise<string[]> {
@@ -32,7 +32,7 @@ async function eventReasons(name: string): Promise<string[]> {
 }
 
 describe('an execution', () => {
-  it('runs again, whatever characters the plan holds', async () => {
+  it('can be rerun, whatever characters the plan contains', async () => {
     const odd = '<a href="x&y">\u2028\u2029\u007f\b\f\\ü😀 %26 &amp; {{ .Values.x }} $(date)</a>';
     await stack.simplePlan('odd', [
       {
@@ -92,7 +92,7 @@ describe('an execution', () => {
       snapshotRef: { digest: expect.any(String) },
     });
     expect(ended.metadata.labels).toMatchObject({ [LABELS.plan]: 'shop' });
-    // A moment after the terminal status it holds nothing any more, and a copy of it can be told.
+    // Shortly after the terminal status, the finalizer is removed and the stamp that identifies copies is set.
     const over = await poll(
       () => stack.get(ended),
       ({ metadata }) => metadata.finalizers === undefined,
@@ -143,56 +143,56 @@ describe('an execution', () => {
     );
   });
 
-  it('of a busy plan fails and names the holder; nothing queues [S5.4]', async () => {
-    await unreviewed.simplePlan('busy', [http('slow', `${recorder.url}/busy?held`)]);
-    const first = await unreviewed.execute('busy');
-    await unreviewed.until(first, (now) => now.status?.phase === 'Running');
-    const second = await unreviewed.ended(await unreviewed.execute('busy'));
+  it('of a busy plan fails and names the lock holder, instead of queuing [S5.4]', async () => {
+    await withoutAdmission.simplePlan('busy', [http('slow', `${recorder.url}/busy?held`)]);
+    const first = await withoutAdmission.execute('busy');
+    await withoutAdmission.until(first, (now) => now.status?.phase === 'Running');
+    const second = await withoutAdmission.ended(await withoutAdmission.execute('busy'));
     expect(second.status).toMatchObject({ phase: 'Failed', reason: 'PlanBusy' });
     expect(second.status?.message).toContain(first.metadata.name);
     recorder.release('/busy');
-    expect((await unreviewed.ended(first)).status?.phase).toBe('Succeeded');
+    expect((await withoutAdmission.ended(first)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/busy')).toHaveLength(1);
   });
 
-  it('created twice at once runs exactly once [S6.2]', async () => {
-    await unreviewed.simplePlan('race', [http('once', `${recorder.url}/race?held`)]);
-    const both = await Promise.all([unreviewed.execute('race'), unreviewed.execute('race')]);
-    await Promise.any(both.map((execution) => unreviewed.ended(execution)));
+  it('created twice concurrently runs exactly once [S6.2]', async () => {
+    await withoutAdmission.simplePlan('race', [http('once', `${recorder.url}/race?held`)]);
+    const both = await Promise.all([withoutAdmission.execute('race'), withoutAdmission.execute('race')]);
+    await Promise.any(both.map((execution) => withoutAdmission.ended(execution)));
     recorder.release('/race');
-    const ended = await Promise.all(both.map((execution) => unreviewed.ended(execution)));
+    const ended = await Promise.all(both.map((execution) => withoutAdmission.ended(execution)));
     expect(ended.map((execution) => execution.status?.reason).sort()).toEqual(['Completed', 'PlanBusy']);
     expect(recorder.of('/race')).toHaveLength(1);
   });
 
-  it('runs from its snapshot when plan and workflow are changed or deleted meanwhile [S5.3]', async () => {
-    await unreviewed.simplePlan('snap', [
+  it('runs from its snapshot if the plan and workflow are changed or deleted during the run [S5.3]', async () => {
+    await withoutAdmission.simplePlan('snap', [
       http('slow', `${recorder.url}/snap-1?held`),
       http('next', `${recorder.url}/snap-2`),
     ]);
-    const execution = await unreviewed.execute('snap');
+    const execution = await withoutAdmission.execute('snap');
     await poll(
       () => Promise.resolve(recorder.of('/snap-1').length),
       (count) => count > 0,
     );
-    await unreviewed.kube.delete({
+    await withoutAdmission.kube.delete({
       apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
       kind: 'DRWorkflow',
-      namespace: unreviewed.namespace,
+      namespace: withoutAdmission.namespace,
       name: 'snap',
     });
     await poll(
-      () => unreviewed.getPlan('snap'),
+      () => withoutAdmission.getPlan('snap'),
       (plan) => plan.status?.phase === 'Invalid',
     );
     recorder.release('/snap-1');
-    expect((await unreviewed.ended(execution)).status?.phase).toBe('Succeeded');
+    expect((await withoutAdmission.ended(execution)).status?.phase).toBe('Succeeded');
     expect(recorder.of('/snap-2')).toHaveLength(1);
-    const plan = await unreviewed.getPlan('snap');
+    const plan = await withoutAdmission.getPlan('snap');
     expect(plan.status?.currentExecution).toBeUndefined();
   });
 
-  it('retries what may pass, counts the retries, and sends each definite attempt its own key [S3.6]', async () => {
+  it('retries transient failures, counts the retries, and uses a new key after each definite failure [S3.6]', async () => {
     await stack.simplePlan('retry', [
       http('flaky', `${recorder.url}/flaky?fail=2`, {
         retryPolicy: { limit: 3, interval: '100ms', backoffMultiplier: '1.5' },
@@ -205,7 +205,7 @@ describe('an execution', () => {
     expect(recorder.effects('/flaky')).toBe(3);
   });
 
-  it('fails after its last attempt with a message that says what happened', async () => {
+  it('fails after its last attempt with a message that gives the cause', async () => {
     await stack.simplePlan('down', [
       http('gslb', `${recorder.url}/gslb?status=503&body=maintenance`, {
         retryPolicy: { limit: 1, interval: '100ms' },
@@ -220,22 +220,24 @@ describe('an execution', () => {
     expect(failed?.outputs?.httpResponse).toMatchObject({ statusCode: 503 });
     expect(condition(ended, 'Succeeded')).toMatchObject({ status: 'False' });
     expect(condition(ended, 'Finished')).toMatchObject({ status: 'True' });
-    // A failed run leaves the plan ready for another try.
+    // A failed run leaves the plan Ready for another attempt.
     expect((await stack.getPlan('down')).status?.phase).toBe('Ready');
   });
 
   it('needs a Ready plan, unless a rerun is allowed [S5.6]', async () => {
-    await unreviewed.simplePlan('again', [http('a', `${recorder.url}/again`)]);
-    await unreviewed.ended(await unreviewed.execute('again'));
-    const refused = await unreviewed.ended(await unreviewed.execute('again'));
+    await withoutAdmission.simplePlan('again', [http('a', `${recorder.url}/again`)]);
+    await withoutAdmission.ended(await withoutAdmission.execute('again'));
+    const refused = await withoutAdmission.ended(await withoutAdmission.execute('again'));
     expect(refused.status).toMatchObject({ phase: 'Failed' });
     expect(refused.status?.message).toMatch(/was executed by .*rerun: Allowed/);
-    const allowed = await unreviewed.ended(await unreviewed.execute('again', { rerun: 'Allowed' }));
+    const allowed = await withoutAdmission.ended(
+      await withoutAdmission.execute('again', { rerun: 'Allowed' }),
+    );
     expect(allowed.status?.phase).toBe('Succeeded');
     expect(recorder.of('/again')).toHaveLength(2);
   });
 
-  it('created in one go with its plan and workflow waits until they are seen [S5.5]', async () => {
+  it('created together with its plan and workflow waits until the bridge has seen them [S5.5]', async () => {
     const created = await Promise.all(
       Array.from({ length: 10 }, async (_, index) => {
         const name = `at-once-${index}`;
@@ -253,7 +255,7 @@ describe('an execution', () => {
     expect(ended.map((execution) => execution.status?.message)).toEqual(Array(10).fill('1 stage completed'));
   });
 
-  it('runs workflows of a parallel stage at once, and the same workflow twice in a stage [S4.14]', async () => {
+  it('runs the workflows of a parallel stage concurrently, even the same workflow twice [S4.14]', async () => {
     await stack.workflow('twice', {
       parameters: [{ name: 'site' }],
       actions: [http('call', `${recorder.url}/twice/{{ .params.site }}?together=2`)],
@@ -278,7 +280,7 @@ describe('an execution', () => {
     expect(Date.parse(second?.startTime ?? '')).toBeLessThan(Date.parse(first?.completionTime ?? ''));
   });
 
-  it('evaluates conditions of actions over outputs, in both spellings [S2.7] [S4.7]', async () => {
+  it('evaluates action conditions on outputs, in both syntaxes [S2.7] [S4.7]', async () => {
     await stack.simplePlan('cond', [
       http('probe', `${recorder.url}/probe`),
       http('yes', `${recorder.url}/cond-yes`, { when: "{{ .outputs.probe.phase == 'Succeeded' }}" }),
@@ -312,8 +314,8 @@ describe('an execution', () => {
 });
 
 describe('revert', () => {
-  it('runs custom rollbacks in reverse, frees the plan for another run, and cannot be done twice [S5.21] [S5.45] [S5.47]', async () => {
-    await unreviewed.simplePlan('back', [
+  it('runs custom rollbacks in reverse, makes the plan Ready again, and cannot be repeated [S5.21] [S5.45] [S5.47]', async () => {
+    await withoutAdmission.simplePlan('back', [
       http('a', `${recorder.url}/back-a`, {
         rollback: { http: { url: `${recorder.url}/undo-a`, method: 'POST' } },
       }),
@@ -321,29 +323,29 @@ describe('revert', () => {
         rollback: { type: 'HTTP', http: { url: `${recorder.url}/undo-b`, method: 'POST' } },
       }),
     ]);
-    const execution = await unreviewed.execute('back');
-    await unreviewed.ended(execution);
-    const revert = await unreviewed.ended(await unreviewed.revert(execution));
+    const execution = await withoutAdmission.execute('back');
+    await withoutAdmission.ended(execution);
+    const revert = await withoutAdmission.ended(await withoutAdmission.revert(execution));
     expect(revert.status).toMatchObject({ phase: 'Succeeded', reason: 'Reverted' });
     expect(condition(revert, 'FullyReverted')).toMatchObject({ status: 'True' });
     const order = recorder.requests
       .filter((request) => request.path.startsWith('/undo-'))
       .map((request) => request.path);
     expect(order).toEqual(['/undo-b', '/undo-a']);
-    expect((await unreviewed.get(execution)).status?.revertedBy).toMatchObject({
+    expect((await withoutAdmission.get(execution)).status?.revertedBy).toMatchObject({
       name: revert.metadata.name,
     });
-    expect((await unreviewed.getPlan('back')).status).toMatchObject({
+    expect((await withoutAdmission.getPlan('back')).status).toMatchObject({
       phase: 'Ready',
       lastExecutionRef: revert.metadata.name,
     });
 
-    const twice = await unreviewed.ended(await unreviewed.revert(execution));
+    const twice = await withoutAdmission.ended(await withoutAdmission.revert(execution));
     expect(twice.status?.phase).toBe('Failed');
     expect(recorder.requests.filter((request) => request.path.startsWith('/undo-'))).toHaveLength(2);
   });
 
-  it('says what it could not undo [S5.49]', async () => {
+  it('reports what it could not undo [S5.49]', async () => {
     await stack.simplePlan('half', [http('plain', `${recorder.url}/half`)]);
     const execution = await stack.execute('half');
     await stack.ended(execution);
@@ -352,7 +354,7 @@ describe('revert', () => {
     expect(revert.status?.unreverted).toEqual(['0/0/0']);
   });
 
-  it('of a failed run undoes what was done [S5.45]', async () => {
+  it('of a failed run undoes the completed actions [S5.45]', async () => {
     await stack.simplePlan('partial', [
       http('a', `${recorder.url}/partial-a`, {
         rollback: { http: { url: `${recorder.url}/partial-undo`, method: 'POST' } },
@@ -367,7 +369,7 @@ describe('revert', () => {
   });
 });
 
-describe('a name made from the execution', () => {
+describe('a name derived from the execution name', () => {
   it('is the same when a rollback or a revert uses it', async () => {
     const manifest = `apiVersion: v1
 kind: ConfigMap
@@ -397,12 +399,12 @@ metadata: {name: "by-{{ .executionName }}"}
 
 describe('a large stage', () => {
   it(
-    'shows every action in status, although no step and no result carries them all [S6.8]',
+    'shows every action in status, although no single update or result contains them all [S6.8]',
     { tags: ['nightly'] },
     async () => {
       const actions = Array.from({ length: 300 }, (_, index) => ({
         ...http(`a${index}`, `${recorder.url}/large?body=${'x'.repeat(1200)}`),
-        // A graph of independent actions but for one, so that they run many at once.
+        // One dependency makes the workflow a graph, so the other actions run concurrently.
         ...(index === 299 && { dependsOn: ['a0'] }),
       }));
       await stack.simplePlan('large', actions);
@@ -419,7 +421,7 @@ describe('a large stage', () => {
 });
 
 describe('onFailure: Rollback', () => {
-  it('never says that it undid what it cannot know: a stage ended from outside', async () => {
+  it('does not report a full rollback if a stage was terminated externally', async () => {
     await stack.simplePlan(
       'blind',
       [http('a', `${recorder.url}/blind-a`), http('slow', `${recorder.url}/blind-slow?delay=15000`)],
@@ -434,12 +436,12 @@ describe('onFailure: Rollback', () => {
     expect(ended.status?.phase).toBe('Failed');
     expect(condition(ended, 'RolledBack')).toMatchObject({ status: 'False' });
     expect(condition(ended, 'RolledBack')?.message).toContain('stage "stage"');
-    // What status knew is still there, and what was under way is closed.
+    // Status keeps the known results, and the running action is marked as interrupted.
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Succeeded' });
     expect(actionAt(ended, 0, 0, 1)).toMatchObject({ phase: 'Failed', reason: 'Interrupted' });
   });
 
-  it('undoes what the run did, ends Failed, and says that it is rolled back [S4.13]', async () => {
+  it("undoes the run's changes, ends Failed, and reports the rollback [S4.13]", async () => {
     await stack.simplePlan(
       'saga',
       [

@@ -1,7 +1,7 @@
-/** What an operator is told before an upgrade: on the real servers, with the programs that run there. */
+/** Runs `upgrade --check` against real servers and running components. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { FoundProgram } from '../../client/cli/plan/upgrade/programs.js';
-import type { Judgement, Situation } from '../../client/cli/plan/upgrade/judge.js';
+import type { FoundComponent } from '../../client/cli/plan/upgrade/components.js';
+import type { UpgradeAssessment, UpgradeState } from '../../client/cli/plan/upgrade/assess.js';
 import type { Action } from '../../api/plan/types.js';
 import { drover } from '../support/drover.js';
 import { actionAt, openStack } from '../support/stack.js';
@@ -15,7 +15,7 @@ afterAll(() => stack.close());
 
 const wait: Action = { name: 'wait', type: 'Wait', wait: { duration: '10m' } };
 
-it('upgrade --check names programs, definitions and runs, and bars the way back while a run is live [S6.25]', async () => {
+it('upgrade --check lists components, CRDs and runs, and blocks a downgrade while a run is active [S6.25]', async () => {
   await stack.simplePlan('long', [wait]);
   const execution = await stack.execute('long');
   await stack.until(execution, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running');
@@ -23,13 +23,13 @@ it('upgrade --check names programs, definitions and runs, and bars the way back 
 
   const { code, out, err } = await drover('upgrade', '--check', '-o', 'json');
   expect(code, err).toBe(0);
-  const found = JSON.parse(out) as Situation & Judgement;
+  const found = JSON.parse(out) as UpgradeState & UpgradeAssessment;
   const version = found.target.version;
   expect(found).toMatchObject({ from: version, direction: 'same', isSafe: true });
   expect(found.definitions.map(({ state }) => state)).toEqual(found.definitions.map(() => 'same'));
-  const seen = (program: FoundProgram['program']) => found.programs.find((one) => one.program === program);
+  const seen = (program: FoundComponent['program']) => found.programs.find((one) => one.program === program);
   expect(seen('bridge')).toMatchObject({ where: 'Temporal', version, build: version });
-  // The command line knows what a worker of its own release calls its build.
+  // The CLI knows the build ID of a worker from its own release.
   expect(seen('worker')).toMatchObject({
     where: 'Temporal',
     version,
@@ -47,11 +47,15 @@ it('upgrade --check names programs, definitions and runs, and bars the way back 
   const back = await drover('upgrade', '--check', '--to', '0.0.9');
   expect(back.code, back.err).toBe(1);
   expect(back.out).toMatch(/PROGRAM[^]*DEFINITION[^]*RUNS OF BUILD/);
-  expect(back.out.trimEnd().split('\n').at(-1)).toMatch(/^not now: step "seals" of 0\.1\.0.*let them end/);
+  expect(back.out.trimEnd().split('\n').at(-1)).toMatch(
+    /^not now: cannot downgrade past change "seals" of 0\.1\.0.*let them finish/,
+  );
 
   expect((await drover('cancel', execution.metadata.name, '-n', stack.namespace, '--yes')).code).toBe(0);
   await stack.ended(execution);
   const after = await drover('upgrade', '--check', '--to', '0.0.9', '-o', 'json');
-  const left = (JSON.parse(after.out) as Situation & Judgement).obstacles.flatMap(({ runs }) => runs);
+  const left = (JSON.parse(after.out) as UpgradeState & UpgradeAssessment).obstacles.flatMap(
+    ({ runs }) => runs,
+  );
   expect(left).not.toContain(name);
 });

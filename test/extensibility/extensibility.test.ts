@@ -1,6 +1,6 @@
 /**
- * The measure of the house: a new kind of run, a new entity and a new action type are new files in their folders and one
- * entry in each of the lists. A copy of the house gets all three, is built, brought up, and runs them.
+ * Checks that adding a run kind, a long-lived kind or an action type takes only new files and one entry in each
+ * registry. The test adds all three to a copy of the repository, builds and starts it, and runs them.
  */
 import { execFile } from 'node:child_process';
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -18,7 +18,7 @@ import { poll } from '../support/stack.js';
 const exec = promisify(execFile);
 const TOY = 'test/extensibility/toy';
 
-/** The lists, and the lines that go into them: an import where there is none to widen, and an entry. */
+/** The lines to insert in each registry file: an import where needed, and an entry. */
 const ENTRIES: Record<string, [after: string, line: string][]> = {
   'api/kinds.ts': [
     ["import { DR_KINDS } from './plan/kinds.js';", "import { TOY_KINDS } from './toy/kinds.js';"],
@@ -51,21 +51,22 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
   ],
 };
 
-let house: string;
+let repoCopy: string;
 let kube: KubeClient;
-const inHouse = (command: string, ...args: string[]) =>
+const runInCopy = (command: string, ...args: string[]) =>
   exec(command, args, {
-    cwd: house,
+    cwd: repoCopy,
     maxBuffer: 64 * 1024 * 1024,
     env: { ...process.env, NO_COLOR: '1' },
   }).catch((error: Error & { stdout?: string }) => {
     throw new Error(`${error.message}\n${error.stdout ?? ''}`);
   });
-const compile = (...args: string[]) => inHouse(process.execPath, 'node_modules/typescript/bin/tsc', ...args);
-const drover = (...args: string[]) => inHouse(process.execPath, 'bin/drover.js', ...args);
+const compile = (...args: string[]) =>
+  runInCopy(process.execPath, 'node_modules/typescript/bin/tsc', ...args);
+const drover = (...args: string[]) => runInCopy(process.execPath, 'bin/drover.js', ...args);
 
-/** What is tracked, and what is new and not ignored: the house as it stands. */
-async function copyHouse(to: string): Promise<void> {
+/** Copies the working tree: tracked files, and untracked files that are not ignored. */
+async function copyRepository(to: string): Promise<void> {
   const { stdout } = await exec('git', ['ls-files', '-co', '--exclude-standard', '-z'], {
     maxBuffer: 64 * 1024 * 1024,
   });
@@ -74,7 +75,7 @@ async function copyHouse(to: string): Promise<void> {
     .filter((name) => name !== '' && !name.startsWith('test/extensibility/'))) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(file, join(to, file)).catch((error: NodeJS.ErrnoException) => {
-      // Deleted and not yet committed.
+      // The file is deleted, but the deletion is not committed yet.
       if (error.code !== 'ENOENT') throw error;
     });
   }
@@ -84,7 +85,7 @@ async function copyHouse(to: string): Promise<void> {
   await cp('dist', join(to, 'dist'), { recursive: true });
 }
 
-async function moveIn(to: string): Promise<void> {
+async function addToyExtensions(to: string): Promise<void> {
   const found = await readdir(TOY, { recursive: true, withFileTypes: true });
   for (const entry of found.filter((one) => one.isFile())) {
     const file = join(entry.parentPath, entry.name);
@@ -103,27 +104,32 @@ async function moveIn(to: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  house = await mkdtemp(join(tmpdir(), 'drover-house-'));
-  await copyHouse(house);
-  await moveIn(house);
+  repoCopy = await mkdtemp(join(tmpdir(), 'drover-extensibility-'));
+  await copyRepository(repoCopy);
+  await addToyExtensions(repoCopy);
   await compile('-p', 'tsconfig.json');
   await compile('-p', 'tsconfig.build.json', '--noCheck');
-  await inHouse(process.execPath, 'dist/scripts/generate.js');
-  await inHouse(process.execPath, 'dist/scripts/bundle.js');
+  await runInCopy(process.execPath, 'dist/scripts/generate.js');
+  await runInCopy(process.execPath, 'dist/scripts/bundle.js');
   await drover('up', '--data-dir', '.drover');
-  kube = createKubeClient(loadKubeConfig({ file: join(house, '.drover', 'kubeconfig') }));
+  kube = createKubeClient(loadKubeConfig({ file: join(repoCopy, '.drover', 'kubeconfig') }));
 }, 900_000);
 afterAll(async () => {
   await drover('down', '--data-dir', '.drover').catch(() => undefined);
-  await rm(house, { recursive: true, force: true });
+  await rm(repoCopy, { recursive: true, force: true });
 });
 
-const until = (kind: string, name: string, what: (found: KubeObject & Live) => boolean, apiVersion: string) =>
+const until = (
+  kind: string,
+  name: string,
+  what: (found: KubeObject & WithStatus) => boolean,
+  apiVersion: string,
+) =>
   poll(
-    () => kube.get<KubeObject & Live>({ apiVersion, kind, namespace: 'default', name }),
+    () => kube.get<KubeObject & WithStatus>({ apiVersion, kind, namespace: 'default', name }),
     (found) => found !== undefined && what(found),
   );
-interface Live {
+interface WithStatus {
   status?: { phase?: string; message?: string; colour?: string; observedGeneration?: number };
 }
 const TOYS = 'toy.drover.dev/v1';
@@ -131,17 +137,17 @@ const DR = 'dr.bkbcs.tencent.com/v1alpha1';
 const create = (apiVersion: string, kind: string, name: string, spec: object) =>
   kube.create({ apiVersion, kind, metadata: { name, namespace: 'default' }, spec });
 
-it('has every import where it may be, with the new files in it', async () => {
-  const { stdout } = await inHouse(process.execPath, 'dist/scripts/check-imports.js');
-  expect(stdout).toMatch(/0 arrows/);
+it('passes the import rules with the new files', async () => {
+  const { stdout } = await runInCopy(process.execPath, 'dist/scripts/check-imports.js');
+  expect(stdout).toMatch(/0 forbidden imports/);
 });
 
-it('has definitions of the new kinds, made from their descriptors', async () => {
-  const text = await readFile(join(house, 'deploy/crds/toy.drover.dev_errands.yaml'), 'utf8');
+it('generates CRDs for the new kinds from their descriptors', async () => {
+  const text = await readFile(join(repoCopy, 'deploy/crds/toy.drover.dev_errands.yaml'), 'utf8');
   expect(parse(text)).toMatchObject({ spec: { names: { kind: 'Errand', shortNames: ['errd'] } } });
 });
 
-it('a new kind of run runs, and the command line shows it', async () => {
+it('runs a new run kind and lists it in the CLI', async () => {
   await create(TOYS, 'Errand', 'milk', { what: 'milk' });
   const found = await until('Errand', 'milk', ({ status }) => status?.phase === 'Succeeded', TOYS);
   expect(found?.status?.message).toBe('fetched milk');
@@ -149,7 +155,7 @@ it('a new kind of run runs, and the command line shows it', async () => {
   expect(stdout).toMatch(/milk +Succeeded/);
 });
 
-it('a new entity is looked after: from its creation, through a change, to its end', async () => {
+it('reconciles a new long-lived kind through creation, update and deletion', async () => {
   await create(TOYS, 'Lamp', 'desk', { colour: 'red' });
   await until('Lamp', 'desk', ({ status }) => status?.colour === 'red', TOYS);
   const key = { apiVersion: TOYS, kind: 'Lamp', namespace: 'default', name: 'desk' };
@@ -165,18 +171,18 @@ it('a new entity is looked after: from its creation, through a change, to its en
   );
 });
 
-it('the command line checks files of a new kind', async () => {
-  const file = join(house, 'lamp.yaml');
+it('validates files of a new kind in the CLI', async () => {
+  const file = join(repoCopy, 'lamp.yaml');
   await writeFile(
     file,
     JSON.stringify({ apiVersion: TOYS, kind: 'Lamp', metadata: { name: 'a' }, spec: { colour: 1 } }),
   );
   await expect(drover('validate', file)).rejects.toThrow(
-    'error InvalidField spec.colour: is 1; must be text',
+    'error InvalidField spec.colour: is 1; must be a string',
   );
 });
 
-it('a new action type is carried out, checked and described', async () => {
+it('runs, validates and describes a new action type', async () => {
   const spec = { actions: [{ name: 'say', type: 'Echo', echo: { text: 'hello' } }] };
   await create(DR, 'DRWorkflow', 'says', spec);
   await create(DR, 'DRPlan', 'says', {

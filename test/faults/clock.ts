@@ -1,6 +1,6 @@
 /**
- * Loaded into a bridge or worker before all else: lets its clock jump. The file named by DROVER_FAULTS_CLOCK says by how
- * many milliseconds it is ahead; timers and the monotonic clock go on as they are, as with a real step.
+ * Preloaded into a bridge or worker to make its clock jump. The file named by DROVER_FAULTS_CLOCK holds the offset in
+ * milliseconds. Timers and the monotonic clock are unaffected, as in a real clock step.
  */
 import { readFileSync } from 'node:fs';
 
@@ -8,7 +8,7 @@ const file = process.env.DROVER_FAULTS_CLOCK;
 const RealDate = Date;
 let aheadMs = 0;
 
-function look(): void {
+function readOffset(): void {
   try {
     aheadMs = Number(readFileSync(file ?? '', 'utf8')) || 0;
   } catch {
@@ -17,8 +17,8 @@ function look(): void {
 }
 
 if (file !== undefined) {
-  look();
-  setInterval(look, 200).unref();
+  readOffset();
+  setInterval(readOffset, 200).unref();
   class SteppedDate extends RealDate {
     constructor(...args: [] | [number | string | Date]) {
       if (args.length === 0) super(RealDate.now() + aheadMs);

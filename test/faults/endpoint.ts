@@ -1,50 +1,49 @@
 /**
- * The endpoint outside of everything under test. It does what a careful server does: an effect once for each
- * idempotency key; and it remembers every request, so that an effect that was asked for twice is seen. What stands in
- * front of it answers 503 once after each request that got no answer, or has none yet: that must not be taken for the
- * endpoint's own word.
+ * The target of HTTP actions, outside the system under test. It applies one effect per idempotency key and records
+ * every request, so that duplicates are detected. It also simulates a load balancer that returns 503 once after each
+ * unanswered request. Drover must not treat that 503 as a response from the endpoint itself.
  */
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { journeyOf } from './boundaries.js';
-import type { Referee } from './boundaries.js';
+import { findScenarioId } from './boundaries.js';
+import type { BoundaryInterceptor } from './boundaries.js';
 
-/** A header whose value stands in every answer. */
+/** A header whose value is echoed in every response. */
 export const ECHOED_HEADER = 'x-token';
 
-export interface Endpoint {
+export interface EffectEndpoint {
   url: string;
-  /** Keys that reached a path, each once, in the order of their coming. */
+  /** The distinct idempotency keys that a path received, in order of arrival. */
   keys(path: string): string[];
-  /** Requests that reached a path. */
+  /** The number of requests that a path received. */
   hits(path: string): number;
-  /** Paths of a journey that were reached. */
-  paths(journey: string): string[];
+  /** The paths of a scenario that received requests. */
+  paths(scenario: string): string[];
   close(): Promise<void>;
 }
 
-/** Starts it. `?delay=500` answers later, `?status=400` otherwise. */
-export async function startEndpoint(referee: Referee): Promise<Endpoint> {
+/** Starts the endpoint. `?delay=500` delays the response, and `?status=400` sets its status. */
+export async function startEffectEndpoint(intercept: BoundaryInterceptor): Promise<EffectEndpoint> {
   const requests: { path: string; key: string }[] = [];
-  /** Paths whose last request has reached the endpoint and has no answer. */
+  /** Paths whose last request arrived but got no response. */
   const unanswered = new Set<string>();
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? '/', 'http://endpoint');
     for await (const chunk of request) void chunk;
     const key = String(request.headers['idempotency-key'] ?? 'none');
-    const journey = journeyOf(url.pathname);
+    const scenario = findScenarioId(url.pathname);
     const pass = async (side: 'before' | 'after'): Promise<boolean> => {
-      if (journey === undefined) return true;
-      const ruling = await referee({
+      if (scenario === undefined) return true;
+      const decision = await intercept({
         boundary: 'effect-http',
         side,
-        journey,
+        scenario,
         source: 'worker',
-        what: `${request.method ?? ''} ${url.pathname}`,
+        description: `${request.method ?? ''} ${url.pathname}`,
       });
-      switch (ruling.kind) {
+      switch (decision.kind) {
         case 'pass':
           return !response.destroyed;
         case 'cut':
@@ -54,7 +53,7 @@ export async function startEndpoint(referee: Referee): Promise<Endpoint> {
           response.socket?.end();
           return false;
         case 'answer':
-          response.writeHead(ruling.status).end();
+          response.writeHead(decision.status).end();
           return false;
       }
     };
@@ -78,13 +77,13 @@ export async function startEndpoint(referee: Referee): Promise<Endpoint> {
   await new Promise<void>((resolve) => {
     server.listen(0, '127.0.0.1', resolve);
   });
-  const of = (path: string) => requests.filter((request) => request.path === path);
+  const requestsTo = (path: string) => requests.filter((request) => request.path === path);
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    keys: (path) => [...new Set(of(path).map(({ key }) => key))],
-    hits: (path) => of(path).length,
-    paths: (journey) => [
-      ...new Set(requests.map(({ path }) => path).filter((path) => journeyOf(path) === journey)),
+    keys: (path) => [...new Set(requestsTo(path).map(({ key }) => key))],
+    hits: (path) => requestsTo(path).length,
+    paths: (scenario) => [
+      ...new Set(requests.map(({ path }) => path).filter((path) => findScenarioId(path) === scenario)),
     ],
     close: () =>
       new Promise((resolve) => {

@@ -1,86 +1,90 @@
 import { group, optional, setting } from '../../runtime/options/option.js';
-import type { Program } from '../../runtime/options/option.js';
+import type { ComponentDefinition } from '../../runtime/options/option.js';
 import { readOptions } from '../../runtime/options/read-options.js';
 import { count, listOf, oneOf, path, valueType } from '../../runtime/options/types.js';
-import { boundaryNames, ROLES } from './boundaries.js';
-import type { Boundary, Role } from './boundaries.js';
-import { OUTSIDE_ACTS } from './outside.js';
-import type { OutsideAct } from './outside.js';
+import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
+import type { Boundary, TargetProcess } from './boundaries.js';
+import { EXTERNAL_OPERATIONS } from './external-operations.js';
+import type { ExternalOperation } from './external-operations.js';
 import { ORDINARY_KINDS } from './plans.js';
-import type { JourneyKind } from './plans.js';
-import { SET_PIECES } from './set-piece.js';
-import type { SetPiece } from './set-piece.js';
+import type { FaultScenarioKind } from './plans.js';
+import { SCRIPTED_SCENARIOS } from './scripted-scenario-names.js';
+import type { ScriptedScenario } from './scripted-scenario-names.js';
 
-/** One cell of the table, or one act from outside. */
-export type Only = { boundary: Boundary; role: Role } | { act: OutsideAct };
+/** One combination of boundary and process, or one external operation. */
+export type FaultFilter = { boundary: Boundary; role: TargetProcess } | { act: ExternalOperation };
 
-/** What a session is told. */
 export interface SessionOptions {
   seed: number;
   faults: number;
-  only?: Only;
-  /** Plans in flight at once. */
+  only?: FaultFilter;
+  /** The number of concurrent scenarios. */
   journeys: number;
-  /** Set pieces to play first; absent: all of them in a long session, else none. */
-  pieces?: SetPiece[];
-  /** Kinds of plans; absent: what passes the boundaries that are struck. */
-  kinds?: JourneyKind[];
-  /** Bridges and workers. */
+  /** Scripted scenarios to run first. Default: all of them in a long session, otherwise none. */
+  pieces?: ScriptedScenario[];
+  /** Scenario kinds. Default: those that cross the boundaries of the pending faults. */
+  kinds?: FaultScenarioKind[];
+  /** The number of bridges and of workers. */
   replicas: number;
-  /** No fault strikes after so many seconds. */
+  /** No faults are injected after this many seconds. */
   seconds: number;
-  /** How long what is stopped stands still, in seconds. */
+  /** How long a process stays stopped after SIGSTOP, in seconds. */
   pause: number;
-  /** Data directory; absent = a temporary one. It is removed at the end. */
+  /** The data directory, which is removed at the end. Default: a temporary one. */
   dataDir?: string;
-  /** File for the counts, for `npm test`. */
+  /** A file for the JSON report, which `npm test` reads. */
   report?: string;
 }
 
 const only = valueType(
-  'cell or act',
-  `BOUNDARY×PROCESS (an "x" will do) with a boundary of ${boundaryNames.join(', ')} and a process of ${ROLES.join(', ')}, or one of ${OUTSIDE_ACTS.join(', ')}`,
-  readOnly,
+  'combination or operation',
+  `BOUNDARY×PROCESS ("x" also works) with a boundary of ${boundaryNames.join(', ')} and a process of ${TARGET_PROCESSES.join(', ')}, or one of ${EXTERNAL_OPERATIONS.join(', ')}`,
+  parseFaultFilter,
 );
 
 const OPTIONS = {
   ...group('Faults', {
     seed: setting(count({ min: 0 }), '1', {
-      means: 'what one seed has struck, the same seed strikes again',
+      description: 'the same seed produces the same fault schedule',
     }),
-    faults: setting(count({ min: 0 }), '330', { means: 'faults in all' }),
-    only: optional(only, { means: 'one cell, such as lock×bridge, or one act on a run from outside' }),
-    piece: optional(listOf(oneOf(...SET_PIECES)), {
-      means: 'set pieces to play first',
-      otherwise: 'all in a session that strikes every cell',
+    faults: setting(count({ min: 0 }), '330', { description: 'total number of faults' }),
+    only: optional(only, {
+      description: 'one boundary and process, such as lock×bridge, or one external operation on a run',
     }),
-    seconds: setting(count(), '3600', { means: 'no fault strikes later than that' }),
-    pause: setting(count(), '30', { means: 'seconds that a stopped process stands still' }),
+    piece: optional(listOf(oneOf(...SCRIPTED_SCENARIOS)), {
+      description: 'scripted scenarios to run first',
+      otherwise: 'all of them in a session that covers every boundary and process',
+    }),
+    seconds: setting(count(), '3600', { description: 'stop injecting faults after this many seconds' }),
+    pause: setting(count(), '30', { description: 'seconds that a process stays stopped after SIGSTOP' }),
   }),
-  ...group('Plans and programs', {
+  ...group('Plans and components', {
     kind: optional(listOf(oneOf(...ORDINARY_KINDS)), {
-      means: 'only plans of these kinds',
-      otherwise: 'what passes the boundaries that are struck',
+      description: 'only plans of these kinds',
+      otherwise: 'those that cross the boundaries of the pending faults',
     }),
-    journeys: setting(count(), '6', { means: 'plans in flight at once' }),
-    replicas: setting(count(), '1', { means: 'bridges and workers' }),
-    'data-dir': optional(path, { means: 'where it is kept while it runs', otherwise: 'a temporary one' }),
-    report: optional(path, { means: 'writes the counts there' }),
+    journeys: setting(count(), '6', { description: 'number of concurrent plans' }),
+    replicas: setting(count(), '1', { description: 'number of bridges and of workers' }),
+    'data-dir': optional(path, {
+      description: 'data directory, removed at the end',
+      otherwise: 'a temporary one',
+    }),
+    report: optional(path, { description: 'file for the JSON report' }),
   }),
 };
 
-const FAULTS: Program<typeof OPTIONS> = {
+const FAULTS: ComponentDefinition<typeof OPTIONS> = {
   name: 'faults',
-  summary: `Runs plans while faults strike at every boundary, and checks that nothing was lost and nothing done twice.
+  summary: `Runs plans while injecting faults at every boundary, and checks that nothing is lost or done twice.
 Boundaries: ${boundaryNames.join(', ')}.
-Processes: ${ROLES.join(', ')}.
-Acts: ${OUTSIDE_ACTS.join(', ')}.`,
+Processes: ${TARGET_PROCESSES.join(', ')}.
+External operations: ${EXTERNAL_OPERATIONS.join(', ')}.`,
   options: OPTIONS,
   prefix: 'DROVER_FAULTS',
 };
 
-/** Reads the command line. A text is help or what is wrong. */
-export function readSession(
+/** Parses the command line. For `--help` or invalid options, returns the text to print and an exit code. */
+export function parseSessionOptions(
   argv: readonly string[],
   env: NodeJS.ProcessEnv,
 ): SessionOptions | { help: string; code: number } {
@@ -97,11 +101,11 @@ export function readSession(
   }
 }
 
-function readOnly(text: string): Only | undefined {
-  const act = OUTSIDE_ACTS.find((name) => name === text);
+function parseFaultFilter(text: string): FaultFilter | undefined {
+  const act = EXTERNAL_OPERATIONS.find((name) => name === text);
   if (act !== undefined) return { act };
   for (const boundary of boundaryNames) {
-    for (const role of ROLES) {
+    for (const role of TARGET_PROCESSES) {
       if (text === `${boundary}×${role}` || text === `${boundary}x${role}`) return { boundary, role };
     }
   }

@@ -1,21 +1,21 @@
-/** Says what is wrong with what a journey has left behind. */
+/** Checks the invariants of a scenario's results. */
+import { pollFor } from '../support/poll.js';
 import { canTransition, isTerminalExecution, isTerminalItem } from '../../api/core/phase.js';
 import type { ItemPhase } from '../../api/core/phase.js';
 import { runWorkflowId } from '../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution, StageStatus } from '../../api/plan/types.js';
 import { QUERIES } from '../../workflows/plan/contract.js';
 import type { RunProgress, RunResult } from '../../workflows/plan/contract.js';
-import type { Endpoint } from './endpoint.js';
-import { eventually, insist } from './insist.js';
-import type { Objects } from './objects.js';
-import type { Plant } from './plant.js';
+import type { EffectEndpoint } from './endpoint.js';
+import { retryUnderFaults } from './retry.js';
+import type { ObjectTracker } from './object-tracker.js';
+import type { SystemUnderTest } from './system-under-test.js';
 
-/** Where wrong things are told. */
-export type Report = (violation: string) => void;
+export type ViolationReporter = (violation: string) => void;
 
-/** Follows the status of every execution: it may be late, but never goes back. */
+/** Watches the status of every execution. It may lag, but must never move backward. */
 export function watchTransitions(
-  objects: Objects,
+  objects: ObjectTracker,
   report: (name: string, violation: string) => void,
   isReset: (name: string) => boolean,
 ): void {
@@ -29,12 +29,12 @@ export function watchTransitions(
     if (isTerminalExecution(was) && was !== after.status?.phase) {
       report(name, `phase went from ${was} to ${after.status?.phase}`);
     }
-    // A run that was reset begins its steps again.
+    // A reset run repeats its steps.
     if (isReset(name)) return;
-    const known = itemsOf(before.status?.stageStatuses);
-    for (const [key, phase] of itemsOf(after.status?.stageStatuses)) {
+    const known = collectItemPhases(before.status?.stageStatuses);
+    for (const [key, phase] of collectItemPhases(after.status?.stageStatuses)) {
       const earlier = known.get(key);
-      // Watches leave out what lies between, so only what ended is sure to stay as it is.
+      // A watch can skip intermediate states, so only transitions from terminal phases can be checked.
       if (earlier !== undefined && isTerminalItem(earlier) && !canTransition(earlier, phase)) {
         report(name, `${key} went from ${earlier} to ${phase}`);
       }
@@ -42,7 +42,7 @@ export function watchTransitions(
   });
 }
 
-function itemsOf(stages: readonly StageStatus[] | undefined): Map<string, ItemPhase> {
+function collectItemPhases(stages: readonly StageStatus[] | undefined): Map<string, ItemPhase> {
   const items = new Map<string, ItemPhase>();
   for (const stage of stages ?? []) {
     items.set(`stage ${stage.name}`, stage.phase as ItemPhase);
@@ -58,79 +58,80 @@ function itemsOf(stages: readonly StageStatus[] | undefined): Map<string, ItemPh
   return items;
 }
 
-/** An HTTP effect happened once: one key, however many requests carried it. */
-export function checkEffects(
-  endpoint: Endpoint,
-  journey: string,
+/** Checks that each expected HTTP effect happened under exactly one idempotency key, and that no other happened. */
+export function checkHttpEffects(
+  endpoint: EffectEndpoint,
+  scenario: string,
   expected: readonly string[],
-  report: Report,
+  report: ViolationReporter,
 ): void {
   for (const path of expected) {
-    const keys = endpoint.keys(`/${journey}/${path}`);
+    const keys = endpoint.keys(`/${scenario}/${path}`);
     if (keys.length !== 1) report(`effect ${path} happened ${keys.length} times: ${keys.join(', ')}`);
   }
-  for (const path of endpoint.paths(journey)) {
-    // Another cluster's plan of the same name has a path of its own before it.
-    if (!path.startsWith(`/${journey}/`)) continue;
-    const name = path.slice(journey.length + 2);
+  for (const path of endpoint.paths(scenario)) {
+    // A plan of the same name in another cluster uses a path prefix.
+    if (!path.startsWith(`/${scenario}/`)) continue;
+    const name = path.slice(scenario.length + 2);
     if (!expected.includes(name)) report(`effect ${name} happened and should not have`);
   }
 }
 
-/** The plan is free, and its history has one row for an execution, which says how that ended. */
-export async function checkPlan(
-  plant: Plant,
+/** Checks that the plan is unlocked, and that its history has one entry for the execution with the right phase. */
+export async function checkPlanUnlocked(
+  system: SystemUnderTest,
   plan: string,
   uid: string,
   phase: string,
-  report: Report,
+  report: ViolationReporter,
 ): Promise<void> {
-  const found = await insist(() =>
-    plant.kube.get<DRPlan>({ ...DR, kind: 'DRPlan', namespace: 'faults', name: plan }),
+  const found = await retryUnderFaults(() =>
+    system.kube.get<DRPlan>({ ...DR_API, kind: 'DRPlan', namespace: 'faults', name: plan }),
   );
   const holder = found?.status?.currentExecution;
-  if (holder?.uid === uid) report(`the plan is still held by ${holder.name}, which has ended`);
-  const rows = (found?.status?.executionHistory ?? []).filter((row) => row.uid === uid);
-  if (rows.length !== 1) report(`the plan's history has ${rows.length} rows for the execution`);
-  else if (rows[0]?.phase !== phase) report(`the plan's history says ${rows[0]?.phase} instead of ${phase}`);
+  if (holder?.uid === uid) report(`the plan is still locked by ${holder.name}, which has finished`);
+  const entries = (found?.status?.executionHistory ?? []).filter((entry) => entry.uid === uid);
+  if (entries.length !== 1) report(`the plan's history has ${entries.length} entries for the execution`);
+  else if (entries[0]?.phase !== phase)
+    report(`the plan's history has phase ${entries[0]?.phase} instead of ${phase}`);
 }
 
-export const DR = { apiVersion: 'dr.bkbcs.tencent.com/v1alpha1' };
+export const DR_API = { apiVersion: 'dr.bkbcs.tencent.com/v1alpha1' };
 
 /**
- * Status says what the run itself says, and nothing of the run is still under way. A run that was terminated says nothing
- * any more: then every item of status has ended nevertheless.
+ * Checks that the status agrees with the run in Temporal, and that no child workflow is still running. A terminated run
+ * has no result to compare, but every item in the status must still be terminal.
  */
-export async function checkRun(
-  plant: Plant,
+export async function checkStatusMatchesRun(
+  system: SystemUnderTest,
   execution: DRPlanExecution,
-  report: Report,
+  report: ViolationReporter,
   closed: 'COMPLETED' | 'TERMINATED' = 'COMPLETED',
 ): Promise<void> {
   const workflowId = runWorkflowId({
-    cluster: plant.cluster,
+    cluster: system.cluster,
     namespace: 'faults',
     name: execution.metadata.name,
     uid: execution.metadata.uid ?? '',
   });
-  const handle = plant.temporal.workflow.getHandle(workflowId);
-  // Temporal is killed every now and then, and a query needs a worker.
-  const ask = async <T>(what: string, question: () => Promise<T>): Promise<T> => {
+  const handle = system.temporal.workflow.getHandle(workflowId);
+  // Retry, because faults kill Temporal and the worker that a query needs.
+  const retryQuery = async <T>(what: string, query: () => Promise<T>): Promise<T> => {
     let last: unknown;
-    const answered = eventually(
+    const answered = pollFor(
       what,
       () =>
-        question().catch((error: unknown) => {
+        query().catch((error: unknown) => {
           last = error;
           return undefined;
         }),
       300_000,
     );
     return answered.catch((error: unknown) => {
-      throw new Error(`${String(error)}; last answer: ${describeError(last)}`, { cause: last });
+      throw new Error(`${String(error)}; last error: ${describeError(last)}`, { cause: last });
     });
   };
-  const description = await eventually(
+  const description = await pollFor(
     `${workflowId} is closed`,
     () =>
       handle.describe().then(
@@ -143,49 +144,50 @@ export async function checkRun(
     report(`run ${workflowId} is ${description.status.name}`);
     return;
   }
-  const shown = execution.status?.stageStatuses ?? [];
-  for (const [key, phase] of itemsOf(shown)) {
+  const statuses = execution.status?.stageStatuses ?? [];
+  for (const [key, phase] of collectItemPhases(statuses)) {
     if (!isTerminalItem(phase)) report(`${key} is ${phase} although the run has ended`);
   }
-  await checkChildren(plant, workflowId, shown.length, report);
+  await checkChildren(system, workflowId, statuses.length, report);
   if (closed === 'TERMINATED') return;
-  const result = await ask('result', () => handle.result() as Promise<RunResult>);
+  const result = await retryQuery('result', () => handle.result() as Promise<RunResult>);
   if (result.phase !== execution.status?.phase) {
-    report(`status says ${execution.status?.phase}, the run says ${result.phase}`);
+    report(`the phase is ${execution.status?.phase} in status, but ${result.phase} in the run`);
   }
-  const progress = await ask('progress', () => handle.query<RunProgress>(QUERIES.progress));
-  const own = itemsOf(progress.stages);
-  const cut = new Set<string | undefined>(
-    shown.filter(({ reason }) => reason === 'StageTerminated').map(({ name }) => name),
+  const progress = await retryQuery('progress', () => handle.query<RunProgress>(QUERIES.progress));
+  const own = collectItemPhases(progress.stages);
+  const terminatedStages = new Set<string | undefined>(
+    statuses.filter(({ reason }) => reason === 'StageTerminated').map(({ name }) => name),
   );
-  for (const [key, phase] of itemsOf(execution.status?.stageStatuses)) {
-    const said = own.get(key);
-    // A stage that was ended from outside could not tell its run what it had done.
-    const isTold = key.startsWith('stage ') || !cut.has(key.split(' ', 2)[1]?.split('/', 1)[0]);
-    if (isTold && said !== undefined && said !== phase)
-      report(`status says ${key} is ${phase}, the run says ${said}`);
+  for (const [key, phase] of collectItemPhases(execution.status?.stageStatuses)) {
+    const runPhase = own.get(key);
+    // An externally terminated stage could not report its actions to the run.
+    const isReported =
+      key.startsWith('stage ') || !terminatedStages.has(key.split(' ', 2)[1]?.split('/', 1)[0]);
+    if (isReported && runPhase !== undefined && runPhase !== phase)
+      report(`${key} is ${phase} in status, but ${runPhase} in the run`);
   }
 }
 
 async function checkChildren(
-  plant: Plant,
+  system: SystemUnderTest,
   workflowId: string,
   stages: number,
-  report: Report,
+  report: ViolationReporter,
 ): Promise<void> {
   for (let index = 0; index < stages; index += 1) {
     for (const suffix of ['s', 'r']) {
-      const child = plant.temporal.workflow.getHandle(`${workflowId}/${suffix}${index}`);
+      const child = system.temporal.workflow.getHandle(`${workflowId}/${suffix}${index}`);
       const state = await child.describe().then(
         (found) => found.status.name,
         () => undefined,
       );
-      if (state === 'RUNNING') report(`${workflowId}/${suffix}${index} still runs`);
+      if (state === 'RUNNING') report(`${workflowId}/${suffix}${index} is still running`);
     }
   }
 }
 
-/** An error with what caused it: the client says of a query only that it failed. */
+/** Formats an error with its causes, because the client's query error does not include the reason. */
 const describeError = (error: unknown): string =>
   error instanceof Error
     ? [error.message, ...(error.cause === undefined ? [] : [describeError(error.cause)])].join(': ')

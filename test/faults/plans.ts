@@ -1,11 +1,11 @@
-/** The plans that are run while faults strike: together they have every action type that acts on something. */
+/** The plans that run under faults. Together they use every action type that has an effect. */
 import type { Action, DRPlanSpec, DRWorkflowSpec } from '../../api/plan/types.js';
 import type { Boundary } from './boundaries.js';
-import type { OutsideAct } from './outside.js';
+import type { ExternalOperation } from './external-operations.js';
 import { ECHOED_HEADER } from './endpoint.js';
 import { ACCOUNT, FOREIGN_NAMESPACE, SECRET } from './tenant.js';
 
-/** What a journey may go through that is not made for somebody who acts from outside. */
+/** The scenario kinds that involve no external operation. */
 export const ORDINARY_KINDS = [
   'switch',
   'short',
@@ -15,22 +15,20 @@ export const ORDINARY_KINDS = [
   'rivals',
   'trespass',
 ] as const;
-/** What a journey goes through. */
-export type JourneyKind = (typeof ORDINARY_KINDS)[number] | OutsideAct;
+export type FaultScenarioKind = (typeof ORDINARY_KINDS)[number] | ExternalOperation;
 
-/** Workflows and plan of a journey. */
-export interface Definition {
+export interface ScenarioDefinition {
   workflows: Record<string, DRWorkflowSpec>;
   plan: DRPlanSpec;
 }
 
-export const SITE = 'clusternet-site-a';
+export const SITE_NAMESPACE = 'clusternet-site-a';
 
-/** An outage must not use the attempts up: how often a run is struck is chance. */
-const PATIENT = { limit: 100, interval: '500ms', backoffMultiplier: 1 };
+/** Any number of faults can hit a run, and they must not exhaust its attempts. */
+const MANY_RETRIES = { limit: 100, interval: '500ms', backoffMultiplier: 1 };
 
-/** Boundaries that a kind of journey passes, beside those that every run passes. */
-export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
+/** The boundaries that each scenario kind crosses, in addition to those that every run crosses. */
+export const BOUNDARIES_BY_KIND: Record<FaultScenarioKind, readonly Boundary[]> = {
   switch: ['capture', 'effect-http', 'effect-job', 'effect-object', 'finalizer'],
   short: ['effect-http', 'effect-object', 'capture', 'finalizer'],
   cancel: ['cancel', 'effect-job', 'effect-http'],
@@ -38,7 +36,7 @@ export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
   rollback: ['effect-http', 'effect-object', 'capture'],
   rivals: ['lock', 'stamp', 'plan-end'],
   trespass: ['effect-http', 'activity-completion', 'activity-start'],
-  // Only for those who act from outside: other faults strike them as they strike all.
+  // These kinds are chosen only for external operations, but other faults can hit them too.
   terminate: [],
   'terminate-stage': [],
   reset: [],
@@ -46,17 +44,20 @@ export const PASSES: Record<JourneyKind, readonly Boundary[]> = {
   'request-cancel-stage': [],
 };
 
-/** What a journey of a kind runs. */
-export function definitionOf(kind: JourneyKind, id: string, url: string): Definition {
+export function buildScenarioDefinition(
+  kind: FaultScenarioKind,
+  id: string,
+  url: string,
+): ScenarioDefinition {
   const call = (name: string, path: string, more: Partial<Action> = {}): Action => ({
     name,
     type: 'HTTP',
     timeout: '20s',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     http: {
       url: `${url}/${id}/${path}`,
       method: 'POST',
-      // The endpoint sends it back: it must not be seen in what is kept of the answer.
+      // The endpoint echoes this secret, which must not appear in the recorded response.
       headersFrom: [{ name: ECHOED_HEADER, secretKeyRef: SECRET }],
     },
     ...more,
@@ -65,7 +66,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     rollback: {
       type: 'HTTP',
       timeout: '20s',
-      retryPolicy: PATIENT,
+      retryPolicy: MANY_RETRIES,
       http: { url: `${url}/${id}/close`, method: 'POST' },
     },
   });
@@ -73,19 +74,19 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     name,
     type: 'KubernetesResource',
     timeout: '20s',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     resource: { operation, manifest: text },
   });
   const configMap = (name: string, site: string): string =>
     `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata: {site: ${site}}\n`;
-  // One object is new and the other is there: the automatic undo removes the one and restores the other.
+  // One object is new and the other exists, so the automatic undo deletes the first and restores the second.
   const apply = object('apply', 'Apply', `${configMap(`${id}-new`, 'b')}---\n${configMap(`${id}-had`, 'b')}`);
   const patch: Action = {
     ...object('patch', 'Patch', configMap(`${id}-old`, 'b')),
     rollback: {
       type: 'KubernetesResource',
       timeout: '20s',
-      retryPolicy: PATIENT,
+      retryPolicy: MANY_RETRIES,
       resource: { operation: 'Patch', manifest: configMap(`${id}-old`, 'a') },
     },
   };
@@ -93,7 +94,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     name: 'job',
     type: 'Job',
     timeout: '2m',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     job: {
       namespace: 'faults',
       template: {
@@ -108,7 +109,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
     },
   });
   const stages = (names: string[], more: Partial<DRPlanSpec> = {}): DRPlanSpec => ({
-    // What needs rights on clusters acts as the controller.
+    // The switch scenario needs permissions on clusters, so it uses the controller's identity.
     ...(kind !== 'switch' && { serviceAccountName: ACCOUNT }),
     stages: names.map((name) => ({ name, workflows: [{ workflowRef: { name: `${id}-${name}` } }] })),
     ...more,
@@ -129,7 +130,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
                 type: 'Wait',
                 timeout: '2m',
                 dependsOn: ['patch'],
-                retryPolicy: PATIENT,
+                retryPolicy: MANY_RETRIES,
                 wait: {
                   for: { apiVersion: 'v1', kind: 'ConfigMap', name: `${id}-old` },
                   condition: 'object.data.site == "b"',
@@ -141,7 +142,7 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
                 type: 'Notify',
                 timeout: '20s',
                 dependsOn: ['localize', 'subscribe', 'pause'],
-                retryPolicy: PATIENT,
+                retryPolicy: MANY_RETRIES,
                 notify: { type: 'Webhook', url: `${url}/${id}/tell`, template: 'moved', required: true },
               },
               call('done', 'done', { dependsOn: ['tell'] }),
@@ -157,9 +158,9 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
         plan: stages(['one']),
       };
     case 'trespass': {
-      const away = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${id}-away, namespace: ${FOREIGN_NAMESPACE}}\n`;
+      const forbidden = `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${id}-away, namespace: ${FOREIGN_NAMESPACE}}\n`;
       return {
-        workflows: { [`${id}-one`]: { actions: [open, object('trespass', 'Create', away)] } },
+        workflows: { [`${id}-one`]: { actions: [open, object('trespass', 'Create', forbidden)] } },
         plan: stages(['one']),
       };
     }
@@ -186,12 +187,13 @@ export function definitionOf(kind: JourneyKind, id: string, url: string): Defini
           [`${id}-one`]: { actions: [open, patch, apply] },
           [`${id}-two`]: {
             actions: [
-              // Once an answer of it was lost, the endpoint may have acted before it said no: then there is something to undo.
+              // If a response was lost, the endpoint may have acted before it returned an error, so the call must be
+              // undone.
               call('fail', 'fail?status=400', {
                 rollback: {
                   type: 'HTTP',
                   timeout: '20s',
-                  retryPolicy: PATIENT,
+                  retryPolicy: MANY_RETRIES,
                   http: { url: `${url}/${id}/unfail`, method: 'POST' },
                 },
               }),
@@ -208,11 +210,11 @@ function localization(id: string): Action {
     name: 'localize',
     type: 'Localization',
     timeout: '20s',
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     localization: {
       operation: 'Create',
       name: id,
-      namespace: SITE,
+      namespace: SITE_NAMESPACE,
       overridePolicy: 'ApplyNow',
       feed: { apiVersion: 'v1', kind: 'ConfigMap', name: 'app', namespace: 'faults' },
       overrides: [{ name: 'site', type: 'MergePatch', value: '{"data": {"site": "b"}}' }],
@@ -226,7 +228,7 @@ function subscription(id: string): Action {
     type: 'Subscription',
     timeout: '60s',
     waitReady: true,
-    retryPolicy: PATIENT,
+    retryPolicy: MANY_RETRIES,
     subscription: {
       operation: 'Create',
       name: id,

@@ -1,29 +1,28 @@
-/** The report of a session, in the shape of a test run's: what was wrong stands in it by name. */
+/** Writes a session's report in the JSON format of a test run. */
 import { writeFile } from 'node:fs/promises';
 
-/** What there is to tell of a session. */
-export interface SessionOutcome {
-  /** How many faults struck. */
-  struck: number;
+export interface SessionSummary {
+  /** The number of injected faults. */
+  injected: number;
   violations: readonly string[];
-  /** What was not struck though it had to be. */
+  /** Required faults that were not injected. */
   missing: readonly string[];
 }
 
-/** Writes a report that says of each violation what it was, and of too little struck where. */
-export async function writeReport(
+/** Writes a report with one failed test for each violation and for each gap in coverage. */
+export async function writeSessionReport(
   path: string,
-  { struck, violations, missing }: SessionOutcome,
+  { injected, violations, missing }: SessionSummary,
 ): Promise<void> {
   const failed = [
-    ...violations.map((why) => ({ fullName: 'a promise is kept under faults', why })),
-    ...(struck === 0 ? ['no fault struck'] : missing).map((why) => ({
-      fullName: 'every boundary is struck',
+    ...violations.map((why) => ({ fullName: 'the guarantees hold under faults', why })),
+    ...(injected === 0 ? ['no fault was injected'] : missing).map((why) => ({
+      fullName: 'every boundary is covered',
       why,
     })),
   ];
   const report = {
-    numPassedTests: struck,
+    numPassedTests: injected,
     numFailedTests: failed.length,
     testResults: [
       {

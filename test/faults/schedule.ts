@@ -1,48 +1,48 @@
-/** The faults of a session: which strikes where, from a seed. */
-import { boundaryNames, ROLES } from './boundaries.js';
-import type { Boundary, Role, Side } from './boundaries.js';
-import type { Only } from './options.js';
-import { OUTSIDE_ACTS } from './outside.js';
-import type { OutsideAct } from './outside.js';
+/** Generates a session's fault schedule from a seed. */
+import { boundaryNames, TARGET_PROCESSES } from './boundaries.js';
+import type { Boundary, TargetProcess, BoundarySide } from './boundaries.js';
+import type { FaultFilter } from './options.js';
+import { EXTERNAL_OPERATIONS } from './external-operations.js';
+import type { ExternalOperation } from './external-operations.js';
 import type { Random } from './random.js';
 import type { WatchFault } from './watch-faults.js';
 
-/** What is done at a boundary. */
-export type Strike =
-  | { kind: 'kill'; role: Role }
+/** What a fault does at its boundary. */
+export type FaultAction =
+  | { kind: 'kill'; role: TargetProcess }
   | { kind: 'term'; role: 'bridge' | 'worker' }
-  | { kind: 'pause'; role: Role; ms: number }
-  /** The sender gets an error instead of the answer. */
+  | { kind: 'pause'; role: TargetProcess; ms: number }
+  /** The sender gets an error response. */
   | { kind: 'answer'; status: number }
-  /** The connection breaks, or is closed by one side, instead of an answer. */
+  /** The connection is cut or half closed before the response. */
   | { kind: 'cut' }
   | { kind: 'half-close' }
-  /** What passes is held up. Longer than its sender waits is as good as lost. */
+  /** The request is delayed. A delay longer than the sender's timeout has the effect of a lost request. */
   | { kind: 'delay'; ms: number }
-  /** A bridge stands still with a write under way, which arrives when it goes on: long after others wrote. */
+  /** A bridge is frozen during a write, which arrives when it resumes, long after other writes. */
   | { kind: 'stale'; ms: number }
   /** The clock of bridges or workers jumps. */
   | { kind: 'clock'; role: 'bridge' | 'worker'; ms: number }
-  /** No space is left for etcd and Temporal. */
+  /** The disk of etcd and Temporal is full. */
   | { kind: 'disk'; ms: number }
   | { kind: 'watch'; fault: WatchFault }
-  /** A share of all requests of a bridge or worker fails for a time. */
+  /** An error burst: a fraction of all requests from bridges and workers fails for `ms` milliseconds. */
   | { kind: 'weather'; status: number | 'cut'; ms: number }
-  /** Temporal cannot be reached for a time. */
+  /** Temporal is unreachable for `ms` milliseconds. */
   | { kind: 'unreachable'; ms: number }
-  /** Somebody ends, resets or cancels the run in Temporal. */
-  | { kind: 'outside'; act: OutsideAct };
+  /** The run is terminated, reset or cancelled directly in Temporal. */
+  | { kind: 'outside'; operation: ExternalOperation };
 
-export interface Fault {
+export interface ScheduledFault {
   boundary: Boundary;
-  side: Side;
-  strike: Strike;
-  /** Chances that are let pass first. */
+  side: BoundarySide;
+  action: FaultAction;
+  /** The number of matching requests to let pass first. */
   skip: number;
 }
 
-/** Boundaries that are requests to the API server, and to Temporal; the others belong to neither. */
-const KUBE: readonly Boundary[] = [
+/** The boundaries that are requests to the API server. */
+const KUBE_BOUNDARIES: readonly Boundary[] = [
   'stamp',
   'snapshot',
   'lock',
@@ -55,109 +55,113 @@ const KUBE: readonly Boundary[] = [
   'run-end',
   'finalizer',
 ];
-/** Where a run and its stage are surely under way. */
-const INSIDE: readonly Boundary[] = ['activity-start', 'activity-completion', 'effect-http'];
+/** The boundaries at which a run and its stage are certain to be running. */
+const MID_RUN_BOUNDARIES: readonly Boundary[] = ['activity-start', 'activity-completion', 'effect-http'];
 
-const sidesOf = (boundary: Boundary): readonly Side[] =>
+const sidesOf = (boundary: Boundary): readonly BoundarySide[] =>
   boundary === 'activity-start' ? ['before'] : ['before', 'after'];
 
-/** Every cell of boundaries × processes. */
-export const cells = (): { boundary: Boundary; role: Role }[] =>
-  boundaryNames.flatMap((boundary) => ROLES.map((role) => ({ boundary, role })));
+/** Every combination of boundary and process. */
+export const listKillCombinations = (): { boundary: Boundary; role: TargetProcess }[] =>
+  boundaryNames.flatMap((boundary) => TARGET_PROCESSES.map((role) => ({ boundary, role })));
 
-/** Whether a session is so long that every cell has to be struck. */
-export const isLong = ({ count, only }: Pick<ScheduleOptions, 'count' | 'only'>): boolean =>
-  only === undefined && count >= cells().length * 1.3;
+/** Whether a session has enough faults that it must cover every combination. */
+export const isLongSession = ({ count, only }: Pick<ScheduleOptions, 'count' | 'only'>): boolean =>
+  only === undefined && count >= listKillCombinations().length * 1.3;
 
-/** How a strike is called in tables. */
-export function nameOf(strike: Strike): string {
-  switch (strike.kind) {
+export function formatFaultAction(action: FaultAction): string {
+  switch (action.kind) {
     case 'kill':
-      return `kill -9 ${strike.role}`;
+      return `kill -9 ${action.role}`;
     case 'term':
-      return `SIGTERM ${strike.role}`;
+      return `SIGTERM ${action.role}`;
     case 'pause':
-      return `SIGSTOP ${strike.role}`;
+      return `SIGSTOP ${action.role}`;
     case 'answer':
-      return `answer ${strike.status}`;
+      return `response ${action.status}`;
     case 'cut':
       return 'connection cut';
     case 'half-close':
       return 'connection half closed';
     case 'delay':
-      return `delay ${strike.ms / 1000} s`;
+      return `delay ${action.ms / 1000} s`;
     case 'stale':
       return 'stale write of a bridge';
     case 'clock':
-      return `clock of ${strike.role} ${strike.ms < 0 ? 'back' : 'forward'}`;
+      return `clock of ${action.role} ${action.ms < 0 ? 'back' : 'forward'}`;
     case 'disk':
       return 'disk full';
     case 'watch':
-      return `watch: ${strike.fault.kind}`;
+      return `watch: ${action.fault.kind}`;
     case 'weather':
-      return `storm of ${strike.status === 'cut' ? 'cuts' : strike.status}`;
+      return `burst of ${action.status === 'cut' ? 'cuts' : action.status}`;
     case 'unreachable':
       return 'Temporal unreachable';
     case 'outside':
-      return `outside: ${strike.act}`;
+      return `external: ${action.operation}`;
   }
 }
 
 export interface ScheduleOptions {
   random: Random;
-  /** How many faults there are. */
+  /** The number of faults. */
   count: number;
-  /** Only this. */
-  only?: Only | undefined;
-  /** How long what stands still does so, in milliseconds. */
+  only?: FaultFilter | undefined;
+  /** How long a paused process stays paused, in milliseconds. */
   pauseMs: number;
   /** Whether the disk can be filled. */
   disk: boolean;
 }
 
-/** Makes the faults of a session, in the order in which they want to strike. */
-export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions): Fault[] {
+/** Generates the faults of a session, in order of priority. */
+export function buildFaultSchedule({
+  random,
+  count,
+  only,
+  pauseMs,
+  disk,
+}: ScheduleOptions): ScheduledFault[] {
   const skip = (): number => random.int(3);
-  const kill = (boundary: Boundary, role: Role, side?: Side): Fault => ({
+  const kill = (boundary: Boundary, role: TargetProcess, side?: BoundarySide): ScheduledFault => ({
     boundary,
     side: side ?? random.pick(sidesOf(boundary)),
-    strike: { kind: 'kill', role },
+    action: { kind: 'kill', role },
     skip: skip(),
   });
-  const at = (boundary: Boundary, strike: Strike): Fault => ({
+  const at = (boundary: Boundary, action: FaultAction): ScheduledFault => ({
     boundary,
     side: random.pick(sidesOf(boundary)),
-    strike,
+    action,
     skip: skip(),
   });
-  const outside = (act: OutsideAct): Fault => ({
-    ...at(random.pick(INSIDE), { kind: 'outside', act }),
-    // Its journey is made for it alone.
+  const external = (operation: ExternalOperation): ScheduledFault => ({
+    ...at(random.pick(MID_RUN_BOUNDARIES), { kind: 'outside', operation }),
+    // Its scenario exists only for this fault.
     skip: 0,
   });
   if (only !== undefined && 'act' in only) {
-    return Array.from({ length: count }, () => outside(only.act));
+    return Array.from({ length: count }, () => external(only.act));
   }
   if (only !== undefined) {
     return Array.from({ length: count }, (_, index) =>
       kill(only.boundary, only.role, sidesOf(only.boundary)[index % sidesOf(only.boundary).length]),
     );
   }
-  const others = (): Fault => {
-    const strike = random.pick<() => Fault>([
+  const otherFault = (): ScheduledFault => {
+    const buildFault = random.pick<() => ScheduledFault>([
       () => anywhere({ kind: 'term', role: random.pick(['bridge', 'worker']) }),
-      () => anywhere({ kind: 'pause', role: random.pick(ROLES), ms: pauseMs }),
-      () => at(random.pick(KUBE), { kind: 'answer', status: random.pick([429, 500, 503, 504]) }),
-      () => at(random.pick(KUBE), { kind: 'cut' }),
-      () => at(random.pick(TEMPORAL), { kind: 'answer', status: 503 }),
-      () => at(random.pick(TEMPORAL), { kind: 'cut' }),
+      () => anywhere({ kind: 'pause', role: random.pick(TARGET_PROCESSES), ms: pauseMs }),
+      () => at(random.pick(KUBE_BOUNDARIES), { kind: 'answer', status: random.pick([429, 500, 503, 504]) }),
+      () => at(random.pick(KUBE_BOUNDARIES), { kind: 'cut' }),
+      () => at(random.pick(TEMPORAL_BOUNDARIES), { kind: 'answer', status: 503 }),
+      () => at(random.pick(TEMPORAL_BOUNDARIES), { kind: 'cut' }),
       () => at('effect-http', { kind: random.pick(['cut', 'half-close'] as const) }),
-      () => at(random.pick([...KUBE, ...TEMPORAL]), { kind: 'half-close' }),
+      () => at(random.pick([...KUBE_BOUNDARIES, ...TEMPORAL_BOUNDARIES]), { kind: 'half-close' }),
       () => anywhere({ kind: 'delay', ms: random.pick([2000, 35_000]) }),
       () => ({
         boundary: random.pick<Boundary>(['status-write', 'lock', 'plan-end', 'run-end', 'start-recorded']),
         side: 'before',
-        strike: { kind: 'stale', ms: pauseMs * 2 },
+        action: { kind: 'stale', ms: pauseMs * 2 },
         skip: skip(),
       }),
       () =>
@@ -180,38 +184,41 @@ export function schedule({ random, count, only, pauseMs, disk }: ScheduleOptions
         }),
       () => anywhere({ kind: 'weather', status: random.pick([429, 500, 503, 'cut']), ms: 3000 }),
       () => anywhere({ kind: 'unreachable', ms: 4000 }),
-      () => outside(random.pick(OUTSIDE_ACTS)),
+      () => external(random.pick(EXTERNAL_OPERATIONS)),
     ]);
-    return strike();
+    return buildFault();
   };
-  const anywhere = (strike: Strike): Fault => at(random.pick(boundaryNames), strike);
+  const anywhere = (action: FaultAction): ScheduledFault => at(random.pick(boundaryNames), action);
 
-  const kills = random.shuffle(cells()).map(({ boundary, role }) => kill(boundary, role));
-  if (isLong({ count, only })) {
-    // After it has happened and before its sender knows is where a crash leaves most behind.
+  const kills = random.shuffle(listKillCombinations()).map(({ boundary, role }) => kill(boundary, role));
+  if (isLongSession({ count, only })) {
+    // A crash leaves the most to repair after a request took effect and before its sender knows.
     for (const fault of kills) fault.side = sidesOf(fault.boundary).at(-1) ?? fault.side;
-    kills.push(...OUTSIDE_ACTS.map(outside));
+    kills.push(...EXTERNAL_OPERATIONS.map(external));
   }
   const rest = Math.max(0, count - kills.length);
-  // Every cell first comes; when there is room, each other side of it, and all other faults.
+  // Every combination comes first. The remaining count goes to their other sides and to the other faults.
   const second = random
     .shuffle(kills)
     .slice(0, Math.floor(rest / 3))
-    .map(({ boundary, side, strike, skip: first }) => ({
+    .map(({ boundary, side, action, skip: first }): ScheduledFault => ({
       boundary,
       side: sidesOf(boundary).find((other) => other !== side) ?? side,
-      strike,
-      skip: strike.kind === 'outside' ? first : skip(),
+      action,
+      skip: action.kind === 'outside' ? first : skip(),
     }));
-  if (!isLong({ count, only })) {
-    // A short session: a share of the cells, and of everything else.
-    const share = Math.round(count * 0.5);
-    return random.shuffle([...kills.slice(0, share), ...Array.from({ length: count - share }, others)]);
+  if (!isLongSession({ count, only })) {
+    // In a short session, half of the faults are kills and half are other faults.
+    const killCount = Math.round(count * 0.5);
+    return random.shuffle([
+      ...kills.slice(0, killCount),
+      ...Array.from({ length: count - killCount }, otherFault),
+    ]);
   }
-  return random.shuffle([...kills, ...second, ...Array.from({ length: rest - second.length }, others)]);
+  return random.shuffle([...kills, ...second, ...Array.from({ length: rest - second.length }, otherFault)]);
 }
 
-const TEMPORAL: readonly Boundary[] = [
+const TEMPORAL_BOUNDARIES: readonly Boundary[] = [
   'start',
   'workflow-task',
   'activity-completion',

@@ -2,53 +2,52 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
 import type { ProcessSpec } from '../../local/processes.js';
-import { isAlive } from '../../local/state.js';
+import { isRecordedProcessAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
 
-/** A process that is started again whenever it is not there. */
-export interface Supervised {
+/** A process that is restarted whenever it exits. */
+export interface SupervisedProcess {
   name: string;
-  /** Whether it serves, as far as is known. */
+  /** Whether it is known to be ready. */
   readonly ready: boolean;
-  /** Times it ended without being told to. */
-  readonly ownDeaths: number;
+  readonly unexpectedExits: number;
   whenReady(): Promise<void>;
-  /** Resolves when it is dead; it comes back by itself. */
+  /** Resolves when the process has exited. It is restarted automatically. */
   kill(signal: 'SIGKILL' | 'SIGTERM'): Promise<void>;
-  /** Stands still, and goes on when it is told to. */
+  /** Freezes the process with SIGSTOP until `resume` is called. */
   pause(): void;
   resume(): void;
-  /** Keeps it from being started again until `release` is called. */
+  /** Prevents restarts until `release` is called. */
   hold(): void;
   release(): void;
-  /** Changes what it is started with from the next start on. */
+  /** Changes the environment for later starts. */
   configure(env: Record<string, string | undefined>): void;
-  /** Ends it for good. */
+  /** Stops the process permanently. */
   stop(): Promise<void>;
-  /** Leaves it running and looks no more after it. */
-  leave(): void;
+  /** Stops supervising the process and leaves it running. */
+  detach(): void;
 }
 
 export interface SuperviseOptions {
   log: (line: string) => void;
-  /** What runs already. */
+  /** The process, if it is already running. */
   running?: ProcessRecord | undefined;
   started?: (record: ProcessRecord) => void;
   label?: string;
 }
 
-const LOOK_MS = 100;
-/** What has been told to end is given so long, as in deploy/programs; then whoever looks after it makes it end. */
+const POLL_MS = 100;
+/** The grace period between SIGTERM and SIGKILL, as in deploy/programs. */
 const GRACE_MS = 45_000;
 
-/** Starts the process unless it runs, and looks after it. */
-export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions): Supervised {
+/** Starts the process unless it is running, and restarts it whenever it exits. */
+export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions): SupervisedProcess {
   const name = options.label ?? initial.name;
   const { log } = options;
   let spec = initial;
   let record = options.running;
   let ready = record !== undefined;
-  let ownDeaths = 0;
+  let unexpectedExits = 0;
   let expected = record === undefined;
   let held = false;
   let isOver = false;
@@ -56,17 +55,17 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
 
   async function loop(): Promise<void> {
     while (!isOver) {
-      if (!(await isAlive(record))) {
+      if (!(await isRecordedProcessAlive(record))) {
         if (isOver) return;
         ready = false;
         if (!expected) {
-          ownDeaths += 1;
-          log(`${name} has ended by itself`);
+          unexpectedExits += 1;
+          log(`${name} exited unexpectedly`);
         }
         expected = true;
         if (!held) await bringUp();
       }
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
     }
   }
 
@@ -80,34 +79,34 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
       ready = true;
       for (const resolve of waiting.splice(0)) resolve();
     } catch (error) {
-      // Killed again while it came up, or what it needs is not there yet: once more.
-      if (!isOver) log(`${name} did not come up: ${errorMessage(error)}`);
+      // It was killed during startup, or a dependency is not ready yet. The loop tries again.
+      if (!isOver) log(`${name} failed to start: ${errorMessage(error)}`);
       await stopProcess(record, 1000);
       expected = true;
       await sleep(500);
     }
   }
 
-  const looking = loop();
+  const supervising = loop();
   return {
     name,
     get ready() {
       return ready;
     },
-    get ownDeaths() {
-      return ownDeaths;
+    get unexpectedExits() {
+      return unexpectedExits;
     },
     whenReady: () => (ready ? Promise.resolve() : new Promise((resolve) => waiting.push(resolve))),
     async kill(signal) {
       const victim = record;
-      if (victim === undefined || !(await isAlive(victim))) return;
+      if (victim === undefined || !(await isRecordedProcessAlive(victim))) return;
       expected = true;
       ready = false;
       process.kill(victim.pid, signal);
-      const patience = Date.now() + GRACE_MS;
-      while (await isAlive(victim)) {
-        if (signal === 'SIGTERM' && Date.now() >= patience) {
-          log(`${name} has not ended ${GRACE_MS / 1000} s after SIGTERM, and is killed`);
+      const deadline = Date.now() + GRACE_MS;
+      while (await isRecordedProcessAlive(victim)) {
+        if (signal === 'SIGTERM' && Date.now() >= deadline) {
+          log(`${name} is still running ${GRACE_MS / 1000} s after SIGTERM; killing it`);
           return this.kill('SIGKILL');
         }
         await sleep(5);
@@ -131,9 +130,9 @@ export function superviseProcess(initial: ProcessSpec, options: SuperviseOptions
     async stop() {
       isOver = true;
       await stopProcess(record, 10_000);
-      await looking;
+      await supervising;
     },
-    leave() {
+    detach() {
       isOver = true;
     },
   };

@@ -1,19 +1,19 @@
 /**
- * What the data model allows, written down from its tables and validation rules alone: nothing of the checks that are
- * under test is used here. Every story that this makes is to be let in, to run, and to be undone.
+ * Generates what the data model allows, based only on its documented tables and validation rules. It uses none of the
+ * validation code under test. Every generated scenario must be admitted, run and undone.
  */
-import type { Act } from './acts.js';
-import { legalActs } from './acts.js';
+import type { FuzzExecution } from './executions.js';
+import { generateExecutions } from './executions.js';
 import type { Fields, Json } from './fields.js';
 import type { Dice } from './dice.js';
 
-/** Objects that are created one after the other, and what somebody does with them. */
-export interface Story {
+/** Objects to create in order, and the executions that use them. */
+export interface AdmissionScenario {
   workflows: { name: string; namespace: string; spec: unknown }[];
-  /** Plans that the plan may run as a part of itself, and the plan, in this order. */
+  /** The nested plans, followed by the main plan. */
   plans: { name: string; spec: unknown }[];
-  /** Executions of the plan, and reverts of them. */
-  acts: Act[];
+  /** Executions of the plan, and their reverts. */
+  executions: FuzzExecution[];
 }
 
 interface Parameter {
@@ -41,13 +41,13 @@ const TEXTS = [
   '0',
 ];
 
-/** Undefined members are left out, as in JSON. */
+/** Omits undefined members, as JSON does. */
 const defined = (fields: Record<string, Json | undefined>): Fields =>
   Object.fromEntries(
     Object.entries(fields).filter((entry): entry is [string, Json] => entry[1] !== undefined),
   );
 
-/** Draws from a list without putting back. */
+/** Draws from a list without replacement. */
 function distinct(dice: Dice, from: readonly string[], min: number, max: number): string[] {
   const left = [...from];
   return dice.list(min, Math.min(max, left.length), () => {
@@ -56,7 +56,7 @@ function distinct(dice: Dice, from: readonly string[], min: number, max: number)
   });
 }
 
-/** A value of a type, as it is written: text in the first generation, scalars later. */
+/** Returns a value of the type, either as a string (the first-generation format) or as a scalar. */
 function valueOf(dice: Dice, type: Parameter['type']): Json {
   switch (type) {
     case 'number': {
@@ -72,19 +72,19 @@ function valueOf(dice: Dice, type: Parameter['type']): Json {
   }
 }
 
-/** A workflow and what plans have to know of it. */
-interface Made {
+/** A generated workflow, with the details that plans need to use it. */
+interface GeneratedWorkflow {
   name: string;
   namespace: string;
   parameters: Parameter[];
   spec: Fields;
 }
 
-/** Writes the texts of one action: placeholders of what is there at this point, and nothing else. */
-class Writer {
+/** Generates the strings of one action, using only placeholders that are available to that action. */
+class TextGenerator {
   readonly dice: Dice;
   readonly parameters: readonly Parameter[];
-  /** Actions that are known to come before. */
+  /** Actions that are guaranteed to run earlier. */
   readonly before: readonly string[];
 
   constructor(dice: Dice, parameters: readonly Parameter[], before: readonly string[]) {
@@ -114,7 +114,7 @@ class Writer {
       .join(dice.one(['', ' ', '-']));
   }
 
-  /** Only parameters that are text make names; the actions of a story never run. */
+  /** Only string parameters are used in names. The actions of a scenario never run. */
   name(): string {
     const texts = this.parameters.filter(({ type }) => type === undefined || type === 'string');
     const { dice } = this;
@@ -127,7 +127,7 @@ class Writer {
   }
 }
 
-function http(writer: Writer): Fields {
+function http(writer: TextGenerator): Fields {
   const { dice } = writer;
   const base = dice.one(['https://gslb.example.com', 'http://10.0.0.1:8080', 'HTTPS://x/']);
   return defined({
@@ -138,7 +138,7 @@ function http(writer: Writer): Fields {
         Object.fromEntries(
           distinct(dice, ['Content-Type', 'X-Site', 'Authorization'], 0, 3).map((name) => [
             name,
-            // What HTTP can carry.
+            // Only characters that are valid in an HTTP header.
             name === 'Content-Type' ? 'text/plain' : `v1 ${writer.placeholder()}`,
           ]),
         ),
@@ -150,7 +150,7 @@ function http(writer: Writer): Fields {
   });
 }
 
-function job(writer: Writer): Fields {
+function job(writer: TextGenerator): Fields {
   const { dice } = writer;
   const container = defined({
     name: 'main',
@@ -187,7 +187,7 @@ const feed = (dice: Dice): Fields =>
     ...dice.some<Record<string, Json>>(50, { namespace: () => 'default' }),
   });
 
-function override(writer: Writer, index: number): Fields {
+function override(writer: TextGenerator, index: number): Fields {
   const { dice } = writer;
   const type = dice.one(['JSONPatch', 'MergePatch', 'Helm']);
   const values: Record<string, string[]> = {
@@ -211,7 +211,7 @@ function override(writer: Writer, index: number): Fields {
   });
 }
 
-function localization(writer: Writer, operation: string | undefined): Fields {
+function localization(writer: TextGenerator, operation: string | undefined): Fields {
   const { dice } = writer;
   return defined({
     operation,
@@ -225,7 +225,7 @@ function localization(writer: Writer, operation: string | undefined): Fields {
   });
 }
 
-function subscription(writer: Writer, operation: string | undefined): Fields {
+function subscription(writer: TextGenerator, operation: string | undefined): Fields {
   const { dice } = writer;
   const affinity = (): Fields =>
     dice.one<() => Fields>([
@@ -252,7 +252,7 @@ function subscription(writer: Writer, operation: string | undefined): Fields {
   });
 }
 
-function resource(writer: Writer, operation: string | undefined): Fields {
+function resource(writer: TextGenerator, operation: string | undefined): Fields {
   const { dice } = writer;
   const document = (index: number): string =>
     dice.one([
@@ -272,8 +272,8 @@ function resource(writer: Writer, operation: string | undefined): Fields {
 
 const TYPES = ['HTTP', 'Job', 'Localization', 'Subscription', 'KubernetesResource'] as const;
 
-/** Type and body of an action or of a rollback. */
-function block(writer: Writer, needsNoRollback: boolean): { fields: Fields; patches: boolean } {
+/** Generates the type and body of an action or a rollback. */
+function block(writer: TextGenerator, needsNoRollback: boolean): { fields: Fields; patches: boolean } {
   const { dice } = writer;
   const type = dice.one(TYPES);
   const operations = [undefined, 'Create', 'Delete', ...(needsNoRollback ? [] : ['Patch'])];
@@ -294,7 +294,7 @@ function block(writer: Writer, needsNoRollback: boolean): { fields: Fields; patc
   }
 }
 
-function times(dice: Dice): Fields {
+function timingFields(dice: Dice): Fields {
   return defined({
     ...dice.some<Record<string, Json>>(60, {
       timeout: () => dice.one(DURATIONS),
@@ -316,32 +316,33 @@ function action(
   parameters: readonly Parameter[],
   earlier: readonly string[],
 ): Fields {
-  // With dependsOn anywhere the order of the list says nothing, so what is read is depended on.
+  // Once any action has dependsOn, list order no longer applies, so an action must depend on every action that it
+  // reads.
   const dependsOn = dice.chance(20) ? distinct(dice, earlier, 0, 2) : [...earlier];
   const before = dependsOn.filter((other) => /^\w/.test(other));
-  const writer = new Writer(dice, parameters, before);
+  const writer = new TextGenerator(dice, parameters, before);
   const { fields, patches } = block(writer, false);
   const hasRollback = patches || dice.chance(30);
   const rollback = (): Fields => {
-    const undo = block(new Writer(dice, parameters, []), true).fields;
-    return { name: `${name}-undo`, ...undo, ...times(dice) };
+    const undo = block(new TextGenerator(dice, parameters, []), true).fields;
+    return { name: `${name}-undo`, ...undo, ...timingFields(dice) };
   };
   const read = before[0];
   return defined({
     name,
     ...fields,
-    ...times(dice),
+    ...timingFields(dice),
     ...(hasRollback ? { rollback: rollback() } : {}),
     dependsOn,
     ...(read !== undefined && dice.chance(15) ? { when: `{{ .outputs.${read}.phase == 'Succeeded' }}` } : {}),
   });
 }
 
-function workflow(dice: Dice, name: string, namespace: string): Made {
+function workflow(dice: Dice, name: string, namespace: string): GeneratedWorkflow {
   const parameters = distinct(dice, PARAMETERS, 0, 4).map((parameter): Parameter & { fields: Fields } => {
     const type = dice.one([undefined, 'string', 'number', 'boolean'] as const);
     const required = dice.chance(40);
-    // Without a default, whoever leaves it out cannot use it.
+    // An optional parameter needs a default, or it could not be used when a plan omits it.
     const hasDefault = !required || dice.chance(50);
     return {
       name: parameter,
@@ -359,9 +360,9 @@ function workflow(dice: Dice, name: string, namespace: string): Made {
   });
   const names: string[] = [];
   const actions = distinct(dice, NAMES, 1, 3).map((one) => {
-    const made = action(dice, one, parameters, [...names]);
+    const generated = action(dice, one, parameters, [...names]);
     names.push(one);
-    return made;
+    return generated;
   });
   const ordered = dice.chance(60) ? actions.map(({ dependsOn: _, ...rest }) => rest) : actions;
   const spec = defined({
@@ -389,14 +390,17 @@ function workflow(dice: Dice, name: string, namespace: string): Made {
   return { name, namespace, parameters, spec };
 }
 
-/** Gives a value for a parameter, as a plan does: in the field of the first generation or that of the later ones. */
-const given = (dice: Dice, { name, type }: Pick<Parameter, 'name' | 'type'>): Fields => ({
+/** Sets a parameter as a plan does, in either `value` or `default` (format generations differ). */
+const parameterValue = (dice: Dice, { name, type }: Pick<Parameter, 'name' | 'type'>): Fields => ({
   name,
   [dice.one(['value', 'default'])]: valueOf(dice, type),
 });
 
-/** Parameters of these names that have one type wherever they are declared: a global value has to suit all of them. */
-function sharedParameters(workflows: readonly Made[]): Parameter[] {
+/**
+ * Returns the parameters that have the same type in every workflow that declares them, so that one global value suits
+ * all.
+ */
+function sharedParameters(workflows: readonly GeneratedWorkflow[]): Parameter[] {
   const byName = new Map<string, Parameter[]>();
   for (const { parameters } of workflows) {
     for (const parameter of parameters) {
@@ -410,25 +414,25 @@ function sharedParameters(workflows: readonly Made[]): Parameter[] {
   });
 }
 
-/** One story that is to go well. */
-export function legalStory(dice: Dice): Story {
+/** Generates a valid scenario. */
+export function generateValidScenario(dice: Dice): AdmissionScenario {
   const workflows = dice.list(1, 2, (n) => workflow(dice, `w${n}`, dice.chance(85) ? 'ns' : 'other'));
   const shared = sharedParameters(workflows);
   const global = shared.filter(() => dice.chance(40));
   const globals = new Set(global.map(({ name }) => name));
   const use = (): Fields => {
-    const made = dice.one(workflows);
-    // Values of a required parameter may not be empty, and none of ours is.
-    const own = made.parameters.filter(
+    const generated = dice.one(workflows);
+    // A required parameter must not be empty, and no generated value is.
+    const own = generated.parameters.filter(
       (parameter) => (parameter.required && !globals.has(parameter.name)) || dice.chance(25),
     );
     return defined({
       workflowRef: defined({
-        name: made.name,
-        ...(made.namespace !== 'ns' || dice.chance(30) ? { namespace: made.namespace } : {}),
+        name: generated.name,
+        ...(generated.namespace !== 'ns' || dice.chance(30) ? { namespace: generated.namespace } : {}),
       }),
       ...(own.length > 0 || dice.chance(20)
-        ? { params: own.map((parameter) => given(dice, parameter)) }
+        ? { params: own.map((parameter) => parameterValue(dice, parameter)) }
         : {}),
     });
   };
@@ -445,7 +449,7 @@ export function legalStory(dice: Dice): Story {
       workflows: dice.list(1, 2, use),
     }),
   );
-  // A later stage may stand first.
+  // Stages may be listed before their dependencies.
   if (dice.chance(30)) stages.reverse();
   const overrides = shared.filter(() => dice.chance(20));
   const written = workflows.map(({ name, namespace, spec }) => ({ name, namespace, spec }));
@@ -463,7 +467,7 @@ export function legalStory(dice: Dice): Story {
         failurePolicy: () => dice.one(['Stop', 'Continue']),
       }),
       ...(global.length > 0 || dice.chance(20)
-        ? { globalParams: global.map((one) => given(dice, one)) }
+        ? { globalParams: global.map((one) => parameterValue(dice, one)) }
         : {}),
       stages,
     }),
@@ -471,17 +475,20 @@ export function legalStory(dice: Dice): Story {
   return {
     workflows: written,
     plans: [...(inner === undefined ? [] : [inner]), plan],
-    acts: legalActs(dice, overrides.length > 0 ? { params: overrides.map((one) => given(dice, one)) } : {}),
+    executions: generateExecutions(
+      dice,
+      overrides.length > 0 ? { params: overrides.map((one) => parameterValue(dice, one)) } : {},
+    ),
   };
 }
 
-/** A plan that the plan runs as a part of itself. */
-function innerPlan(dice: Dice, workflows: readonly Made[]): { name: string; spec: Fields } {
-  const made = dice.one(workflows);
-  const needed = made.parameters.filter(({ required }) => required);
+/** Generates a nested plan for the main plan to run. */
+function innerPlan(dice: Dice, workflows: readonly GeneratedWorkflow[]): { name: string; spec: Fields } {
+  const generated = dice.one(workflows);
+  const needed = generated.parameters.filter(({ required }) => required);
   const use = defined({
-    workflowRef: { name: made.name, namespace: made.namespace },
-    ...(needed.length > 0 && { params: needed.map((one) => given(dice, one)) }),
+    workflowRef: { name: generated.name, namespace: generated.namespace },
+    ...(needed.length > 0 && { params: needed.map((one) => parameterValue(dice, one)) }),
   });
   return { name: 'q', spec: { stages: [{ name: 's', workflows: [use] }] } };
 }

@@ -1,13 +1,13 @@
-/** What a new user meets when something is not as it should be: in words, once, and with nothing left behind. */
+/** Errors that a new user is likely to hit are reported clearly and once, and leave nothing behind. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { status } from '../../local/index.js';
-import { isAlive } from '../../local/state.js';
+import { isRecordedProcessAlive } from '../../local/state.js';
 import type { ProcessRecord } from '../../local/state.js';
-import { kill, mend } from '../support/parts.js';
+import { kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -28,16 +28,16 @@ afterAll(async () => {
   await stack.close();
 });
 
-interface Ended {
+interface CliResult {
   code: number | null;
   err: string;
 }
 
-/** @param onText is given all of standard error whenever there is more of it */
+/** @param onText called with all of standard error whenever it grows */
 function drover(
   args: string[],
   onText: (text: string, interrupt: () => void) => void = () => undefined,
-): Promise<Ended> {
+): Promise<CliResult> {
   const child = spawn(process.execPath, ['bin/drover.js', ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, NO_COLOR: '1', KUBECONFIG: undefined },
@@ -49,11 +49,11 @@ function drover(
   });
   return new Promise((resolve) => child.once('close', (code) => resolve({ code, err })));
 }
-const here = (...args: string[]): Promise<Ended> =>
+const runInStack = (...args: string[]): Promise<CliResult> =>
   drover([...args, '--data-dir', servers.dataDir, '-n', stack.namespace]);
 
-describe('Ctrl-C in the middle of "up"', () => {
-  it('stops what was started, says so, and leaves nothing running [F24]', async () => {
+describe('Ctrl-C during "up"', () => {
+  it('stops the started processes, reports it, and leaves nothing running', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'drover-interrupted-'));
     try {
       let started: ProcessRecord[] = [];
@@ -68,11 +68,11 @@ describe('Ctrl-C in the middle of "up"', () => {
         });
       });
       expect(ended.code).toBe(130);
-      expect(ended.err).toMatch(/interrupted: stopping what was started/);
-      expect(ended.err).toMatch(/what it had started is stopped again: .*etcd/);
+      expect(ended.err).toMatch(/interrupted: stopping the processes that were started/);
+      expect(ended.err).toMatch(/stopped the processes that had been started: .*etcd/);
       expect(started.length).toBeGreaterThan(0);
-      // One that has ended has its number until the system has taken note of it.
-      const alive = () => Promise.all(started.map((record) => isAlive(record)));
+      // An exited process keeps its PID until it is reaped.
+      const alive = () => Promise.all(started.map((record) => isRecordedProcessAlive(record)));
       expect(await poll(alive, (states) => !states.includes(true), 5000)).not.toContain(true);
       expect(await status({ dataDir })).toMatchObject({ summary: 'down', processes: [] });
     } finally {
@@ -82,18 +82,18 @@ describe('Ctrl-C in the middle of "up"', () => {
 });
 
 describe('"run"', () => {
-  afterEach(mend);
+  afterEach(repairStack);
 
-  it('names a misspelt parameter and a missing account before it asks [F24] [S2.5]', async () => {
-    const { code, err } = await here('run', 'plain', '-p', 'targe=c');
-    // Nobody can be asked here.
+  it('reports a misspelled parameter and a missing ServiceAccount before it prompts [S2.5]', async () => {
+    const { code, err } = await runInStack('run', 'plain', '-p', 'targe=c');
+    // There is no terminal to prompt on.
     expect(code).toBe(4);
-    expect(err).toContain('nothing reads parameter "targe"; did you mean "target"?');
-    expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan acts as, does not exist/);
+    expect(err).toContain('parameter "targe" is not used; did you mean "target"?');
+    expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan runs as, does not exist/);
   });
 
   it(
-    'need not be the first to name it: "validate --cluster" does, unless the files bring it [F24]',
+    'has its missing ServiceAccount reported earlier by "validate --cluster", unless the files define it',
     { tags: ['nightly'] },
     async () => {
       const folder = await mkdtemp(join(tmpdir(), 'drover-files-'));
@@ -108,23 +108,23 @@ describe('"run"', () => {
           },
         };
         await writeFile(join(folder, 'plan.json'), JSON.stringify(plan));
-        const alone = await here('validate', folder, '--cluster');
+        const alone = await runInStack('validate', folder, '--cluster');
         expect(alone).toMatchObject({ code: 0 });
         expect(alone.err).toContain('0 errors, 1 warning');
         const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'nobody-made-it' } };
         await writeFile(join(folder, 'account.json'), JSON.stringify(account));
-        expect((await here('validate', folder, '--cluster')).err).toContain('0 errors, 0 warnings');
+        expect((await runInStack('validate', folder, '--cluster')).err).toContain('0 errors, 0 warnings');
       } finally {
         await rm(folder, { recursive: true, force: true });
       }
     },
   );
 
-  it('says that the bridge is away, in words [F24]', async () => {
+  it('reports clearly that the bridge is unavailable', async () => {
     await kill('bridge');
-    const { code, err } = await here('run', 'plain', '--yes');
+    const { code, err } = await runInStack('run', 'plain', '--yes');
     expect(code).toBe(3);
-    expect(err).toMatch(/error: the bridge does not answer/);
-    expect(err).toMatch(/drover up" starts again what has died/);
+    expect(err).toMatch(/error: the bridge is not responding/);
+    expect(err).toMatch(/drover up" restarts processes that have exited/);
   });
 });

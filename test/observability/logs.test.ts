@@ -1,11 +1,13 @@
-/** What bridge and worker say of a run: one search finds all lines of it. The worker says how actions go to whoever looks closer. */
+/**
+ * One search finds all bridge and worker log lines about a run. The worker logs the progress of actions at debug level.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import { dataPaths } from '../../local/paths.js';
-import { heal, kill } from '../support/parts.js';
+import { restartDeadComponents, kill } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
@@ -21,7 +23,7 @@ const ran: Record<'good' | 'cancelled' | 'deleted', DRPlanExecution> = {} as nev
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('logs'), startRecorder()]);
   await kill('worker');
-  await heal({}, { DROVER_LOG_LEVEL: 'debug' });
+  await restartDeadComponents({}, { DROVER_LOG_LEVEL: 'debug' });
   await Promise.all([
     stack.simplePlan('good', [
       http('again', `${recorder.url}/again?fail=1`, { retryPolicy: { limit: 1, interval: '10ms' } }),
@@ -61,11 +63,11 @@ afterAll(async () => {
   await Promise.all([stack.close(), recorder.close()]);
 });
 
-/** Lines of both programs that say anything of an execution. */
+/** Returns the bridge and worker log lines that mention an execution. */
 async function linesOf({ metadata: { name } }: DRPlanExecution): Promise<Line[]> {
   const { logs } = dataPaths(servers.dataDir);
   const texts = await Promise.all(
-    ['bridge', 'worker'].map((program) => readFile(join(logs, `${program}.log`), 'utf8')),
+    ['bridge', 'worker'].map((component) => readFile(join(logs, `${component}.log`), 'utf8')),
   );
   return texts
     .flatMap((text) => text.split('\n'))
@@ -75,7 +77,7 @@ async function linesOf({ metadata: { name } }: DRPlanExecution): Promise<Line[]>
 
 describe('the log', () => {
   it.each(['good', 'cancelled', 'deleted'] as const)(
-    'names execution and plan in every line about a run that was %s',
+    'includes the execution and plan in every line about the %s run',
     async (which) => {
       const execution = ran[which];
       const lines = await linesOf(execution);
@@ -88,19 +90,19 @@ describe('the log', () => {
     },
   );
 
-  it('says of a run when it was started, cancelled and ended, and of each attempt how it ended', async () => {
-    const said = async (execution: DRPlanExecution): Promise<string[]> =>
+  it('records when a run starts, is cancelled and ends, and how each attempt ends', async () => {
+    const messagesOf = async (execution: DRPlanExecution): Promise<string[]> =>
       (await linesOf(execution)).map(({ component, msg }) => `${component}: ${msg}`);
-    expect(await said(ran.good)).toEqual(
+    expect(await messagesOf(ran.good)).toEqual(
       expect.arrayContaining(['bridge: run started', 'bridge: run ended', 'worker: attempt ended']),
     );
-    expect(await said(ran.cancelled)).toContain('bridge: cancel sent');
-    expect(await said(ran.deleted)).toEqual(
+    expect(await messagesOf(ran.cancelled)).toContain('bridge: cancel sent');
+    expect(await messagesOf(ran.deleted)).toEqual(
       expect.arrayContaining(['bridge: cancel sent for a deletion', 'bridge: run ended']),
     );
   });
 
-  it('names the action in every line of a worker about one', async () => {
+  it('includes the action in every worker line about it', async () => {
     const lines = (await linesOf(ran.good)).filter(({ component }) => component === 'worker');
     expect(lines.length).toBeGreaterThan(0);
     for (const line of lines) expect(line, JSON.stringify(line)).toMatchObject({ action: 'again' });
@@ -113,7 +115,7 @@ describe('the log', () => {
 });
 
 describe('traces', () => {
-  it('leave nothing where nobody has asked for them: no annotation, no header in a history', async () => {
+  it('add no annotation or history header while tracing is disabled', async () => {
     expect(Object.keys(ran.good.metadata.annotations ?? {})).not.toContain(ANNOTATIONS.traceparent);
     const { events } = await stack.temporal.workflow
       .getHandle(ran.good.status?.temporal?.workflowId ?? '')

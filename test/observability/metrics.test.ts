@@ -1,17 +1,18 @@
 /**
- * What the running programs export: all that dashboards, alerts and the manual name. Every night promtool reads it too.
+ * The running components export every metric that the dashboards, alerts and manual refer to. The nightly run also
+ * checks the output with promtool.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { ALERTS, DASHBOARDS } from '../../scripts/observability/files.js';
-import { metricsIn } from '../../scripts/observability/metrics-in.js';
-import { metricTable } from '../../scripts/observability/metric-table.js';
+import { ALERTS_FILE, DASHBOARDS } from '../../scripts/observability/files.js';
+import { findSeriesSelectors } from '../../scripts/observability/promql.js';
+import { collectMetrics } from '../../scripts/observability/metric-table.js';
 import { seriesOf } from '../../scripts/observability/metric-row.js';
-import type { ProgramName } from '../../runtime/program-metrics.js';
-import { makeKeys } from '../terraform/support/own-server.js';
+import type { CoreComponentName } from '../../runtime/program-metrics.js';
+import { writeTestKeyring } from '../terraform/support/state-server.js';
 import { startServerProcess, type ServerProcess } from '../terraform/support/server-process.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
@@ -19,16 +20,16 @@ import { servers } from '../support/servers.js';
 import { http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 
-/** Programs of the stack; the server is this file's own. */
-type Program = 'bridge' | 'worker';
+/** Components of the shared stack. This file starts its own drover-server. */
+type Component = 'bridge' | 'worker';
 
 let stack: Stack;
 let recorder: Recorder;
 let server: ServerProcess;
 let folder: string;
-const pages: Record<ProgramName, string> = { bridge: '', worker: '', server: '' };
+const pages: Record<CoreComponentName, string> = { bridge: '', worker: '', server: '' };
 
-const scrape = async (program: Program): Promise<string> =>
+const scrape = async (program: Component): Promise<string> =>
   (await fetch(servers.endpoints.metrics[program] ?? '')).text();
 const valueOf = (page: string, series: string): number =>
   Number(
@@ -43,7 +44,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-metrics-'));
   server = await startServerProcess({
     DROVER_STORE_DIR: join(folder, 'store'),
-    DROVER_STORE_KEYS: await makeKeys(folder),
+    DROVER_STORE_KEYS: await writeTestKeyring(folder),
     DROVER_HEALTH_PORT: '0',
   });
   const before = await scrape('bridge');
@@ -53,7 +54,7 @@ beforeAll(async () => {
   ]);
   await Promise.all([stack.ended(await stack.execute('good')), stack.ended(await stack.execute('bad'))]);
   const failed = 'drover_bridge_runs_ended_total{operation="Execute",outcome="Failed"}';
-  // The status is seen a moment before the bridge has its answer.
+  // The status can become visible just before the bridge receives the response to its write.
   pages.bridge = await poll(
     () => scrape('bridge'),
     (page) => valueOf(page, failed) > valueOf(before, failed),
@@ -68,7 +69,7 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** Names of the series and of the metrics of a page. */
+/** Returns the series and metric names on a metrics page. */
 function namesOn(page: string): Set<string> {
   const series = [...page.matchAll(/^([a-z_][a-z0-9_]*)[{ ]/gim)].map(([, name = '']) => name);
   const types = [...page.matchAll(/^# TYPE (\S+) (\S+)$/gm)].flatMap(([, name = '', type]) =>
@@ -77,9 +78,9 @@ function namesOn(page: string): Set<string> {
   return new Set([...series, ...types]);
 }
 
-describe('what the programs export [S5.54]', () => {
-  it('has all that the manual lists, by program', () => {
-    const { own, sdk, process } = metricTable();
+describe('exported metrics [S5.54]', () => {
+  it('include every metric that the manual lists for each component', () => {
+    const { own, sdk, process } = collectMetrics();
     const missing = [...own, ...sdk, ...process].flatMap((row) =>
       row.programs
         .filter(
@@ -90,32 +91,36 @@ describe('what the programs export [S5.54]', () => {
     );
     expect(missing).toEqual([]);
     const known = new Set(own.map(({ name }) => name));
-    const untold = [
+    const undocumented = [
       ...Object.values(pages)
         .join('\n')
         .matchAll(/^# TYPE (drover_\S+)/gm),
     ]
       .map(([, name = '']) => name)
       .filter((name) => !known.has(name));
-    expect(untold).toEqual([]);
+    expect(undocumented).toEqual([]);
   });
 
-  it('has all that dashboards and alerts read', async () => {
-    const { groups } = parse(await readFile(ALERTS, 'utf8')) as { groups: { rules: { expr: string }[] }[] };
+  it('include every metric that the dashboards and alerts query', async () => {
+    const { groups } = parse(await readFile(ALERTS_FILE, 'utf8')) as {
+      groups: { rules: { expr: string }[] }[];
+    };
     const expressions = [
       ...groups.flatMap(({ rules }) => rules.map(({ expr }) => expr)),
       ...DASHBOARDS.flatMap(({ rows }) =>
         rows.flatMap(({ panels }) => panels.flatMap(({ queries }) => queries.map(({ expr }) => expr))),
       ),
     ];
-    const there = new Set(Object.values(pages).flatMap((page) => [...namesOn(page)]));
-    const rare = new Set(metricTable().sdk.flatMap((row) => (row.isRare === true ? seriesOf(row) : [])));
-    const read = new Set(expressions.flatMap((expr) => metricsIn(expr).map(({ series }) => series)));
+    const exported = new Set(Object.values(pages).flatMap((page) => [...namesOn(page)]));
+    const rare = new Set(collectMetrics().sdk.flatMap((row) => (row.isRare === true ? seriesOf(row) : [])));
+    const read = new Set(
+      expressions.flatMap((expr) => findSeriesSelectors(expr).map(({ series }) => series)),
+    );
     expect(read.size).toBeGreaterThan(40);
-    expect([...read].filter((name) => !there.has(name) && !rare.has(name))).toEqual([]);
+    expect([...read].filter((name) => !exported.has(name) && !rare.has(name))).toEqual([]);
   });
 
-  it('tells what has happened, and names nothing of it', () => {
+  it('reflect the runs without exposing object names', () => {
     const { bridge, worker } = pages;
     for (const series of [
       'drover_bridge_runs_ended_total{operation="Execute",outcome="Succeeded"}',

@@ -1,4 +1,7 @@
-/** Whom actions act as: an account without rights may do nothing, whatever lies between worker and API server. */
+/**
+ * The identity that actions run as. An account without permissions can do nothing, even with a proxy between the worker
+ * and the API server.
+ */
 import { createServer } from 'node:http';
 import type { IncomingHttpHeaders, Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +15,7 @@ import type { Action } from '../../api/plan/types.js';
 import { createEndpointClient } from '../../kube/client.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
-import { endpointOf } from '../../kube/kubeconfig-client.js';
+import { createKubeconfigEndpoint } from '../../kube/kubeconfig-client.js';
 import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';
 import { createAccount } from '../support/accounts.js';
 import { startRecorder } from '../support/recorder.js';
@@ -20,13 +23,13 @@ import type { Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { ownSealer, sealTask } from '../support/seals.js';
+import { createRandomKeySealer, sealTask } from '../support/seals.js';
 
 let stack: Stack;
 let recorder: Recorder;
 let proxy: Server;
 let dropping = false;
-let through: KubeClient;
+let proxiedKube: KubeClient;
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('impersonation'), startRecorder()]);
   const { kube, namespace } = stack;
@@ -42,7 +45,7 @@ beforeAll(async () => {
   });
   proxy = await startProxy();
   const server = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  through = createEndpointClient({
+  proxiedKube = createEndpointClient({
     server,
     authenticate: () => Promise.resolve({ headers: {}, dispatcher: undefined }),
   });
@@ -53,9 +56,12 @@ afterAll(async () => {
   await stack.close();
 });
 
-/** A gateway with an administrator's credentials of its own; it may drop what it does not know. */
+/**
+ * Starts a proxy that uses its own administrator credentials. While `dropping` is set, it drops the impersonation
+ * headers.
+ */
 async function startProxy(): Promise<Server> {
-  const endpoint = endpointOf(loadKubeConfig({ file: servers.kubeconfig }));
+  const endpoint = createKubeconfigEndpoint(loadKubeConfig({ file: servers.kubeconfig }));
   const forwarded = ({ host: _, connection: __, ...headers }: IncomingHttpHeaders): IncomingHttpHeaders =>
     Object.fromEntries(
       Object.entries(headers).filter(([name]) => !(dropping && name.startsWith('impersonate-'))),
@@ -78,15 +84,15 @@ async function startProxy(): Promise<Server> {
   return server;
 }
 
-async function act(
+async function runAction(
   account: string,
   action: Action,
   options: { controllerIdentity?: boolean } = {},
 ): Promise<ActionOutcome> {
   const { namespace } = stack;
-  const sealer = ownSealer();
+  const sealer = createRandomKeySealer();
   const activities = createActivities({
-    kube: through,
+    kube: proxiedKube,
     sealer,
     egress: createEgressPolicy({ allowLoopback: true }),
     log: pino({ level: 'silent' }),
@@ -145,8 +151,8 @@ const call = (path: string, name: string): Action => ({
   },
 });
 
-it('an account without rights may do nothing [SEC2]', async () => {
-  expect(await act('powerless', create('made'))).toMatchObject({
+it('denies everything to an account without permissions [SEC2]', async () => {
+  expect(await runAction('powerless', create('made'))).toMatchObject({
     phase: 'Failed',
     reason: 'Forbidden',
     message: expect.stringContaining(`system:serviceaccount:${stack.namespace}:powerless`),
@@ -154,10 +160,10 @@ it('an account without rights may do nothing [SEC2]', async () => {
   expect(await read('made')).toBeUndefined();
 });
 
-it('nothing is done when impersonation is lost on the way [SEC1]', async () => {
+it('does nothing if a proxy drops the impersonation headers [SEC1]', async () => {
   dropping = true;
   try {
-    expect(await act('powerless', create('lost'))).toMatchObject({
+    expect(await runAction('powerless', create('lost'))).toMatchObject({
       phase: 'Failed',
       reason: 'ImpersonationLost',
       effect: 'None',
@@ -169,18 +175,21 @@ it('nothing is done when impersonation is lost on the way [SEC1]', async () => {
 });
 
 it.each(['', ' ', 'a b', 'default:default'])(
-  'nothing is done for an account called %j, even where the controller may act itself [SEC1]',
+  'does nothing for an account named %j, even if the controller identity is enabled [SEC1]',
   async (account) => {
-    const outcome = await act(account, create('odd'), { controllerIdentity: true });
+    const outcome = await runAction(account, create('odd'), { controllerIdentity: true });
     expect(outcome).toMatchObject({ phase: 'Failed', reason: 'NoServiceAccount', effect: 'None' });
     expect(await read('odd')).toBeUndefined();
   },
 );
 
-it('Secrets that an action names are read as the account [SEC2]', async () => {
-  const refused = await act('powerless', call('refused', 'credentials'));
+it("reads an action's Secrets as the service account [SEC2]", async () => {
+  const refused = await runAction('powerless', call('refused', 'credentials'));
   expect(refused).toMatchObject({ phase: 'Failed', reason: 'Forbidden', effect: 'None' });
   expect(recorder.of('/refused')).toHaveLength(0);
-  expect(await act('reader', call('read', 'credentials'))).toMatchObject({ phase: 'Succeeded' });
-  expect(await act('reader', call('other', 'other'))).toMatchObject({ phase: 'Failed', reason: 'Forbidden' });
+  expect(await runAction('reader', call('read', 'credentials'))).toMatchObject({ phase: 'Succeeded' });
+  expect(await runAction('reader', call('other', 'other'))).toMatchObject({
+    phase: 'Failed',
+    reason: 'Forbidden',
+  });
 });

@@ -1,8 +1,7 @@
-/** Service accounts and users with rights, for tests of who may do what. */
+/** Creates service accounts and grants permissions for authorization tests. */
 import type { KubeClient } from '../../kube/client.js';
 
-/** A rule of a Role. */
-export interface Rule {
+export interface RbacRule {
   apiGroups: string[];
   resources: string[];
   resourceNames?: string[];
@@ -11,11 +10,11 @@ export interface Rule {
 
 const GROUP = 'rbac.authorization.k8s.io';
 
-/** A service account that may do what the rules say, in its namespace. */
+/** Creates a service account with the given permissions in its namespace. */
 export async function createAccount(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },
-  rules: Rule[],
+  rules: RbacRule[],
 ): Promise<void> {
   await kube.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace, name } });
   await grant(kube, { namespace, name: `account-${name}` }, rules, {
@@ -25,11 +24,11 @@ export async function createAccount(
   });
 }
 
-/** Gives a subject rights in a namespace. */
+/** Grants a subject permissions in a namespace. */
 export async function grant(
   kube: KubeClient,
   { namespace, name }: { namespace: string; name: string },
-  rules: Rule[],
+  rules: RbacRule[],
   subject: { kind: 'User' | 'Group' | 'ServiceAccount'; name: string; namespace?: string },
 ): Promise<void> {
   const metadata = { namespace, name };

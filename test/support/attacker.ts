@@ -1,29 +1,35 @@
-/** Somebody who reaches only Temporal: reads what is there, starts workflows, and runs a worker of his own. */
+/** An attacker with access only to Temporal, who can read histories, start workflows and run a worker. */
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import type { Client } from '@temporalio/client';
 import { compressingConverter } from '../../runtime/compression.js';
-import type { Forged, Forgery, forge, say } from './forger.js';
+import type { ForgeryResult, Forgery, forge, send } from './forger.js';
 import { servers } from './servers.js';
 
 export interface Attacker {
-  /** Asks for things from a workflow of his own under this id. */
-  forgeFrom(workflowId: string, ...forgeries: Forgery[]): Promise<Forged[]>;
-  /** The same under the name of a workflow type of ours. */
-  forgeAs(as: { type: 'drPlacement'; workflowId: string }, ...forgeries: Forgery[]): Promise<Forged[]>;
-  /** Takes a workflow id and ends at once with a result of his choice. */
-  sayFrom(workflowId: string, result: unknown): Promise<void>;
-  /** Takes a workflow id for as long as it is wanted: nobody carries the workflow out. */
-  take(workflowId: string): Promise<void>;
-  /** Starts a workflow of somebody else's code; how it ended. */
-  start(type: string, at: { taskQueue: string; workflowId: string }, argument: unknown): Promise<Forged>;
-  /** The input of a workflow, as everybody may read it in Temporal. */
+  /** Schedules the forgeries from the attacker's own workflow, started under this ID. */
+  forgeFrom(workflowId: string, ...forgeries: Forgery[]): Promise<ForgeryResult[]>;
+  /** Like `forgeFrom`, but the workflow uses the name of a Drover workflow type. */
+  forgeAs(as: { type: 'drPlacement'; workflowId: string }, ...forgeries: Forgery[]): Promise<ForgeryResult[]>;
+  /** Starts a workflow under this ID that completes immediately with the given result. */
+  completeAs(workflowId: string, result: unknown): Promise<void>;
+  /** Occupies a workflow ID indefinitely with a workflow that no worker runs. */
+  occupy(workflowId: string): Promise<void>;
+  /** Starts a workflow that another worker runs, and returns its result or failure. */
+  start(
+    type: string,
+    at: { taskQueue: string; workflowId: string },
+    argument: unknown,
+  ): Promise<ForgeryResult>;
+  /** Reads a workflow's input from its history, as any Temporal user can. */
   inputOf<T>(workflowId: string): Promise<T>;
   close(): Promise<void>;
 }
 
-/** @param options.installs false: the SDK's runtime is there already, as where a replica runs in this process */
+/**
+ * @param options.installs false if the SDK runtime is already installed, such as when a replica runs in this process
+ */
 export async function openAttacker(
   temporal: Client,
   { installs = true, address = servers.temporal }: { installs?: boolean; address?: string } = {},
@@ -36,7 +42,7 @@ export async function openAttacker(
     connection,
     namespace: servers.temporalNamespace,
     taskQueue,
-    // What is asked for at once may be large, and the client of the tests compresses that.
+    // A batch of forgeries can be large, and the test client compresses large payloads.
     dataConverter: compressingConverter(),
     workflowBundle: await bundleWorkflowCode({
       workflowsPath: fileURLToPath(new URL('./forger.ts', import.meta.url)),
@@ -49,10 +55,10 @@ export async function openAttacker(
       temporal.workflow.execute<typeof forge>('forge', { taskQueue, workflowId, args: [forgeries] }),
     forgeAs: ({ type, workflowId }, ...forgeries) =>
       temporal.workflow.execute<typeof forge>(type, { taskQueue, workflowId, args: [forgeries] }),
-    async sayFrom(workflowId, result) {
-      await temporal.workflow.execute<typeof say>('say', { taskQueue, workflowId, args: [result] });
+    async completeAs(workflowId, result) {
+      await temporal.workflow.execute<typeof send>('say', { taskQueue, workflowId, args: [result] });
     },
-    async take(workflowId) {
+    async occupy(workflowId) {
       await temporal.workflow.start('say', { taskQueue: `${taskQueue}-nobody`, workflowId });
     },
     async start(type, at, argument) {
@@ -60,7 +66,7 @@ export async function openAttacker(
       return handle.result().then(
         (result: unknown) => ({ result }),
         (error: Error) => {
-          // The failure of a workflow holds that of its activity.
+          // The workflow failure wraps the activity failure.
           let cause = error as Error & { type?: string };
           while (cause.cause instanceof Error) cause = cause.cause;
           return { failure: cause.type ?? '', message: cause.message };

@@ -1,35 +1,39 @@
-/** Brings up the whole stack as an operator would: real control plane, real Temporal, bridge and worker as processes. */
+/**
+ * Starts the whole stack as an operator would: a real control plane, real Temporal, and the bridge and worker as
+ * processes.
+ */
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { up } from '../../local/index.js';
-import type { Progress, UpResult } from '../../local/index.js';
+import type { LocalProgress, UpResult } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
-import { isAlive, readState } from '../../local/state.js';
+import { isRecordedProcessAlive, readState } from '../../local/state.js';
 
-/** Settings of the programs beside their defaults. */
-export interface Settings {
+/** Environment variables that override the components' defaults. */
+export interface StackSettings {
   bridge?: Record<string, string | undefined>;
   worker?: Record<string, string>;
 }
 
-// The API server, etcd and Temporal collect garbage more rarely: less CPU for more memory, and tests are short of CPU.
+// Make the API server, etcd and Temporal collect garbage less often. This trades memory for CPU, which the tests are
+// short of.
 process.env.GOGC ??= '300';
 
-const PROGRAMS = ['bridge', 'worker'] as const;
-/** Tests end stages from outside whose attempts are gone, or learn it within a second. */
+const COMPONENTS = ['bridge', 'worker'] as const;
+/** A short wait is enough: when tests terminate a stage, its attempts have already ended or notice within a second. */
 const SHORT_WAITS = { DROVER_LAST_ATTEMPT: '3s' };
 
-/** In a data dir: this program was started with other settings than the defaults. */
-const changedMark = (dataDir: string, program: (typeof PROGRAMS)[number]): string =>
-  join(dataDir, `${program}-is-changed`);
+/** The marker file that records that a component was started with non-default settings. */
+const overrideMarker = (dataDir: string, component: (typeof COMPONENTS)[number]): string =>
+  join(dataDir, `${component}-is-changed`);
 
-/** Starts what does not run in a data dir; what runs is left as it is. */
+/** Starts the data directory's processes that are not running, and leaves the others alone. */
 export async function bringUp(
   dataDir: string,
-  { bridge = {}, worker = {} }: Settings = {},
-  progress: Progress = () => undefined,
+  { bridge = {}, worker = {} }: StackSettings = {},
+  progress: LocalProgress = () => undefined,
 ): Promise<UpResult> {
   const result = await up({
     dataDir,
@@ -44,25 +48,26 @@ export async function bringUp(
     server: { command: process.execPath, args: ['dist/programs/drover-server.js'] },
     progress,
   });
-  for (const [program, settings] of Object.entries({ bridge, worker }) as ['bridge' | 'worker', object][]) {
-    if (!result.started.includes(program)) continue;
-    if (Object.keys(settings).length > 0) await writeFile(changedMark(dataDir, program), '');
-    else await rm(changedMark(dataDir, program), { force: true });
+  for (const [component, settings] of Object.entries({ bridge, worker }) as ['bridge' | 'worker', object][]) {
+    if (!result.started.includes(component)) continue;
+    if (Object.keys(settings).length > 0) await writeFile(overrideMarker(dataDir, component), '');
+    else await rm(overrideMarker(dataDir, component), { force: true });
   }
   return result;
 }
 
 /**
- * Makes a stack whole whatever has been done to it: what is frozen goes on, what has died is started again, and what was
- * given other settings is started anew with the defaults.
+ * Restores a stack to a healthy default state: resumes frozen processes, restarts dead ones, and restarts those with
+ * overridden settings using the defaults.
  */
-export async function makeWhole(dataDir: string): Promise<void> {
+export async function resetStack(dataDir: string): Promise<void> {
   const processes = (await readState(dataPaths(dataDir).state))?.processes ?? {};
-  for (const program of PROGRAMS) {
-    if (existsSync(changedMark(dataDir, program))) await stopProcess(processes[program], 0);
+  for (const component of COMPONENTS) {
+    if (existsSync(overrideMarker(dataDir, component))) await stopProcess(processes[component], 0);
   }
   const records = Object.values(processes);
-  const alive = await Promise.all(records.map((record) => isAlive(record)));
+  const alive = await Promise.all(records.map((record) => isRecordedProcessAlive(record)));
   for (const { pid } of records.filter((_, index) => alive[index])) process.kill(pid, 'SIGCONT');
-  if (PROGRAMS.some((name) => processes[name] === undefined) || !alive.every(Boolean)) await bringUp(dataDir);
+  if (COMPONENTS.some((name) => processes[name] === undefined) || !alive.every(Boolean))
+    await bringUp(dataDir);
 }

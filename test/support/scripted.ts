@@ -1,13 +1,14 @@
 /**
- * A worker on the real Temporal server whose activities follow a script: for tests of order, failure, cancel and undo,
- * where it matters what the workflow does with an outcome and not how the outcome came about.
+ * A worker on the real Temporal server whose activities follow a script. Use it to test ordering, failure, cancellation
+ * and undo, where only the workflow's handling of an outcome matters.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CancelledFailure, Context } from '@temporalio/activity';
 import { Client, Connection } from '@temporalio/client';
-import { endOf, updateOf } from '../../crd-bridge/plan/status/mirror-row.js';
+import { poll } from './poll.js';
+import { unwrapFinishUpdate, unwrapMirrorUpdate } from '../../crd-bridge/plan/status/mirror-handler.js';
 import type { WorkflowHandle } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/worker';
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';
@@ -15,7 +16,7 @@ import type { ActionInput, StageInput, WorkflowInput } from '../../api/plan/snap
 import type { StageStatus } from '../../api/plan/types.js';
 import { createRuns } from '../../client/runs/runs.js';
 import { deploymentOptions } from '../../worker/build.js';
-import type { Build } from '../../worker/build.js';
+import type { WorkerBuild } from '../../worker/build.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import type { MirrorPace } from '../../workflows/core/contract.js';
 import type { RunInput, RunResult } from '../../workflows/plan/contract.js';
@@ -25,7 +26,7 @@ import type {
   ActionTask,
   CaptureOutcome,
   CleanupOutcome,
-  Decision,
+  StepDecision,
   EvaluateOutcome,
   TargetsOutcome,
   WorkerActivities,
@@ -34,33 +35,33 @@ import type { FinishUpdate, MirrorUpdate, StageUpdate } from '../../workflows/pl
 import type { BridgeActivities, NestedState } from '../../workflows/plan/contract-bridge.js';
 
 /**
- * What an action does: an outcome, or a function of the attempt. Unnamed actions succeed. `decide NAME` is what is
- * decided before a step of the workflow's own, `targets NAME` the clusters of an action per cluster, whose parts are
- * named `NAME@CLUSTER`.
+ * Maps an action's name to its outcome, or to a function of the attempt. Unlisted actions succeed. `decide NAME` is the
+ * decision before a step that the workflow runs itself. `targets NAME` lists the clusters of a per-cluster action,
+ * whose parts are named `NAME@CLUSTER`.
  */
 export type Script = Record<
   string,
   | Partial<ActionOutcome>
   | CleanupOutcome
-  | Decision
+  | StepDecision
   | TargetsOutcome
   | ((task: ActionTask) => Promise<Partial<ActionOutcome>>)
 >;
 
-/** What happened, in order. */
+/** The events of a run, in order. */
 export interface Recording {
   events: string[];
   mirrors: MirrorUpdate[];
-  /** What the bridge answers to a mirror. */
+  /** The bridge's response to a mirror update. */
   pace?: MirrorPace;
   finish?: FinishUpdate;
 }
 
 export interface ScriptedWorker {
   client: Client;
-  /** Of the runs that it carries on. */
+  /** The cluster ID of the runs that this worker executes. */
   cluster: string;
-  /** What their activities follow, by uid. */
+  /** The script and recording of each run, by UID. */
   scripts: Map<string, { script: Script; recording: Recording }>;
   /** Signals any workflow, such as a stage of a run. */
   signal(workflowId: string, name: string, argument: unknown): Promise<void>;
@@ -74,7 +75,7 @@ export interface ScriptedRun {
   result(): Promise<RunResult & { stages: StageStatus[] }>;
 }
 
-/** Bounds of scripted runs. */
+/** The time limits of scripted runs. */
 export const BOUNDS = { undoStepMs: 60_000, settleMs: 60_000, pauseReminderMs: 500, lastAttemptMs: 500 };
 
 const DEFAULTS = {
@@ -90,7 +91,7 @@ const DEFAULTS = {
 
 let installed = false;
 
-/** Lets the workers of this process speak of errors only. */
+/** Makes the workers in this process log only errors. */
 export function quietWorkers(): void {
   if (installed) return;
   Runtime.install({ logger: new DefaultLogger('ERROR') });
@@ -98,15 +99,15 @@ export function quietWorkers(): void {
 }
 
 /**
- * Starts a worker.
+ * Starts a scripted worker.
  *
- * @param options.build the build that it is; default: it has no name
- * @param options.beside another one, whose runs it carries on too
+ * @param options.build the worker's build; unversioned by default
+ * @param options.beside another scripted worker whose runs this one also executes
  */
 export async function startScriptedWorker(
   address: string,
   namespace: string,
-  { build, beside }: { build?: Build; beside?: ScriptedWorker } = {},
+  { build, beside }: { build?: WorkerBuild; beside?: ScriptedWorker } = {},
 ): Promise<ScriptedWorker> {
   quietWorkers();
   const cluster = beside?.cluster ?? randomUUID().slice(0, 8);
@@ -136,12 +137,12 @@ export async function startScriptedWorker(
 
   const activities: WorkerActivities = {
     ...(Object.fromEntries(ACTION_ACTIVITIES.map((name) => [name, act])) as unknown as ActionActivities),
-    decide: (task): Promise<Decision> => {
+    decide: (task): Promise<StepDecision> => {
       const { script, recording } = of(task.run.uid);
       recording.events.push(`decide ${task.name}`);
       const decision = script[`decide ${task.name}`];
       if (decision === undefined) throw new Error(`no decision for ${task.name}`);
-      return Promise.resolve(decision as unknown as Decision);
+      return Promise.resolve(decision as unknown as StepDecision);
     },
     targets: (task): Promise<TargetsOutcome> => {
       const { script, recording } = of(task.run.uid);
@@ -173,7 +174,7 @@ export async function startScriptedWorker(
         retryCount: 0,
       });
     },
-    // What counts as the bridge's is a matter of the real activity: see test/security/forged-runs.test.ts.
+    // Accepts everything. test/security/forged-runs.test.ts covers the real verification.
     vouch: () => Promise.resolve({ kind: 'vouched' }),
     evaluate: (task): Promise<EvaluateOutcome> =>
       Promise.resolve(
@@ -181,23 +182,23 @@ export async function startScriptedWorker(
       ),
   };
   const bridge: BridgeActivities = {
-    async nestedPlan(look) {
-      const { script, recording } = of(look.task.run.uid);
-      const label = look.task.direction === 'undo' ? `undo ${look.task.name}` : look.task.name;
-      recording.events.push(`look ${label}${look.stop === true ? ' stop' : ''}`);
+    async nestedPlan(request) {
+      const { script, recording } = of(request.task.run.uid);
+      const label = request.task.direction === 'undo' ? `undo ${request.task.name}` : request.task.name;
+      recording.events.push(`look ${label}${request.stop === true ? ' stop' : ''}`);
       const step = script[`look ${label}`];
-      if (typeof step !== 'function') throw new Error(`no look at ${label}`);
-      return (await step(look as unknown as ActionTask)) as unknown as NestedState;
+      if (typeof step !== 'function') throw new Error(`the script has no "look ${label}" step`);
+      return (await step(request as unknown as ActionTask)) as unknown as NestedState;
     },
-    mirror: (said) => {
-      const update = 'kind' in said ? updateOf(said) : said;
+    mirror: (payload) => {
+      const update = 'kind' in payload ? unwrapMirrorUpdate(payload) : payload;
       const { recording } = of(update.run.uid);
       recording.mirrors.push(update);
       return Promise.resolve(recording.pace);
     },
     unfinished: (stage) => createRuns(client).unfinished(stage),
-    finish: (said) => {
-      const end = 'kind' in said ? endOf(said) : said;
+    finish: (payload) => {
+      const end = 'kind' in payload ? unwrapFinishUpdate(payload) : payload;
       of(end.run.uid).recording.finish = end;
       return Promise.resolve();
     },
@@ -266,7 +267,8 @@ export async function startScriptedWorker(
             ...recording.mirrors,
             ...(recording.finish === undefined ? [] : [recording.finish]),
           ]) {
-            for (const stage of update.stages) stages[stage.index] = merged(stages[stage.index], stage);
+            for (const stage of update.stages)
+              stages[stage.index] = mergeStageUpdate(stages[stage.index], stage);
           }
           return { ...result, stages };
         },
@@ -282,8 +284,8 @@ export async function startScriptedWorker(
   };
 }
 
-/** Lays an update over what is known, as status does. */
-function merged(known: StageStatus | undefined, update: StageUpdate): StageStatus {
+/** Merges an update into the known stage status, as the bridge does. */
+function mergeStageUpdate(known: StageStatus | undefined, update: StageUpdate): StageStatus {
   const workflows = [...(known?.workflowExecutions ?? [])];
   for (const change of update.changes ?? []) {
     const actionStatuses = [...(workflows[change.index]?.actionStatuses ?? [])];
@@ -308,7 +310,7 @@ export const action = (name: string, extra: Partial<ActionInput> = {}): ActionIn
   ...extra,
 });
 
-/** A workflow of a scripted run; strings are actions with defaults. */
+/** A workflow of a scripted run. A string stands for an action with default settings. */
 export const workflow = (
   actions: (string | ActionInput)[],
   extra: Partial<WorkflowInput> = {},
@@ -319,7 +321,7 @@ export const workflow = (
   ...extra,
 });
 
-/** Stages of a scripted run, numbered by their place. */
+/** The stages of a scripted run, indexed by position. */
 export const stages = (...list: (Partial<StageInput> & { name: string })[]): StageInput[] =>
   list.map((stage, index) => ({
     index,
@@ -330,16 +332,16 @@ export const stages = (...list: (Partial<StageInput> & { name: string })[]): Sta
     ...stage,
   }));
 
-/** Waits until a run has recorded an event; says what it has recorded when it never does. */
+/** Waits until a run has recorded an event. The timeout error shows the events recorded so far. */
 export async function until(run: ScriptedRun, event: string): Promise<void> {
-  for (let i = 0; i < 400; i += 1) {
-    if (run.recording.events.includes(event)) return;
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
-  throw new Error(`never: ${event}; saw ${run.recording.events.join(', ')}`);
+  await poll(
+    () => run.recording.events,
+    (events) => events.includes(event),
+    { expected: event },
+  );
 }
 
-/** Waits in an activity until it is cancelled or the time is over, as a well-behaved handler does. */
+/** Blocks an activity until it is cancelled or `ms` elapses, heartbeating as a well-behaved handler does. */
 export async function untilCancelled(ms = 30_000): Promise<Partial<ActionOutcome>> {
   const context = Context.current();
   const beat = setInterval(() => {
@@ -357,7 +359,7 @@ export async function untilCancelled(ms = 30_000): Promise<Partial<ActionOutcome
   }
 }
 
-/** Phases of all items, as `stage=Phase(workflow=Phase(action=Phase,…),…)`. */
+/** Formats the phases of all items as `stage=Phase(Phase:action=Phase,… | …)`, with one group per workflow. */
 export const phasesOf = (list: readonly StageStatus[]): string[] =>
   list.map(
     (stage) =>

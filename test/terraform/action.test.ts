@@ -1,4 +1,7 @@
-/** Actions of type Terraform, on the real stack and engine: a plan makes a run, waits for it, and takes down what it made. */
+/**
+ * Terraform actions on the real stack and engine: a plan creates a run, waits for it, and destroys its resources on
+ * revert.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -48,7 +51,7 @@ output "key" {
   sensitive = true
 }
 `;
-/** One that takes a while to come up. */
+/** A configuration that takes `seconds` to apply. */
 const slowSite = (seconds: number): string =>
   `resource "terraform_data" "site" {\n  provisioner "local-exec" { command = "sleep ${seconds}" }\n}\n`;
 
@@ -64,13 +67,17 @@ async function workspace(spec: Partial<WorkspaceSpec> = {}, text = SITE): Promis
   return name;
 }
 
-const builds = (of: string, block: Partial<TerraformAction> = {}, more: Partial<Action> = {}): Action => ({
+const terraformAction = (
+  of: string,
+  block: Partial<TerraformAction> = {},
+  more: Partial<Action> = {},
+): Action => ({
   name: 'site',
   type: 'Terraform',
   terraform: { workspaceRef: { name: of }, ...block },
   ...more,
 });
-/** A plan of these actions, executed. */
+/** Creates a plan with these actions and executes it. */
 async function execute(actions: Action[], spec: object = {}, more: object = {}): Promise<DRPlanExecution> {
   const name = unique('plan');
   await stack.simplePlan(name, actions, more);
@@ -80,21 +87,21 @@ async function execute(actions: Action[], spec: object = {}, more: object = {}):
 const site = (execution: DRPlanExecution) => actionAt(execution, 0, 0, 0);
 const run = async (name: string): Promise<TerraformRun | undefined> =>
   iac.get<TerraformRun>('TerraformRun', name);
-/** The run of the action, once it shows it. */
-async function runOf(execution: DRPlanExecution): Promise<TerraformRun> {
+/** Waits until the action's outputs name its run, and returns that run. */
+async function waitForRun(execution: DRPlanExecution): Promise<TerraformRun> {
   const seen = await stack.until(execution, (now) => site(now)?.outputs?.run !== undefined);
   const found = await run(site(seen)?.outputs?.run?.name ?? '');
-  if (found === undefined) throw new Error('the action shows a run that is not there');
+  if (found === undefined) throw new Error("the run in the action's outputs does not exist");
   return found;
 }
-const reaches = (name: string, phase: string): Promise<TerraformRun | undefined> =>
+const waitForPhase = (name: string, phase: string): Promise<TerraformRun | undefined> =>
   poll(
     () => run(name),
     (now) => now?.status?.phase === phase,
   );
-const says = (execution: DRPlanExecution, text: string): Promise<DRPlanExecution> =>
+const waitForMessage = (execution: DRPlanExecution, text: string): Promise<DRPlanExecution> =>
   stack.until(execution, (now) => site(now)?.message?.includes(text) === true);
-const resourcesOf = async (of: string): Promise<number | undefined> =>
+const getResourceCount = async (of: string): Promise<number | undefined> =>
   (await iac.get<Workspace>('Workspace', of))?.status?.stateVersion?.resourceCount;
 const cancel = (execution: DRPlanExecution) =>
   stack.kube.patch(
@@ -108,18 +115,18 @@ const cancel = (execution: DRPlanExecution) =>
     { kind: 'merge' },
   );
 const answer = async (name: string, verb: 'approve' | 'reject'): Promise<void> => {
-  const { planDigest = '' } = (await reaches(name, 'apply_pending'))?.status ?? {};
+  const { planDigest = '' } = (await waitForPhase(name, 'apply_pending'))?.status ?? {};
   await iac.annotate('TerraformRun', name, { [`${TERRAFORM_GROUP}/${verb}`]: planDigest.slice(0, 12) });
 };
 
-describe('a site', () => {
-  it('is built, told to later actions by what is not secret, and taken down in the revert [T14.1] [T14.3]', async () => {
+describe('a site built by a Terraform action', () => {
+  it('is built, passes its non-sensitive outputs to later actions, and is destroyed on revert [T14.1] [T14.3]', async () => {
     const of = await workspace();
     const path = unique('switch');
     const ended = await stack.ended(
       await execute(
         [
-          builds('{{ .params.which }}', {
+          terraformAction('{{ .params.which }}', {
             variables: [{ key: 'site', value: '{{ .params.site }}' }],
             undo: 'Destroy',
           }),
@@ -142,8 +149,8 @@ describe('a site', () => {
     );
     expect(ended.status?.phase).toBe('Succeeded');
     expect(recorder.of(`/${path}/db.north.example/3/1/unknown`)).toHaveLength(1);
-    const made = await runOf(ended);
-    expect(made).toMatchObject({
+    const created = await waitForRun(ended);
+    expect(created).toMatchObject({
       metadata: {
         ownerReferences: [{ name: ended.metadata.name, uid: ended.metadata.uid, controller: true }],
         annotations: { [`${TERRAFORM_GROUP}/requested-by`]: 'drover:admin' },
@@ -151,8 +158,8 @@ describe('a site', () => {
       spec: { type: 'plan_and_apply', workspaceRef: { name: of } },
     });
     expect(site(ended)?.outputs).toMatchObject({
-      run: { uid: made.metadata.uid, workspace: of, phase: 'applied' },
-      planDigest: made.status?.planDigest,
+      run: { uid: created.metadata.uid, workspace: of, phase: 'applied' },
+      planDigest: created.status?.planDigest,
       counts: { add: 1, change: 0, destroy: 0 },
       tf: { endpoint: 'db.north.example', size: '3' },
     });
@@ -160,29 +167,29 @@ describe('a site', () => {
 
     const revert = await stack.ended(await stack.revert(ended));
     expect(condition(revert, 'FullyReverted')?.status).toBe('True');
-    const down = await runOf(revert);
-    expect(down).toMatchObject({
+    const destroyRun = await waitForRun(revert);
+    expect(destroyRun).toMatchObject({
       spec: { isDestroy: true, variables: [{ key: 'site', value: 'north' }] },
       status: { phase: 'applied', changesDestroy: 1 },
     });
     expect(recorder.effects(`/${path}-back`)).toBe(1);
     await poll(
-      () => resourcesOf(of),
+      () => getResourceCount(of),
       (count) => count === 0,
     );
   });
 
-  it('that nobody has undone stays, and the revert says so [T14.3]', async () => {
+  it('is kept if the action has no undo, and the revert reports that [T14.3]', async () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'south' }];
-    const ended = await stack.ended(await execute([builds(of, { variables })]));
+    const ended = await stack.ended(await execute([terraformAction(of, { variables })]));
     const revert = await stack.ended(await stack.revert(ended));
     expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'UndoNone' });
     expect(condition(revert, 'FullyReverted')?.status).toBe('False');
-    expect(await resourcesOf(of)).toBe(1);
-    // The same once more changes nothing, so that there is nothing to undo.
+    expect(await getResourceCount(of)).toBe(1);
+    // Applying the same configuration again changes nothing, so there is nothing to undo.
     const again = await stack.ended(
-      await execute([builds(of, { variables, undo: 'Destroy' })], { rerun: 'Allowed' }),
+      await execute([terraformAction(of, { variables, undo: 'Destroy' })], { rerun: 'Allowed' }),
     );
     expect(site(again)).toMatchObject({
       phase: 'Succeeded',
@@ -190,10 +197,10 @@ describe('a site', () => {
     });
     const none = await stack.ended(await stack.revert(again));
     expect(site(none)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
-    expect(await resourcesOf(of)).toBe(1);
+    expect(await getResourceCount(of)).toBe(1);
   });
 
-  it('of the example is built, switched to, and taken down [T14.1] [T14.3]', async () => {
+  it('is built, switched to and destroyed by the example plan [T14.1] [T14.3]', async () => {
     const { namespace } = stack;
     for (const file of ['00-setup', '40-recovery-site']) {
       const text = await readFile(`examples/terraform/${file}.yaml`, 'utf8');
@@ -214,7 +221,7 @@ describe('a site', () => {
     expect(condition(revert, 'FullyReverted')?.status).toBe('True');
     expect(await stack.kube.get(address)).toBeUndefined();
     await poll(
-      () => resourcesOf('recovery-site'),
+      () => getResourceCount('recovery-site'),
       (count) => count === 0,
     );
   });
@@ -223,19 +230,19 @@ describe('a site', () => {
     const of = await workspace();
     const variables = [{ key: 'site', value: 'west' }];
     const ended = await stack.ended(
-      await execute([builds(of, { variables, undo: 'Destroy' })], { runMode: 'Drill' }),
+      await execute([terraformAction(of, { variables, undo: 'Destroy' })], { runMode: 'Drill' }),
     );
     expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { counts: { add: 1 } } });
-    expect((await runOf(ended)).spec.type).toBe('plan_only');
+    expect((await waitForRun(ended)).spec.type).toBe('plan_only');
     const revert = await stack.ended(await stack.revert(ended));
     expect(site(revert)).toMatchObject({ phase: 'Skipped', reason: 'NothingToUndo' });
-    expect(await resourcesOf(of)).toBeUndefined();
+    expect(await getResourceCount(of)).toBeUndefined();
   });
 });
 
 describe('a preflight', () => {
-  const found = async (of: string) => {
-    const actions = [builds(of)];
+  const runPreflight = async (of: string) => {
+    const actions = [terraformAction(of)];
     const plan = { metadata: { name: 'p', namespace: stack.namespace }, spec: { stages: [STAGE] } };
     const { snapshot } = takeSnapshot({
       plan,
@@ -256,42 +263,42 @@ describe('a preflight', () => {
   const STAGE = { name: 's', workflows: [{ workflowRef: { name: 'w' } }] };
   const EXECUTE = { planRef: 'p', operationType: 'Execute' as const };
 
-  it('says whether the workspace is there, and whether somebody will have to approve [T14.1]', async () => {
+  it('reports whether the workspace exists and whether the run will need approval [T14.1]', async () => {
     const of = await workspace({ autoApply: false });
     await poll(
       () => iac.get<Workspace>('Workspace', of),
       (now) =>
         now?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true,
     );
-    expect(await found(of)).toMatchObject([
+    expect(await runPreflight(of)).toMatchObject([
       { level: 'ok', message: expect.stringContaining('approval') as string },
     ]);
-    expect(await found('nowhere')).toMatchObject([{ level: 'problem', reason: 'WorkspaceNotFound' }]);
+    expect(await runPreflight('nowhere')).toMatchObject([{ level: 'problem', reason: 'WorkspaceNotFound' }]);
     const closed = await workspace({ planOnly: true, autoApply: false });
-    expect(await found(closed)).toMatchObject([{ level: 'problem', reason: 'PlanOnly' }]);
+    expect(await runPreflight(closed)).toMatchObject([{ level: 'problem', reason: 'PlanOnly' }]);
   });
 });
 
-describe('a run of an action', () => {
-  it('waits for the approval of its plan, says whose, and goes on at once [T14.2]', async () => {
+describe('a run created by an action', () => {
+  it('waits for approval of its plan, names the approvers, and continues promptly once approved [T14.2]', async () => {
     const of = await workspace({
       autoApply: false,
       approval: { approvers: { users: ['drover:admin'], groups: ['infra'] }, quorum: 1 },
     });
-    const started = await execute([builds(of, { variables: [{ key: 'site', value: 'a' }] })]);
-    const made = await runOf(started);
-    const waiting = await says(started, `drover tf approve ${made.metadata.name}`);
-    expect(site(waiting)?.message).toContain('an approval of drover:admin, group infra');
-    await answer(made.metadata.name, 'approve');
-    const applied = await reaches(made.metadata.name, 'applied');
+    const started = await execute([terraformAction(of, { variables: [{ key: 'site', value: 'a' }] })]);
+    const created = await waitForRun(started);
+    const waiting = await waitForMessage(started, `drover tf approve ${created.metadata.name}`);
+    expect(site(waiting)?.message).toContain('approval from drover:admin, group infra');
+    await answer(created.metadata.name, 'approve');
+    const applied = await waitForPhase(created.metadata.name, 'applied');
     const ended = await stack.ended(started);
     expect(ended.status?.phase).toBe('Succeeded');
     const lateMs =
       Date.parse(ended.status?.completionTime ?? '') - Date.parse(applied?.status?.completionTime ?? '');
     expect(lateMs).toBeLessThan(10_000);
 
-    const rejected = await execute([builds(of, { variables: [{ key: 'site', value: 'b' }] })]);
-    await answer((await runOf(rejected)).metadata.name, 'reject');
+    const rejected = await execute([terraformAction(of, { variables: [{ key: 'site', value: 'b' }] })]);
+    await answer((await waitForRun(rejected)).metadata.name, 'reject');
     expect(site(await stack.ended(rejected))).toMatchObject({
       phase: 'Failed',
       reason: 'Rejected',
@@ -300,10 +307,10 @@ describe('a run of an action', () => {
     });
   });
 
-  it('needs the verbs of a run of whoever asked for the whole [T14.2]', async () => {
+  it('requires the user who requested the execution to have the permissions for the run [T14.2]', async () => {
     const of = await workspace();
     const name = unique('plan');
-    await stack.simplePlan(name, [builds(of, { variables: [{ key: 'site', value: 'x' }] })], {
+    await stack.simplePlan(name, [terraformAction(of, { variables: [{ key: 'site', value: 'x' }] })], {
       plan: { serviceAccountName: 'default' },
     });
     const { kube, namespace } = stack;
@@ -334,17 +341,17 @@ describe('a run of an action', () => {
     });
     const done = await stack.ended(drilled);
     expect(done.status?.phase).toBe('Succeeded');
-    expect((await runOf(done)).status?.requester).toBe(user);
+    expect((await waitForRun(done)).status?.requester).toBe(user);
   });
 
-  it('of a workspace that is not there, or of a bad variable, fails before it begins [T14.1]', async () => {
-    const none = await stack.ended(await execute([builds('nowhere')]));
+  it('fails before it starts if the workspace does not exist or a variable is invalid [T14.1]', async () => {
+    const none = await stack.ended(await execute([terraformAction('nowhere')]));
     expect(site(none)).toMatchObject({ reason: 'WorkspaceNotFound', effect: 'None' });
     const of = await workspace();
     const variables = [{ key: '{{ .params.key }}', value: 'x', variableType: 'environment' as const }];
     const filled = await stack.ended(
       await execute(
-        [builds(of, { variables })],
+        [terraformAction(of, { variables })],
         { params: [{ name: 'key', value: 'TF_LOG' }] },
         { workflow: { parameters: [{ name: 'key', default: 'site' }] } },
       ),
@@ -353,39 +360,39 @@ describe('a run of an action', () => {
     expect(site(filled)?.message).toContain('spec.variables[0].key: is "TF_LOG"');
   });
 
-  it('is cancelled with the whole while it waits, and its end is waited for while it applies [T14.3]', async () => {
+  it('is cancelled with the execution while waiting, but is allowed to finish while applying [T14.3]', async () => {
     const waits = await workspace({ autoApply: false }, slowSite(0));
-    const waiting = await execute([builds(waits)]);
-    const { name } = (await runOf(waiting)).metadata;
-    await reaches(name, 'apply_pending');
+    const waiting = await execute([terraformAction(waits)]);
+    const { name } = (await waitForRun(waiting)).metadata;
+    await waitForPhase(name, 'apply_pending');
     await cancel(waiting);
     expect(site(await stack.ended(waiting))).toMatchObject({ reason: 'Cancelled', effect: 'None' });
-    expect(await reaches(name, 'cancelled')).toMatchObject({ status: { reason: 'Cancelled' } });
+    expect(await waitForPhase(name, 'cancelled')).toMatchObject({ status: { reason: 'Cancelled' } });
 
     const applies = await workspace({}, slowSite(6));
-    const applying = await execute([builds(applies)]);
+    const applying = await execute([terraformAction(applies)]);
     const busy = await poll(
-      async () => run((await runOf(applying)).metadata.name),
+      async () => run((await waitForRun(applying)).metadata.name),
       (now) => now?.status?.stage === 'applying',
     );
     await cancel(applying);
-    await says(applying, 'a cancel does not stop an apply');
+    await waitForMessage(applying, 'cancelling does not interrupt an apply');
     expect((await run(busy?.metadata.name ?? ''))?.status?.phase).toBe('running');
     const ended = await stack.ended(applying);
-    // What was applied is not taken back: it is there, and a revert can undo it.
+    // Cancelling does not roll back the apply. The resources exist, and a revert can undo them.
     expect(site(ended)).toMatchObject({ phase: 'Succeeded', outputs: { run: { phase: 'applied' } } });
-    expect(await resourcesOf(applies)).toBe(1);
+    expect(await getResourceCount(applies)).toBe(1);
   });
 
-  it('whose apply has an unknown end fails, and is undone once that is reconciled [T14.3] [T8.8]', async () => {
+  it('fails if the outcome of the apply is unknown, and its undo waits for the reconcile run [T14.3] [T8.8]', async () => {
     const of = await workspace({}, slowSite(90));
-    const started = await execute([builds(of, { undo: 'Destroy' })]);
-    const made = await runOf(started);
+    const started = await execute([terraformAction(of, { undo: 'Destroy' })]);
+    const created = await waitForRun(started);
     await poll(
-      () => run(made.metadata.name),
+      () => run(created.metadata.name),
       (now) => now?.status?.resources?.[0]?.applyStatus === 'applying',
     );
-    const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${made.metadata.uid ?? ''}-apply`);
+    const folder = join(servers.dataDir, 'data', 'iac', 'ops', `${created.metadata.uid ?? ''}-apply`);
     const pids = await Promise.all(
       ['runner.lock', 'engine.json'].map(
         async (file) => (JSON.parse(await readFile(join(folder, file), 'utf8')) as { pid: number }).pid,
@@ -395,22 +402,22 @@ describe('a run of an action', () => {
     onTestFinished(() => {
       for (const pid of pids) process.kill(pid, 'SIGKILL');
     });
-    await iac.annotate('TerraformRun', made.metadata.name, {
+    await iac.annotate('TerraformRun', created.metadata.name, {
       [`${TERRAFORM_GROUP}/release`]: 'the host burns',
     });
     const ended = await stack.ended(started);
     expect(site(ended)).toMatchObject({ phase: 'Failed', reason: 'ApplyUnknown', effect: 'Unknown' });
 
-    const reconcile = `${made.metadata.name}-reconcile`;
-    await reaches(reconcile, 'apply_pending');
+    const reconcile = `${created.metadata.name}-reconcile`;
+    await waitForPhase(reconcile, 'apply_pending');
     const revert = await stack.revert(ended);
-    const down = await runOf(revert);
+    const destroyRun = await waitForRun(revert);
     const held = await poll(
-      () => run(down.metadata.name),
+      () => run(destroyRun.metadata.name),
       (now) => now?.status?.conditions?.some(({ reason }) => reason === 'NeedsReconcile') === true,
     );
     expect(held?.status?.phase).toBe('pending');
-    await says(revert, 'a run that reconciles has to end first');
+    await waitForMessage(revert, 'a reconcile run must finish first');
     await cancel(revert);
     expect(site(await stack.ended(revert))).toMatchObject({ phase: 'Failed', reason: 'Cancelled' });
     await answer(reconcile, 'reject');

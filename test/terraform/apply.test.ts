@@ -1,58 +1,58 @@
-/** An apply by the real engine: what each way to end it leaves, and that nothing of it is lost. */
+/** Applies with the real engine: the result of each way an apply can end, and that no state is lost. */
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { firstAndSlow, noting } from './support/configurations.js';
+import { pollFor } from '../support/poll.js';
+import { fastAndSlowResources, recordingResource } from './support/configurations.js';
 import {
-  createRig,
+  createRunnerTestEnv,
   exists,
-  gone,
-  kill,
-  until,
-  verdictOf,
-  type Piece,
+  waitForProcessExit,
+  signalIfAlive,
+  getOperationVerdict,
+  type TestOperation,
   type PlanCache,
-  type Rig,
-} from './support/rig.js';
+  type RunnerTestEnv,
+} from './support/runner-env.js';
 import { takeSlot } from './support/runs.js';
 
-let rig: Rig;
+let env: RunnerTestEnv;
 const plans: PlanCache = new Map();
 beforeEach(async () => {
-  rig = await createRig(plans);
+  env = await createRunnerTestEnv(plans);
 });
-afterEach(() => rig.close());
+afterEach(() => env.close());
 
-/** Waits until the slow resource is being made, and the first one is in a stored state. */
-async function inTheMiddle(apply: Piece): Promise<void> {
-  await until('the slow resource', async () => (await rig.happened('created')).includes('slow'));
-  await until('a state with the first one', () => {
+/** Waits until the slow resource is being created and the first one is in a stored state. */
+async function waitUntilMidApply(apply: TestOperation): Promise<void> {
+  await pollFor('the slow resource', async () => (await env.readLines('created')).includes('slow'));
+  await pollFor('a state with the first one', () => {
     const last = apply.seen().states.at(-1);
     return last?.bytes.includes('"name": "first"');
   });
 }
 
-async function applying(seconds = 30): Promise<Piece> {
-  const apply = await rig.planned({ files: firstAndSlow(seconds) });
+async function startSlowApply(seconds = 30): Promise<TestOperation> {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(seconds) });
   await apply.start();
-  await inTheMiddle(apply);
+  await waitUntilMidApply(apply);
   return apply;
 }
 
-/** Resources of the final state, with their status. */
-const inState = async (): Promise<string[]> =>
-  (await rig.stateResources()).flatMap(({ name, instances }) =>
+/** Lists the resources of the final state with their status. */
+const listStateResources = async (): Promise<string[]> =>
+  (await env.stateResources()).flatMap(({ name, instances }) =>
     instances.map(({ status }) => `${name} ${status ?? 'whole'}`),
   );
 
-it('an apply ends applied, its state final, its resources told as they moved [T8.7] [T8.3] [T4.4]', async () => {
-  const apply = await rig.planned({ files: firstAndSlow(0) });
+it("a successful apply stores a final state and reports each resource's progress [T8.7] [T8.3] [T4.4]", async () => {
+  const apply = await env.prepareApply({ files: fastAndSlowResources(0) });
   await apply.start();
   const result = await apply.result();
-  expect(verdictOf(result)).toEqual({ phase: 'applied' });
-  expect(await inState()).toEqual(['first whole', 'slow whole']);
-  expect(result.state).toMatchObject({ kind: 'whole', digest: (await rig.state())!.digest });
+  expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
+  expect(await listStateResources()).toEqual(['first whole', 'slow whole']);
+  expect(result.state).toMatchObject({ kind: 'whole', digest: (await env.state())!.digest });
   expect(result.moves.map(({ address, action, status }) => `${action} ${address} ${status}`)).toEqual([
     'create terraform_data.first completed',
     'create terraform_data.slow completed',
@@ -62,59 +62,63 @@ it('an apply ends applied, its state final, its resources told as they moved [T8
   expect(syncs.flatMap(({ moves }) => moves).length).toBeGreaterThanOrEqual(2);
   expect((await apply.record()).state).toBe('ended');
   expect(await exists(apply.paths.result)).toBe(true);
-  // Nothing was told twice: the log is what the engine wrote, once.
+  // No output was sent twice: the stored log equals the engine's output.
   expect(await apply.log()).toBe(await readFile(apply.paths.out, 'utf8'));
 });
 
-it('the second apply of one state, and an empty plan, change nothing [T8.7]', async () => {
-  const files = firstAndSlow(0);
-  const first = await rig.planned({ files });
+it('applying the same configuration again produces an empty plan and changes nothing [T8.7]', async () => {
+  const files = fastAndSlowResources(0);
+  const first = await env.prepareApply({ files });
   await first.start();
   await first.result();
-  const again = await rig.planned({ files });
+  const again = await env.prepareApply({ files });
   await again.start();
   const result = await again.result();
-  expect(verdictOf(result)).toEqual({ phase: 'applied' });
+  expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
   expect(result.serialGrew).toBe(false);
-  expect(await rig.happened('created')).toEqual(['first', 'slow']);
+  expect(await env.readLines('created')).toEqual(['first', 'slow']);
 });
 
-it('each whole content is stored while the engine works [T8.4]', async () => {
-  const apply = await applying(1);
+it('stores each complete state snapshot while the engine is running [T8.4]', async () => {
+  const apply = await startSlowApply(1);
   const serials = apply.seen().states.map(({ serial }) => serial);
   expect(serials).toEqual([...serials].sort((a, b) => a - b));
-  expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
+  expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
 });
 
 describe('the interrupt matrix [T7.7] [T8.7]', () => {
-  it('an interrupt by request is one SIGINT: state saved, slow one tainted, cancelled', async () => {
-    const apply = await applying();
-    await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'somebody asked' } });
+  it('a requested interrupt sends one SIGINT, saves the state, taints the slow resource and ends as cancelled', async () => {
+    const apply = await startSlowApply();
+    await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'requested by a user' } });
     const result = await apply.result();
     expect(result.end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 1 } });
-    expect(verdictOf(result)).toMatchObject({
+    expect(getOperationVerdict(result)).toMatchObject({
       phase: 'cancelled',
-      message: 'somebody asked',
+      message: 'requested by a user',
       isPartial: true,
     });
-    expect(await inState()).toEqual(['first whole', 'slow tainted']);
+    expect(await listStateResources()).toEqual(['first whole', 'slow tainted']);
     expect(result.inDoubt).toEqual([]);
   });
 
-  it('a SIGTERM to the runner, as by the deletion of its pod, is the same, and failed', async () => {
-    const apply = await applying();
-    kill(await runnerOf(apply), 'SIGTERM');
+  it('a SIGTERM to the runner, as on pod deletion, has the same effect but ends as failed', async () => {
+    const apply = await startSlowApply();
+    signalIfAlive(await readRunnerPid(apply), 'SIGTERM');
     const result = await apply.result();
-    expect(verdictOf(result)).toMatchObject({ phase: 'failed', reason: 'Interrupted', isPartial: true });
-    expect(await inState()).toEqual(['first whole', 'slow tainted']);
+    expect(getOperationVerdict(result)).toMatchObject({
+      phase: 'failed',
+      reason: 'Interrupted',
+      isPartial: true,
+    });
+    expect(await listStateResources()).toEqual(['first whole', 'slow tainted']);
   });
 
-  it('further signals are swallowed: a second SIGINT would lose state', async () => {
-    const apply = await applying();
-    const runner = await runnerOf(apply);
-    // Many while the engine still works on the first.
+  it('further signals are ignored, because a second SIGINT would lose state', async () => {
+    const apply = await startSlowApply();
+    const runner = await readRunnerPid(apply);
+    // Send many signals while the engine is still handling the first.
     for (let i = 0; i < 40; i += 1) {
-      kill(runner, i % 2 === 0 ? 'SIGINT' : 'SIGTERM');
+      signalIfAlive(runner, i % 2 === 0 ? 'SIGINT' : 'SIGTERM');
       await sleep(5);
     }
     const result = await apply.result();
@@ -124,185 +128,200 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     });
     expect((await apply.log()).match(/Interrupt received/g)).toHaveLength(1);
     expect(await apply.log()).not.toContain('Two interrupts received');
-    expect(await inState()).toEqual(['first whole', 'slow tainted']);
+    expect(await listStateResources()).toEqual(['first whole', 'slow tainted']);
   });
 
-  it('applyTimeout interrupts and waits, and kills nothing', async () => {
-    const apply = await rig.planned({ files: firstAndSlow(30), times: { kill: 100 } });
-    // Long enough for the engine to get there on a busy machine.
+  it('applyTimeout interrupts the engine and waits for it without killing it', async () => {
+    const apply = await env.prepareApply({ files: fastAndSlowResources(30), times: { kill: 100 } });
+    // Long enough for the engine to reach the slow resource on a busy machine.
     apply.order.operation.timeoutMs = 10_000;
     await apply.start();
     const engine = await apply.engine();
-    // Before that it does not take signals yet.
-    await inTheMiddle(apply);
-    kill(engine, 'SIGSTOP');
-    await until('the interrupt', () => exists(apply.paths.interrupted));
+    // The engine does not handle signals before this point.
+    await waitUntilMidApply(apply);
+    signalIfAlive(engine, 'SIGSTOP');
+    await pollFor('the interrupt', () => exists(apply.paths.interrupted));
     await sleep(500);
-    kill(engine, 'SIGCONT');
+    signalIfAlive(engine, 'SIGCONT');
     const result = await apply.result();
     expect(result).toMatchObject({
       interrupted: { by: 'timeout' },
       end: { kind: 'engine', end: { kind: 'exited', code: 1 } },
     });
-    expect(verdictOf(result)).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
+    expect(getOperationVerdict(result)).toMatchObject({ phase: 'failed', reason: 'ApplyTimeout' });
   });
 
-  it('a kill comes after an interrupt only, and leaves it unknown what the slow one is [T8.9]', async () => {
-    const apply = await rig.planned({ files: firstAndSlow(30), times: { kill: 800 } });
+  it('a kill is sent only after an interrupt, and leaves the slow resource in doubt [T8.9]', async () => {
+    const apply = await env.prepareApply({ files: fastAndSlowResources(30), times: { kill: 800 } });
     await apply.start();
-    await inTheMiddle(apply);
-    kill(await apply.engine(), 'SIGSTOP');
+    await waitUntilMidApply(apply);
+    signalIfAlive(await apply.engine(), 'SIGSTOP');
     await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'asked' } });
     await apply.control({ kind: 'kill', reason: 'asked too' });
-    await until('the interrupt', () => exists(apply.paths.interrupted));
+    await pollFor('the interrupt', () => exists(apply.paths.interrupted));
     const interrupted = Date.now();
     const result = await apply.result();
     expect(Date.now() - interrupted).toBeGreaterThanOrEqual(600);
     expect(result.end).toEqual({ kind: 'engine', end: { kind: 'signalled', signal: 'SIGKILL', byUs: true } });
-    expect(verdictOf(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
+    expect(getOperationVerdict(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
     expect(result.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
     expect(result.leftProcesses).toBeGreaterThan(0);
   });
 
-  it('kill -9 of the engine: the first is saved, the slow one is in doubt, what it had started is ended [T7.6] [T8.6] [T8.9]', async () => {
-    const apply = await applying();
-    const runner = await runnerOf(apply);
-    kill(await apply.engine(), 'SIGKILL');
+  it('kill -9 of the engine keeps the first resource, leaves the slow one in doubt, and terminates child processes [T7.6] [T8.6] [T8.9]', async () => {
+    const apply = await startSlowApply();
+    const runner = await readRunnerPid(apply);
+    signalIfAlive(await apply.engine(), 'SIGKILL');
     const result = await apply.result();
     expect(result.end).toEqual({
       kind: 'engine',
       end: { kind: 'signalled', signal: 'SIGKILL', byUs: false },
     });
-    expect(verdictOf(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
-    expect(await inState()).toEqual(['first whole']);
+    expect(getOperationVerdict(result)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
+    expect(await listStateResources()).toEqual(['first whole']);
     expect(result.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
     expect(result.leftProcesses).toBeGreaterThan(0);
-    await gone(runner);
-    expect(await rig.happened('done')).toEqual(['first']);
+    await waitForProcessExit(runner);
+    expect(await env.readLines('done')).toEqual(['first']);
   });
 
-  it('a provisioner that fails: the sibling is saved, the bad one tainted', async () => {
-    const apply = await rig.planned({
-      files: noting('first') + noting('bad', { after: 'first', then: 'exit 3' }),
+  it('a failing provisioner taints its resource, and the other resource is saved', async () => {
+    const apply = await env.prepareApply({
+      files: recordingResource('first') + recordingResource('bad', { after: 'first', then: 'exit 3' }),
     });
     await apply.start();
     const result = await apply.result();
-    expect(verdictOf(result)).toMatchObject({
+    expect(getOperationVerdict(result)).toMatchObject({
       phase: 'failed',
       reason: 'ApplyFailed',
       isPartial: true,
       message: expect.stringContaining('local-exec provisioner error'),
     });
-    expect(await inState()).toEqual(['bad tainted', 'first whole']);
+    expect(await listStateResources()).toEqual(['bad tainted', 'first whole']);
     expect(result.moves.at(-1)).toMatchObject({ address: 'terraform_data.bad', status: 'failed' });
   });
 
-  it('an orphan of a provisioner is ended before the result [T7.6]', async () => {
-    const apply = await rig.planned({
-      files: noting('first', {
+  it("a provisioner's orphaned process is terminated before the result is reported [T7.6]", async () => {
+    const apply = await env.prepareApply({
+      files: recordingResource('first', {
         then: `(trap '' TERM; sleep 60; echo orphan >> $SCRATCH/done) >/dev/null 2>&1 &`,
       }),
       times: { endSession: 300 },
     });
     await apply.start();
     const result = await apply.result();
-    expect(verdictOf(result)).toEqual({ phase: 'applied' });
+    expect(getOperationVerdict(result)).toEqual({ phase: 'applied' });
     expect(result.leftProcesses).toBeGreaterThan(0);
   });
 });
 
-describe('before the fence nothing is done [T8.1]', () => {
-  const files = noting('first');
+describe('an apply has no effect before it passes the fence [T8.1]', () => {
+  const files = recordingResource('first');
 
-  it('a state that has changed since the plan is refused', async () => {
-    const stale = await rig.planned({ files });
-    const other = await rig.planned({ files });
+  it('rejects a state that has changed since the plan', async () => {
+    const stale = await env.prepareApply({ files });
+    const other = await env.prepareApply({ files });
     await other.start();
     await other.result();
     await stale.start();
     const result = await stale.result();
-    expect(verdictOf(result)).toMatchObject({
+    expect(getOperationVerdict(result)).toMatchObject({
       phase: 'failed',
       reason: 'StaleState',
       hasNoEffect: true,
-      message: expect.stringMatching(/made from no state; now there is lineage .*, serial \d/),
+      message: expect.stringMatching(
+        /created from no state, but the workspace now has lineage .*, serial \d/,
+      ),
     });
-    expect(await rig.happened('created')).toEqual(['first']);
+    expect(await env.readLines('created')).toEqual(['first']);
   });
 
-  it('another program than the one that made the plan is refused [T6.3]', async () => {
-    const apply = await rig.planned({ files });
+  it('rejects an engine binary other than the one that created the plan [T6.3]', async () => {
+    const apply = await env.prepareApply({ files });
     apply.order.operation.engine.digest = '0'.repeat(64);
     await apply.start();
-    expect(verdictOf(await apply.result())).toMatchObject({ reason: 'EngineNotFound', hasNoEffect: true });
-    expect(await rig.happened('created')).toEqual([]);
+    expect(getOperationVerdict(await apply.result())).toMatchObject({
+      reason: 'EngineNotFound',
+      hasNoEffect: true,
+    });
+    expect(await env.readLines('created')).toEqual([]);
   });
 
-  it.each(['NoPermit', 'NotHolder', 'OtherTurn'] as const)('%s: nothing is begun [T8.2]', async (reason) => {
-    const apply = await rig.planned({ files, ...(reason === 'NoPermit' && { permitted: 'f'.repeat(64) }) });
+  it.each(['NoPermit', 'NotHolder', 'OtherTurn'] as const)('does not start on %s [T8.2]', async (reason) => {
+    const apply = await env.prepareApply({
+      files,
+      ...(reason === 'NoPermit' && { permitted: 'f'.repeat(64) }),
+    });
     if (reason !== 'NoPermit') {
-      const { turn } = await rig.server.store.slots.slot(rig.workspace);
-      await rig.server.store.slots.release(rig.workspace, {
+      const { turn } = await env.server.store.slots.slot(env.workspace);
+      await env.server.store.slots.release(env.workspace, {
         run: apply.run,
         turn,
-        judge: () => ({ kind: 'free' }),
+        decide: () => ({ kind: 'free' }),
       });
     }
-    if (reason === 'OtherTurn') await takeSlot(rig.server, apply.run);
+    if (reason === 'OtherTurn') await takeSlot(env.server, apply.run);
     await apply.start();
-    expect(verdictOf(await apply.result())).toMatchObject({ phase: 'failed', reason, hasNoEffect: true });
-    expect(await rig.happened('created')).toEqual([]);
+    expect(getOperationVerdict(await apply.result())).toMatchObject({
+      phase: 'failed',
+      reason,
+      hasNoEffect: true,
+    });
+    expect(await env.readLines('created')).toEqual([]);
     expect(await exists(apply.paths.spawning)).toBe(false);
   });
 
-  it('a server that does not answer in time is one that did not say yes [T8.2]', async () => {
-    const apply = await rig.planned({ files, times: { begin: 600 } });
-    rig.proxy.meddle = ({ what }) => Promise.resolve(what === 'POST begin' ? 503 : undefined);
+  it('treats a server that does not respond in time as a denial [T8.2]', async () => {
+    const apply = await env.prepareApply({ files, times: { begin: 600 } });
+    env.proxy.beforeRequest = ({ what }) => Promise.resolve(what === 'POST begin' ? 503 : undefined);
     await apply.start();
-    expect(verdictOf(await apply.result())).toMatchObject({ reason: 'NotStarted', hasNoEffect: true });
-    expect(rig.proxy.asked.filter((what) => what === 'POST begin').length).toBeGreaterThan(1);
-    expect(await rig.happened('created')).toEqual([]);
+    expect(getOperationVerdict(await apply.result())).toMatchObject({
+      reason: 'NotStarted',
+      hasNoEffect: true,
+    });
+    expect(env.proxy.requests.filter((what) => what === 'POST begin').length).toBeGreaterThan(1);
+    expect(await env.readLines('created')).toEqual([]);
   });
 
-  it('an answer that is lost is asked for again with the same nonce [T8.2]', async () => {
-    const apply = await rig.planned({ files });
+  it('retries with the same nonce when a response is lost [T8.2]', async () => {
+    const apply = await env.prepareApply({ files });
     let lost = 0;
-    rig.proxy.meddleAfter = ({ what }) =>
+    env.proxy.afterRequest = ({ what }) =>
       Promise.resolve(what === 'POST begin' && lost++ < 2 ? 'cut' : undefined);
     await apply.start();
-    expect(verdictOf(await apply.result())).toEqual({ phase: 'applied' });
-    expect(await rig.happened('created')).toEqual(['first']);
+    expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
+    expect(await env.readLines('created')).toEqual(['first']);
   });
 
-  it('the folder of the plan is used again where it is here, and made anew where it is not', async () => {
-    const plan = await rig.plan({ files });
+  it("reuses the plan's directory if it exists on this host, and recreates it otherwise", async () => {
+    const plan = await env.plan({ files });
     await plan.start();
     await plan.result();
-    const here = await rig.apply(plan);
-    await here.start();
-    expect(verdictOf(await here.result())).toEqual({ phase: 'applied' });
-    expect(here.seen().syncs.map(({ step }) => step)).not.toContain('init');
-    expect(await here.log()).not.toContain('init_output');
-    const away = await rig.planned({ files: noting('second') });
-    await rm(join(rig.scratch, 'ops'), { recursive: true });
-    await away.start();
-    expect(verdictOf(await away.result())).toEqual({ phase: 'applied' });
-    expect(await away.log()).toContain('init_output');
+    const reused = await env.apply(plan);
+    await reused.start();
+    expect(getOperationVerdict(await reused.result())).toEqual({ phase: 'applied' });
+    expect(reused.seen().syncs.map(({ step }) => step)).not.toContain('init');
+    expect(await reused.log()).not.toContain('init_output');
+    const recreated = await env.prepareApply({ files: recordingResource('second') });
+    await rm(join(env.scratch, 'ops'), { recursive: true });
+    await recreated.start();
+    expect(getOperationVerdict(await recreated.result())).toEqual({ phase: 'applied' });
+    expect(await recreated.log()).toContain('init_output');
   });
 });
 
-it('numbers that JavaScript cannot hold stay what they are in the state [T8.5]', async () => {
-  const apply = await rig.planned({
+it('preserves numbers in the state that JavaScript cannot represent [T8.5]', async () => {
+  const apply = await env.prepareApply({
     files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n',
   });
   await apply.start();
   await apply.result();
-  expect((await rig.state())!.bytes.toString('utf8')).toContain('9007199254740993');
-  const again = await rig.plan({ files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n' });
+  expect((await env.state())!.bytes.toString('utf8')).toContain('9007199254740993');
+  const again = await env.plan({ files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n' });
   await again.start();
-  expect(verdictOf(await again.result())).toEqual({ phase: 'planned', hasChanges: false });
+  expect(getOperationVerdict(await again.result())).toEqual({ phase: 'planned', hasChanges: false });
 });
 
-async function runnerOf({ paths }: Piece): Promise<number> {
+async function readRunnerPid({ paths }: TestOperation): Promise<number> {
   return (JSON.parse(await readFile(paths.lock, 'utf8')) as { pid: number }).pid;
 }

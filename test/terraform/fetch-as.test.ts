@@ -1,4 +1,7 @@
-/** What a run reads of its cluster it reads as the account of its workspace, and tells nobody (T1.5, T5.1, T5.5). */
+/**
+ * A run reads from its cluster as its workspace's service account, and never reveals the secrets that it reads (T1.5,
+ * T5.1, T5.5).
+ */
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,35 +9,35 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { createIdentityCheck } from '../../activities/core/identity.js';
-import { fetchRun } from '../../activities/terraform/fetch/fetch.js';
+import { fetchRunInputs } from '../../activities/terraform/fetch/fetch.js';
 import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { createAccount } from '../support/accounts.js';
-import { openBench, type Bench } from '../support/life.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
 import { servers } from '../support/servers.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
-import { good, startOwnServer, type OwnServer } from './support/own-server.js';
+import { expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 
 const CANARY = 'canary-of-the-password';
 const FILES = { files: { 'main.tf': 'output "x" { value = 1 }\n' } };
 const READER = 'reader';
 
 let folder: string;
-let server: OwnServer;
+let server: TestStateServer;
 let iac: IacServer;
 let git: GitServer;
-let bench: Bench;
+let env: ActionTestEnvironment;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-fetch-as-'));
-  server = await startOwnServer({ folder: join(folder, 'server') });
-  const text = await mintToken(server.ring, { purpose: 'worker', id: '' });
+  server = await startTestStateServer({ folder: join(folder, 'server') });
+  const text = await mintServerToken(server.keyring, { purpose: 'worker', id: '' });
   iac = await openIacServer({ url: server.url }, { kind: 'text', text });
   git = await startGitServer(join(folder, 'git'));
-  bench = await openBench(servers.kubeconfig);
-  const { kube, namespace } = bench;
+  env = await openActionTestEnvironment(servers.kubeconfig);
+  const { kube, namespace } = env;
   const readable = { apiGroups: [''], resources: ['secrets', 'configmaps'], verbs: ['get'] };
   await createAccount(kube, { namespace, name: READER }, [readable]);
   await createAccount(kube, { namespace, name: 'nobody' }, []);
@@ -60,17 +63,17 @@ afterAll(async () => {
   iac.close();
   await server.close();
   await git.close();
-  await bench.close();
+  await env.close();
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Fetches for a workspace of the bench's namespace. */
+/** Fetches a run's inputs for a workspace in the test namespace. */
 async function fetch(
   workspace: Partial<WorkspaceSpec>,
   { controllerIdentity = false, account }: { controllerIdentity?: boolean; account?: string } = {},
 ) {
   const run = randomUUID();
-  const { kube, namespace } = bench;
+  const { kube, namespace } = env;
   const pin: RunPin = {
     run,
     workspace: randomUUID(),
@@ -94,8 +97,8 @@ async function fetch(
       ...(account !== undefined && { account }),
     },
   };
-  await good(server.bridge('PUT', `/runs/v1/${run}/pin`, JSON.parse(JSON.stringify(pin))));
-  const answer = await fetchRun(
+  await expectOk(server.bridge('PUT', `/runs/v1/${run}/pin`, JSON.parse(JSON.stringify(pin))));
+  const answer = await fetchRunInputs(
     {
       server: iac,
       cluster: { kube, confirmIdentity: createIdentityCheck(), controllerIdentity },
@@ -108,7 +111,7 @@ async function fetch(
     run,
     new AbortController().signal,
   );
-  // Whatever comes of it: no secret is in what Temporal gets.
+  // Whatever the outcome, the result that Temporal receives contains no secret.
   expect(JSON.stringify(answer)).not.toContain(CANARY);
   return { answer, run };
 }
@@ -117,8 +120,8 @@ const secretVariable = (name: string, key: string): Partial<WorkspaceSpec> => ({
   variables: [{ key: 'password', valueFrom: { secretKeyRef: { name, key } } }],
 });
 
-describe('as the account of the workspace', () => {
-  it('values of Secrets are read and kept secret, those of ConfigMaps are read [T5.1] [T5.5]', async () => {
+describe("reading as the workspace's service account", () => {
+  it('reads values from Secrets and ConfigMaps, and marks those from Secrets as sensitive [T5.1] [T5.5]', async () => {
     const { answer, run } = await fetch({
       variables: [
         { key: 'password', valueFrom: { secretKeyRef: { name: 'login', key: 'password' } } },
@@ -133,12 +136,12 @@ describe('as the account of the workspace', () => {
     ]);
   });
 
-  it('a ConfigMap is a configuration [T5.1]', async () => {
+  it('reads a configuration from a ConfigMap [T5.1]', async () => {
     const { answer } = await fetch({ configuration: { configMapRef: { name: 'config' } } });
     expect(answer).toMatchObject({ kind: 'fetched' });
   });
 
-  it('what is not there is named [T5.1]', async () => {
+  it('names the missing object or key [T5.1]', async () => {
     const cases: [Partial<WorkspaceSpec>, string, string][] = [
       [secretVariable('none', 'x'), 'SecretNotFound', '/none'],
       [secretVariable('login', 'token'), 'SecretNotFound', 'it has password, username'],
@@ -152,14 +155,14 @@ describe('as the account of the workspace', () => {
       });
   });
 
-  it('that the installation names for workspaces which name none; never as more than that [T5.1]', async () => {
+  it("uses the installation's default account if the workspace has none, and never exceeds its permissions [T5.1]", async () => {
     const secret = { ...secretVariable('login', 'password'), serviceAccountName: undefined };
     expect((await fetch(secret, { account: READER })).answer).toMatchObject({ kind: 'fetched' });
     const { answer } = await fetch(secret, { account: 'nobody', controllerIdentity: true });
     expect(answer).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
   });
 
-  it('nothing is read that it may not read, and nothing without an account [T5.1]', async () => {
+  it('reads nothing without permission or without a service account [T5.1]', async () => {
     const secret = secretVariable('login', 'password');
     const { answer } = await fetch({ ...secret, serviceAccountName: 'nobody' });
     expect(answer).toMatchObject({ kind: 'refused', reason: 'Forbidden' });
@@ -172,18 +175,18 @@ describe('as the account of the workspace', () => {
   });
 });
 
-describe('credentials of git', () => {
+describe('git credentials', () => {
   const at = (name: string): Partial<WorkspaceSpec> => ({
     configuration: { git: { url: git.url, ref: 'main', credentialsSecretRef: { name } } },
   });
 
-  it('are sent to its host, and stand in no argument and no variable of a process [T5.2] [T5.5]', async () => {
+  it('are sent to the git host, and appear in no process arguments or environment [T5.2] [T5.5]', async () => {
     await git.commit(FILES.files);
     const expected = `Basic ${Buffer.from(`user:${CANARY}`).toString('base64')}`;
     const seen: string[] = [];
-    git.instead = (request, response) => {
+    git.intercept = (request, response) => {
       if (request.headers.authorization === expected) return false;
-      void processes().then((texts) => {
+      void readGitProcesses().then((texts) => {
         seen.push(...texts);
         response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
       });
@@ -191,25 +194,25 @@ describe('credentials of git', () => {
     };
     const { answer } = await fetch(at('login'));
     expect(answer).toMatchObject({ kind: 'fetched', commit: expect.stringMatching(/^[0-9a-f]{40}$/) });
-    expect(git.asked.some(({ authorization }) => authorization === expected)).toBe(true);
+    expect(git.requests.some(({ authorization }) => authorization === expected)).toBe(true);
     expect(seen.some((text) => text.includes('GIT_ASKPASS'))).toBe(true);
     expect(seen.filter((text) => text.includes(CANARY))).toEqual([]);
   });
 
-  it('that are refused, or not for this host, are in no message [T5.5]', async () => {
-    git.instead = (_, response) => {
+  it('appear in no message when they are rejected or not allowed for the host [T5.5]', async () => {
+    git.intercept = (_, response) => {
       response.writeHead(401, { 'www-authenticate': `Basic realm="${CANARY}"` }).end(CANARY);
       return true;
     };
     expect((await fetch(at('login'))).answer).toMatchObject({ kind: 'refused', reason: 'FetchFailed' });
-    git.asked.length = 0;
+    git.requests.length = 0;
     expect((await fetch(at('elsewhere'))).answer).toMatchObject({ reason: 'SecretHostRefused' });
-    expect(git.asked).toEqual([]);
+    expect(git.requests).toEqual([]);
   });
 });
 
-/** Arguments and variables of all processes of git. */
-async function processes(): Promise<string[]> {
+/** Returns the arguments and environment of every git process. */
+async function readGitProcesses(): Promise<string[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const texts = await Promise.all(
     pids.map(async (pid) => {

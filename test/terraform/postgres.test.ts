@@ -1,23 +1,24 @@
-/** The store in PostgreSQL: what every store does, its tables, and a server of the database that is away. */
+/** The PostgreSQL store: the shared store suite, schema migrations, and database outages. */
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Backend } from '../../components/terraform/store/backend.js';
+import { pollFor } from '../support/poll.js';
+import type { StoreBackend } from '../../components/terraform/store/backend.js';
 import { openPostgresBackend } from '../../components/terraform/store/postgres/postgres-backend.js';
 import { MIGRATIONS } from '../../components/terraform/store/postgres/schema.js';
 import { describeStore } from '../../components/terraform/store/testing/store.suite.js';
-import { startPostgres, type OwnPostgres } from './support/own-postgres.js';
-import { until } from './support/rig.js';
+import { startPostgres, type TestPostgres } from './support/postgres-server.js';
 
-let postgres: OwnPostgres;
+let postgres: TestPostgres;
 beforeAll(async () => {
   postgres = await startPostgres();
 });
 afterAll(() => postgres.close());
 
-const open = (url: string): Promise<Backend> => openPostgresBackend({ url, onTrouble: () => undefined });
+const open = (url: string): Promise<StoreBackend> =>
+  openPostgresBackend({ url, onIdleError: () => undefined });
 
-async function ask<Row extends pg.QueryResultRow>(url: string, text: string): Promise<Row[]> {
+async function runQuery<Row extends pg.QueryResultRow>(url: string, text: string): Promise<Row[]> {
   const client = new pg.Client({ connectionString: url });
   await client.connect();
   try {
@@ -32,7 +33,7 @@ describeStore('a store in PostgreSQL', async () => {
   return {
     open: () => open(url),
     async damageBlobs() {
-      await ask(
+      await runQuery(
         url,
         'UPDATE chunks SET bytes = set_byte(bytes, length(bytes) - 20, get_byte(bytes, length(bytes) - 20) # 1)',
       );
@@ -41,27 +42,27 @@ describeStore('a store in PostgreSQL', async () => {
 });
 
 describe('tables', () => {
-  it('are made by one of several servers that start at once, and once', async () => {
+  it('are created exactly once when several servers start concurrently', async () => {
     const url = await postgres.database();
     const backends = await Promise.all([open(url), open(url), open(url)]);
     await Promise.all(backends.map((backend) => backend.close()));
-    const steps = await ask<{ n: number }>(url, 'SELECT n FROM migrations ORDER BY n');
+    const steps = await runQuery<{ n: number }>(url, 'SELECT n FROM migrations ORDER BY n');
     expect(steps.map(({ n }) => n)).toEqual(MIGRATIONS.map((_, index) => index + 1));
   });
 
-  it('of a newer release are left alone', async () => {
+  it('from a newer release are rejected', async () => {
     const url = await postgres.database();
     await (await open(url)).close();
-    await ask(url, 'INSERT INTO migrations VALUES (999, now())');
-    await expect(open(url)).rejects.toThrow(/tables of a newer release \(step 999/);
+    await runQuery(url, 'INSERT INTO migrations VALUES (999, now())');
+    await expect(open(url)).rejects.toThrow(/schema is from a newer release \(migration 999/);
   });
 });
 
-it('transactions of several servers on one workspace come one after the other [T9.1]', async () => {
+it('serializes transactions from several servers on one workspace [T9.1]', async () => {
   const url = await postgres.database();
   const backends = await Promise.all([open(url), open(url)]);
   const workspace = randomUUID();
-  const count = async (backend: Backend): Promise<void> =>
+  const count = async (backend: StoreBackend): Promise<void> =>
     backend.transact(workspace, async ({ get, put }) => {
       const before = Number((await get('n'))?.toString() ?? 0);
       await put('n', Buffer.from(String(before + 1)));
@@ -72,13 +73,13 @@ it('transactions of several servers on one workspace come one after the other [T
   await Promise.all(backends.map((backend) => backend.close()));
 });
 
-it('a database that is away is told apart from a refusal, and is back when it is back [T16.4]', async () => {
+it('reports a database outage as StoreUnavailable, and recovers when the database returns [T16.4]', async () => {
   const url = await postgres.database();
   const backend = await open(url);
   const workspace = randomUUID();
   await backend.transact(workspace, ({ put }) => put('kept', Buffer.from('yes')));
   await postgres.kill();
-  // Those that serve a connection end a moment after the one that has started them.
+  // PostgreSQL's backend processes exit shortly after the postmaster.
   await expect
     .poll(() =>
       backend.workspaceOf('x').then(
@@ -91,7 +92,7 @@ it('a database that is away is told apart from a refusal, and is back when it is
     name: 'StoreUnavailable',
   });
   await postgres.start();
-  const kept = await until('the database', () =>
+  const kept = await pollFor('the database', () =>
     backend.transact(workspace, ({ get }) => get('kept')).catch(() => undefined),
   );
   expect(kept.toString()).toBe('yes');

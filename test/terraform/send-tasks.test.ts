@@ -1,4 +1,7 @@
-/** Workers call tasks and tell targets: real services, a real server, keys read as accounts of a real cluster (T10, T11). */
+/**
+ * Workers call run tasks and notify targets, with real HTTP services, a real server, and keys read as service accounts
+ * of a real cluster (T10, T11).
+ */
 import { createHmac, randomUUID } from 'node:crypto';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -21,7 +24,7 @@ import { LABELS } from '../../api/core/group.js';
 import { untraced } from '../../api/core/trace-context.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { PinnedRunTask, PinnedTarget, RunPin } from '../../api/terraform/run-pin.js';
-import { mintToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import {
   openServerRequests,
   type ServerRequests,
@@ -37,7 +40,7 @@ import {
 } from '../../workflows/terraform/contract-ping.js';
 import {
   TF_TIMES,
-  childIds,
+  runChildWorkflowIds,
   TF_WORKFLOWS,
   type RunEvent,
   type TaskResult,
@@ -46,44 +49,45 @@ import {
 } from '../../workflows/terraform/contract.js';
 import type { DeliveryAnswer } from '../../workflows/terraform/contract-activities.js';
 import { createAccount } from '../support/accounts.js';
-import { openBench, type Bench } from '../support/life.js';
-import { kill, mend } from '../support/parts.js';
+import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
+import { kill, repairStack } from '../support/stack-processes.js';
 import { servers } from '../support/servers.js';
 import type { ChildToStart } from './support/parent-workflow.js';
-import { startOwnServer, type OwnServer } from './support/own-server.js';
-import { PLAN_OF_ONE } from './support/baked-plans.js';
-import { installDefinition } from './support/definitions.js';
-import { bringPlan, makeRun } from './support/runs.js';
+import { startTestStateServer, type TestStateServer } from './support/state-server.js';
+import { ONE_RESOURCE_PLAN } from './support/prebuilt-plans.js';
+import { installTerraformCrd } from './support/crds.js';
+import { uploadPlan, seedRun } from './support/runs.js';
 
 const KEY = 'canary-of-the-key';
-/** What fails on purpose is not logged. */
+/** Suppresses the logs of expected failures. */
 const QUIET = { logger: new DefaultLogger('ERROR') };
 const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
 
-/** A request that came. */
-interface Seen {
+interface ReceivedRequest {
   path: string;
   headers: Record<string, string | string[] | undefined>;
   body: string;
 }
 
-/** What a service does with a request. */
-type Respond = (seen: Seen) => Promise<{ status: number; text?: string; location?: string }>;
+type Respond = (received: ReceivedRequest) => Promise<{ status: number; text?: string; location?: string }>;
 
 let folder: string;
-let server: OwnServer;
-let bench: Bench;
+let server: TestStateServer;
+let env: ActionTestEnvironment;
 let requests: ServerRequests;
 let deps: TaskDeps;
 let service: Server;
 let url: string;
-let seen: Seen[];
+let received: ReceivedRequest[];
 let respond: Respond;
 let run: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-send-'));
-  [server, bench] = await Promise.all([startOwnServer({ folder }), openBench(servers.kubeconfig)]);
-  const { kube, namespace } = bench;
+  [server, env] = await Promise.all([
+    startTestStateServer({ folder }),
+    openActionTestEnvironment(servers.kubeconfig),
+  ]);
+  const { kube, namespace } = env;
   const get = [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }];
   await createAccount(kube, { namespace, name: 'reader' }, get);
   await createAccount(kube, { namespace, name: 'powerless' }, []);
@@ -92,7 +96,7 @@ beforeAll(async () => {
       let body = '';
       for await (const chunk of request) body += String(chunk);
       const one = { path: request.url ?? '', headers: request.headers, body };
-      seen.push(one);
+      received.push(one);
       const { status, text = '', location } = await respond(one);
       response.writeHead(status, location === undefined ? {} : { location }).end(text);
     })();
@@ -108,7 +112,7 @@ beforeAll(async () => {
   });
   requests = await openServerRequests({
     server: { url: server.url },
-    token: { kind: 'text', text: await mintToken(server.ring, { purpose: 'worker', id: '' }) },
+    token: { kind: 'text', text: await mintServerToken(server.keyring, { purpose: 'worker', id: '' }) },
     path: '/',
     digestHeader: DIGEST_HEADER,
   });
@@ -122,18 +126,18 @@ afterAll(async () => {
   requests.close();
   service.closeAllConnections();
   service.close();
-  await Promise.all([server.close(), bench.close()]);
+  await Promise.all([server.close(), env.close()]);
   await rm(folder, { recursive: true, force: true });
 });
 beforeEach(() => {
-  seen = [];
+  received = [];
   respond = () => Promise.resolve({ status: 200 });
 });
 
 const keyIn = (key: string) => ({ name: 'keys', key });
 const taskOf = (more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
   name: 'scan',
-  namespace: bench.namespace,
+  namespace: env.namespace,
   endpointUrl: `${url}/scan?x=1`,
   stages: ['pre_plan'],
   enforcementLevel: 'mandatory',
@@ -149,9 +153,9 @@ const about = {
   description: '\u001b[31mmove\u0000',
 };
 const makeTaskRun = (task: Partial<PinnedRunTask>, pin: Partial<RunPin> = {}): Promise<string> =>
-  makeRun(server, randomUUID(), {
+  seedRun(server, randomUUID(), {
     ...INPUTS,
-    pin: { namespace: bench.namespace, about, tasks: [taskOf(task)], workdir: 'env', ...pin },
+    pin: { namespace: env.namespace, about, tasks: [taskOf(task)], workdir: 'env', ...pin },
   });
 
 const send = (stage: PinnedRunTask['stages'][number] = 'pre_plan', own = deps): Promise<TaskResult> =>
@@ -162,16 +166,16 @@ const send = (stage: PinnedRunTask['stages'][number] = 'pre_plan', own = deps): 
   });
 const results = async (stage: PinnedRunTask['stages'][number] = 'pre_plan'): Promise<TaskResult> =>
   (await createTaskActivities(deps).tfTaskResults({ run, stage }))[0]!;
-/** An attempt that is to be tried again: what it says, and when. */
-const failure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
+/** Expects the attempt to fail, and returns the failure with its message and retry delay. */
+const expectFailure = (work: Promise<unknown>): Promise<ApplicationFailure> =>
   work.then(
     () => expect.unreachable('it succeeded'),
     (error: ApplicationFailure) => error,
   );
-const sentBody = (n = 0): Record<string, unknown> => JSON.parse(seen[n]!.body) as Record<string, unknown>;
+const sentBody = (n = 0): Record<string, unknown> => JSON.parse(received[n]!.body) as Record<string, unknown>;
 
-/** Says a result, as services do. */
-async function callBack(body: Record<string, unknown>, attributes: object): Promise<number> {
+/** Reports a result as a run task service does. */
+async function sendCallback(body: Record<string, unknown>, attributes: object): Promise<number> {
   const response = await fetch(body.task_result_callback_url as string, {
     method: 'PATCH',
     headers: {
@@ -184,24 +188,24 @@ async function callBack(body: Record<string, unknown>, attributes: object): Prom
 }
 
 describe('a request to a task', () => {
-  it('has all keys, and is signed over the bytes that are sent, by a key that its account reads [T10.2]', async () => {
+  it("has all payload fields, and its exact bytes are signed with a key read as the task's service account [T10.2]", async () => {
     run = await makeTaskRun({
       stages: ['post_plan'],
       hmacKeySecretRef: keyIn('hmac'),
       serviceAccountName: 'reader',
     });
-    await bringPlan(server, run, PLAN_OF_ONE);
+    await uploadPlan(server, run, ONE_RESOURCE_PLAN);
     expect(await send('post_plan')).toMatchObject({ name: 'scan', status: 'running' });
-    const { path, headers, body } = seen[0]!;
+    const { path, headers, body } = received[0]!;
     expect(path).toBe('/scan?x=1');
     expect(headers['content-type']).toBe('application/json');
     expect(headers['user-agent']).toBe('drover');
     expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
-    const said = sentBody();
-    expect(JSON.stringify(said)).toBe(body);
-    const base = `${server.publicUrl}/api/v2/task-results/${said.task_result_id as string}`;
+    const payload = sentBody();
+    expect(JSON.stringify(payload)).toBe(body);
+    const base = `${server.publicUrl}/api/v2/task-results/${payload.task_result_id as string}`;
     const pin = await deps.server.pin(run);
-    expect(said).toEqual({
+    expect(payload).toEqual({
       payload_version: 1,
       stage: 'post_plan',
       access_token: expect.stringMatching(/^drover1\.task\./),
@@ -209,7 +213,7 @@ describe('a request to a task', () => {
       configuration_version_download_url: `${base}/configuration`,
       configuration_version_id: null,
       is_speculative: false,
-      organization_name: bench.namespace,
+      organization_name: env.namespace,
       run_app_url: null,
       run_created_at: about.createdAt,
       run_created_by: 'ann',
@@ -243,17 +247,17 @@ describe('a request to a task', () => {
     });
   });
 
-  it('without a key has no signature; before the plan it has no plan [T10.2]', async () => {
+  it('has no signature without a key, and no plan URL before the plan [T10.2]', async () => {
     run = await makeTaskRun({}, { about: undefined, type: 'plan_only' });
     await send();
-    expect(seen[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
-    const said = sentBody();
-    expect(said).not.toHaveProperty('plan_json_api_url');
-    expect(said).toMatchObject({ is_speculative: true, run_created_by: null, run_message: null });
-    expect(Date.parse(said.run_created_at as string)).not.toBeNaN();
+    expect(received[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
+    const payload = sentBody();
+    expect(payload).not.toHaveProperty('plan_json_api_url');
+    expect(payload).toMatchObject({ is_speculative: true, run_created_by: null, run_message: null });
+    expect(Date.parse(payload.run_created_at as string)).not.toBeNaN();
   });
 
-  it('is not sent where its key cannot be read as its account, and never unsigned [T10.2]', async () => {
+  it('is not sent, even unsigned, if its service account cannot read the key [T10.2]', async () => {
     const cases: [Partial<PinnedRunTask>, RegExp][] = [
       [{ serviceAccountName: 'powerless' }, /^Forbidden: .*keys/],
       [{ serviceAccountName: 'nobody' }, /^Forbidden: /],
@@ -266,82 +270,82 @@ describe('a request to a task', () => {
       expect([result.status, result.message]).toEqual(['error', expect.stringMatching(message)]);
       expect(await results()).toMatchObject({ status: 'error' });
     }
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 
-  it('leaves five times with one id, the waits of which fit in two minutes; then nobody is there [T10.3]', async () => {
+  it('is sent five times with one ID within two minutes, after which the task is unreachable [T10.3]', async () => {
     run = await makeTaskRun({});
     respond = () => Promise.resolve({ status: 500, text: 'out of \u001b[1morder' });
     let waits = 0;
     for (let n = 1; n < 5; n += 1) {
-      const { message, nextRetryDelay, nonRetryable } = await failure(send());
+      const { message, nextRetryDelay, nonRetryable } = await expectFailure(send());
       expect(nonRetryable).toBe(false);
-      expect(message).toMatch(/^127\.0\.0\.1:\d+ answered 500 \("out of order"\)$/);
+      expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 500 \("out of order"\)$/);
       waits += Number(/^(\d+) s$/.exec(String(nextRetryDelay))![1]);
     }
-    // Four that take all of their time, and the fifth still leaves.
+    // The fifth attempt still fits if the first four use their full timeout.
     expect(waits).toBeLessThan(120 - 4 * 15);
     const result = await send();
     expect(result.status).toBe('unreachable');
-    expect(result.message).toContain('answered 500');
-    expect(new Set(seen.map((_, n) => sentBody(n).task_result_id)).size).toBe(1);
+    expect(result.message).toContain('returned HTTP 500');
+    expect(new Set(received.map((_, n) => sentBody(n).task_result_id)).size).toBe(1);
     await send();
-    expect(seen).toHaveLength(5);
+    expect(received).toHaveLength(5);
   });
 
-  it('that is answered by a callback only, before or without its 200, is answered [T10.3]', async () => {
+  it('is completed by a callback that arrives before or without a 200 response [T10.3]', async () => {
     run = await makeTaskRun({});
     respond = async ({ body }) => {
-      const said = JSON.parse(body) as Record<string, unknown>;
-      expect(await callBack(said, { status: 'passed', message: 'early' })).toBe(200);
+      const payload = JSON.parse(body) as Record<string, unknown>;
+      expect(await sendCallback(payload, { status: 'passed', message: 'early' })).toBe(200);
       return { status: 503 };
     };
     expect(await send()).toMatchObject({ status: 'passed', message: 'early' });
     run = await makeTaskRun({});
     respond = async ({ body }) => {
-      await callBack(JSON.parse(body) as Record<string, unknown>, { status: 'failed' });
+      await sendCallback(JSON.parse(body) as Record<string, unknown>, { status: 'failed' });
       return { status: 200 };
     };
     expect(await send()).toMatchObject({ status: 'failed' });
     expect(await results()).toMatchObject({ status: 'failed' });
   });
 
-  it('goes where it was told, and nowhere that it is redirected to or that is not allowed [T10.2]', async () => {
+  it('does not follow redirects, and is not sent to an address that the egress policy blocks [T10.2]', async () => {
     run = await makeTaskRun({});
     respond = () => Promise.resolve({ status: 307, location: `${url}/elsewhere` });
-    expect((await failure(send())).message).toMatch(/answered 307; it is not followed elsewhere$/);
-    expect(seen.map(({ path }) => path)).toEqual(['/scan?x=1']);
+    expect((await expectFailure(send())).message).toMatch(/returned HTTP 307; redirects are not followed$/);
+    expect(received.map(({ path }) => path)).toEqual(['/scan?x=1']);
     run = await makeTaskRun({});
     const strict = { ...deps, outgoing: { ...deps.outgoing, egress: createEgressPolicy() } };
     expect(await send('pre_plan', strict)).toMatchObject({
       status: 'error',
       message: expect.stringMatching(/^EgressRefused: 127\.0\.0\.1:\d+ is not allowed/) as string,
     });
-    expect(seen).toHaveLength(1);
+    expect(received).toHaveLength(1);
   });
 
-  it('says to nobody the token and the key that it has [T10.2] [T2.3]', async () => {
+  it('redacts its token and key from error messages [T10.2] [T2.3]', async () => {
     run = await makeTaskRun({ hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' });
     respond = ({ body }) => {
       const { access_token: token } = JSON.parse(body) as { access_token: string };
       return Promise.resolve({ status: 400, text: `${KEY} ${token}` });
     };
-    const { message } = await failure(send());
-    expect(message).toMatch(/answered 400 \("\[redacted\] \[redacted\]"\)$/);
+    const { message } = await expectFailure(send());
+    expect(message).toMatch(/returned HTTP 400 \("\[redacted\] \[redacted\]"\)$/);
     expect((await results()).message).toBe(message);
   });
 
-  it('that is cancelled before it left never leaves [T10.6]', async () => {
+  it('is never sent if it is cancelled first [T10.6]', async () => {
     run = await makeTaskRun({});
     const { tfCancelTasks } = createTaskActivities(deps);
     expect(await tfCancelTasks({ run, stage: 'pre_plan' })).toMatchObject([{ status: 'cancelled' }]);
     expect(await send()).toMatchObject({ status: 'cancelled' });
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
     run = randomUUID();
-    expect((await failure(send())).nonRetryable).toBe(true);
+    expect((await expectFailure(send())).nonRetryable).toBe(true);
   });
 
-  it('by a made-up run, stage or task leads nowhere else at the server [T2.6]', async () => {
+  it('cannot reach other server routes through a forged run, stage or task [T2.6]', async () => {
     run = await makeTaskRun({});
     const { workspace } = await deps.server.pin(run);
     const { tfTaskResults, tfCancelTasks, tfSendTask } = createTaskActivities(deps);
@@ -361,10 +365,10 @@ describe('a request to a task', () => {
         () => tfCancelTasks({ run, stage }),
         () => new MockActivityEnvironment({}, QUIET).run(tfSendTask, { run: made, stage, task: made }),
       ])
-        expect([made, (await failure(work())).nonRetryable]).toEqual([made, true]);
+        expect([made, (await expectFailure(work())).nonRetryable]).toEqual([made, true]);
     }
     expect((await results()).status).toBe('pending');
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 });
 
@@ -375,9 +379,9 @@ describe('workflows', () => {
   let running: Promise<unknown>;
   let client: Client;
   let native: NativeConnection;
-  let removeDefinition: () => Promise<void>;
+  let removeCrd: () => Promise<void>;
   beforeAll(async () => {
-    removeDefinition = await installDefinition(bench.kube, 'RunTask');
+    removeCrd = await installTerraformCrd(env.kube, 'RunTask');
     const { temporal: address, temporalNamespace: namespace } = servers;
     native = await NativeConnection.connect({ address });
     client = new Client({ connection: await Connection.connect({ address }), namespace });
@@ -395,28 +399,28 @@ describe('workflows', () => {
       workflowsPath: join(packageRoot(), 'test', 'terraform', 'support', 'parent-workflow.ts'),
     });
     running = Promise.all([worker.run(), parents.run()]);
-    // The bridge pings what is created too: here only who is asked to does.
+    // The bridge also pings new RunTasks. Stop it, so that only the tests send pings.
     const labels = { [LABELS.admission]: 'disabled' };
-    const own = { apiVersion: 'v1', kind: 'Namespace', name: bench.namespace };
-    await bench.kube.patch(own, { metadata: { labels } }, { kind: 'merge' });
+    const own = { apiVersion: 'v1', kind: 'Namespace', name: env.namespace };
+    await env.kube.patch(own, { metadata: { labels } }, { kind: 'merge' });
     await kill('bridge');
   });
   afterAll(async () => {
     worker.shutdown();
     parents.shutdown();
     await running;
-    await mend();
+    await repairStack();
     await client.connection.close();
     await native.close();
-    await removeDefinition();
+    await removeCrd();
   });
 
-  /** As the bridge does for a RunTask that was made. */
+  /** Creates a RunTask and pings it as the bridge does. */
   async function ping(spec: Partial<RunTaskSpec>, change: Partial<ObjectRef> = {}): Promise<PingAnswer> {
-    const made = await bench.kube.create<RunTask>({
+    const made = await env.kube.create<RunTask>({
       apiVersion: 'iac.drover.dev/v1alpha1',
       kind: 'RunTask',
-      metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: bench.namespace },
+      metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: env.namespace },
       spec: { endpointUrl: `${url}/scan`, ...spec },
     });
     const { name, namespace, uid, generation } = made.metadata;
@@ -428,25 +432,25 @@ describe('workflows', () => {
     }) as Promise<PingAnswer>;
   }
 
-  it('of a ping: a signed request that asks for nothing; 200 alone is an answer [T10.1] [T10.2]', async () => {
+  it('a ping sends a signed test request, and only HTTP 200 counts as success [T10.1] [T10.2]', async () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     expect(await ping(signed)).toEqual({ kind: 'answered' });
     expect(sentBody()).toMatchObject({ stage: 'test', access_token: 'test-token', run_id: null });
-    const { headers, body } = seen[0]!;
+    const { headers, body } = received[0]!;
     expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
     respond = () => Promise.resolve({ status: 204 });
     expect(await ping({})).toMatchObject({ reason: 'NotAnswered', message: expect.stringContaining('204') });
     expect(await ping({ ...signed, serviceAccountName: 'powerless' })).toMatchObject({ reason: 'Forbidden' });
-    expect(seen).toHaveLength(2);
+    expect(received).toHaveLength(2);
   });
 
-  it('of a ping: of the object as it is in the cluster, and of no other [T10.1]', async () => {
+  it('a ping requires a matching object in the cluster [T10.1]', async () => {
     expect(await ping({}, { uid: randomUUID() })).toMatchObject({ reason: 'Gone' });
     expect(await ping({}, { name: 'another' })).toMatchObject({ reason: 'Gone' });
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 
-  /** As a run does for one of its own. @returns a handle on what was started */
+  /** Starts a child workflow as a run does. @returns the child's handle */
   async function startAsRun(
     child: { type: string; id: (parent: string) => string },
     inputOf: (parent: string) => unknown,
@@ -477,9 +481,9 @@ describe('workflows', () => {
       .toBe(true);
     return handle;
   }
-  const stageOf = (): Promise<WorkflowHandle> =>
+  const startStage = (): Promise<WorkflowHandle> =>
     startAsRun(
-      { type: TF_WORKFLOWS.taskStage, id: (parent) => childIds.tasks(parent, 'pre_plan') },
+      { type: TF_WORKFLOWS.taskStage, id: (parent) => runChildWorkflowIds.tasks(parent, 'pre_plan') },
       (parent) =>
         ({
           cluster,
@@ -491,35 +495,35 @@ describe('workflows', () => {
         }) satisfies TfTaskStageInput,
     );
 
-  it('of a stage: a task is called again after a moment, says that it lives, and its result ends the stage at once [T10.3] [T10.5] [T17.1]', async () => {
+  it('a stage retries a task, accepts its heartbeat, and ends as soon as the result arrives [T10.3] [T10.5] [T17.1]', async () => {
     run = await makeTaskRun({});
-    respond = () => Promise.resolve({ status: seen.length === 1 ? 503 : 200 });
-    const handle = await stageOf();
-    await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(2);
+    respond = () => Promise.resolve({ status: received.length === 1 ? 503 : 200 });
+    const handle = await startStage();
+    await expect.poll(() => received.length, { timeout: 30_000 }).toBe(2);
     expect(sentBody(1).task_result_id).toBe(sentBody(0).task_result_id);
-    expect(await callBack(sentBody(1), { status: 'running' })).toBe(200);
+    expect(await sendCallback(sentBody(1), { status: 'running' })).toBe(200);
     await expect.poll(async () => (await results()).status, { timeout: 30_000 }).toBe('running');
-    const saidAt = Date.now();
-    expect(await callBack(sentBody(1), { status: 'passed', message: 'fine' })).toBe(200);
+    const reportedAt = Date.now();
+    expect(await sendCallback(sentBody(1), { status: 'passed', message: 'fine' })).toBe(200);
     expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'passed', message: 'fine' }]);
-    // A wait that heard nothing would take a minute, and one of its requests ten seconds.
-    expect(Date.now() - saidAt).toBeLessThan(5000);
+    // If the callback were missed, the wait would take a minute, and each of its requests ten seconds.
+    expect(Date.now() - reportedAt).toBeLessThan(5000);
   });
 
-  it('of a stage: a cancel ends what has no result, and what is said later counts for nothing [T10.4] [T10.6]', async () => {
+  it('cancelling a stage cancels its unfinished tasks, and later callbacks are rejected [T10.4] [T10.6]', async () => {
     run = await makeTaskRun({});
-    const handle = await stageOf();
-    await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(1);
+    const handle = await startStage();
+    await expect.poll(() => received.length, { timeout: 30_000 }).toBe(1);
     await handle.cancel();
     expect(await handle.result()).toMatchObject([{ name: 'scan', status: 'cancelled' }]);
-    expect(await callBack(sentBody(), { status: 'passed' })).toBe(410);
+    expect(await sendCallback(sentBody(), { status: 'passed' })).toBe(410);
     expect(await results()).toMatchObject({ status: 'cancelled' });
   });
 
-  it('of a notice: all targets are told, each as often as it says [T11.1] [T11.3]', async () => {
+  it("a notification is sent to every target, with each target's retry count [T11.1] [T11.3]", async () => {
     const target: PinnedTarget = {
       name: 'ops',
-      namespace: bench.namespace,
+      namespace: env.namespace,
       notificationType: 'webhook',
       endpointUrl: `${url}/hook`,
       events: ['task_failed'],
@@ -532,7 +536,7 @@ describe('workflows', () => {
     run = await makeTaskRun({}, { notifications });
     respond = ({ path }) => Promise.resolve({ status: path === '/hook' ? 500 : 200 });
     const handle = await startAsRun(
-      { type: TF_WORKFLOWS.notify, id: (parent) => childIds.notify(parent, 'task_failed') },
+      { type: TF_WORKFLOWS.notify, id: (parent) => runChildWorkflowIds.notify(parent, 'task_failed') },
       (parent) =>
         ({
           cluster,
@@ -542,16 +546,16 @@ describe('workflows', () => {
           targets: ['ops', 'other'],
         }) satisfies TfNotifyInput,
     );
-    const told: unknown = await handle.result();
-    expect(told).toMatchObject([
+    const deliveries: unknown = await handle.result();
+    expect(deliveries).toMatchObject([
       { name: 'ops', status: 'failed', responseStatusCode: 500 },
       { name: 'other', status: 'success', responseStatusCode: 200 },
     ]);
-    expect(seen.filter(({ path }) => path === '/hook')).toHaveLength(2);
+    expect(received.filter(({ path }) => path === '/hook')).toHaveLength(2);
   });
 });
 
-describe('the task of the examples', () => {
+describe('the example run task', () => {
   let child: ChildProcess;
   let endpointUrl: string;
   beforeAll(async () => {
@@ -574,29 +578,29 @@ describe('the task of the examples', () => {
     }
   };
 
-  it('reads the plan and passes it or not; takes no other signature [T10.2] [T10.4]', async () => {
+  it('reads the plan, passes or fails it, and rejects invalid signatures [T10.2] [T10.4]', async () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     const one = { ...signed, endpointUrl, stages: ['post_plan'] as PinnedRunTask['stages'] };
     run = await makeTaskRun(one);
-    await bringPlan(server, run, PLAN_OF_ONE);
+    await uploadPlan(server, run, ONE_RESOURCE_PLAN);
     await send('post_plan');
     expect(await ended()).toMatchObject({
       status: 'passed',
       message: '0 of 1 resources are destroyed; 0 may be',
     });
     const destroying = {
-      ...PLAN_OF_ONE,
+      ...ONE_RESOURCE_PLAN,
       artefacts: new Map([
-        ...PLAN_OF_ONE.artefacts,
+        ...ONE_RESOURCE_PLAN.artefacts,
         ['planJson', Buffer.from('{"resource_changes":[{"change":{"actions":["delete","create"]}}]}')],
       ]),
     };
     run = await makeTaskRun(one);
-    await bringPlan(server, run, destroying);
+    await uploadPlan(server, run, destroying);
     await send('post_plan');
     expect(await ended()).toMatchObject({ status: 'failed', message: expect.stringMatching(/^1 of 1/) });
     run = await makeTaskRun({ endpointUrl });
-    expect((await failure(send())).message).toMatch(/answered 401$/);
+    expect((await expectFailure(send())).message).toMatch(/returned HTTP 401$/);
     for (const [body, status] of [
       ['', 401],
       ['not json', 400],
@@ -608,10 +612,10 @@ describe('the task of the examples', () => {
   });
 });
 
-describe('a target', () => {
+describe('a notification target', () => {
   const targetOf = (more: Partial<PinnedTarget> = {}): PinnedTarget => ({
     name: 'ops',
-    namespace: bench.namespace,
+    namespace: env.namespace,
     notificationType: 'webhook',
     endpointUrl: `${url}/hook`,
     events: ['approval_required'],
@@ -622,11 +626,11 @@ describe('a target', () => {
     ...more,
   });
   const makeTargetRun = async (more: Partial<PinnedTarget> = {}): Promise<void> => {
-    // Nothing holds its plan back.
+    // An advisory task does not block the plan.
     const enforcementLevel = 'advisory';
     run = await makeTaskRun({ enforcementLevel }, { notifications: [targetOf(more)] });
   };
-  const tell = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
+  const deliver = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
     new MockActivityEnvironment({ attempt }, QUIET).run(createTaskActivities(deps).tfDeliver, {
       run,
       event: 'approval_required' as const,
@@ -645,15 +649,15 @@ describe('a target', () => {
     run = await makeTaskRun({}, { notifications: [rest] });
   };
 
-  it('gets JSON with ids, the event, and a signature over the bytes; nobody else signs in our name [T11.1] [T11.3]', async () => {
+  it('receives JSON with IDs, the event and a signature, which custom headers cannot override [T11.1] [T11.3]', async () => {
     await makeTargetRun({
       secretRef: keyIn('hmac'),
       serviceAccountName: 'reader',
       customHeaders: { 'X-Team': 'blue', 'X-IaC-Event': 'forged', 'x-iac-signature': 'forged' },
     });
-    await bringPlan(server, run, PLAN_OF_ONE);
-    expect(await tell()).toEqual({ status: 'success', responseStatusCode: 200 });
-    const { headers, body, path } = seen[0]!;
+    await uploadPlan(server, run, ONE_RESOURCE_PLAN);
+    expect(await deliver()).toEqual({ status: 'success', responseStatusCode: 200 });
+    const { headers, body, path } = received[0]!;
     expect(path).toBe('/hook');
     expect(headers).toMatchObject({
       'x-team': 'blue',
@@ -678,14 +682,14 @@ describe('a target', () => {
       workspace: {
         id: pin.workspace,
         name: 'network',
-        namespace: bench.namespace,
+        namespace: env.namespace,
         terraform_version: 'latest',
         app_url: null,
       },
     });
   });
 
-  it('is not told what it has not asked for, what has not happened, or the text of a stranger [T11.1]', async () => {
+  it('does not receive unsubscribed events, events that did not occur, or arbitrary text [T11.1]', async () => {
     await makeTargetRun({ events: ['approval_required', 'task_applying', 'task_completed'] });
     for (const forged of [
       { event: 'drift_detected' },
@@ -693,31 +697,33 @@ describe('a target', () => {
       { event: 'task_completed' },
       { about: 'go to evil.example' },
     ] as const)
-      expect(await tell(1, forged)).toMatchObject({ status: 'failed' });
-    expect(seen).toEqual([]);
+      expect(await deliver(1, forged)).toMatchObject({ status: 'failed' });
+    expect(received).toEqual([]);
   });
 
-  it('is told again as often as it says, at its interval, and then it is said what it answered [T11.3]', async () => {
+  it('is retried with its configured count and interval, after which its last response is reported [T11.3]', async () => {
     await makeTargetRun();
     respond = () => Promise.resolve({ status: 500, text: 'no' });
     for (const attempt of [1, 2]) {
-      const { nextRetryDelay, nonRetryable } = await failure(tell(attempt));
+      const { nextRetryDelay, nonRetryable } = await expectFailure(deliver(attempt));
       expect([nextRetryDelay, nonRetryable]).toEqual(['7 s', false]);
     }
-    expect(await tell(3)).toEqual({
+    expect(await deliver(3)).toEqual({
       status: 'failed',
       responseStatusCode: 500,
-      errorMessage: expect.stringMatching(/^127\.0\.0\.1:\d+ answered 500 \("no"\)$/) as string,
+      errorMessage: expect.stringMatching(/^127\.0\.0\.1:\d+ returned HTTP 500 \("no"\)$/) as string,
     });
-    expect(seen[0]!.headers).not.toHaveProperty('x-iac-signature');
+    expect(received[0]!.headers).not.toHaveProperty('x-iac-signature');
     respond = () => Promise.resolve({ status: 410 });
-    expect(await tell()).toMatchObject({ status: 'failed', responseStatusCode: 410 });
+    expect(await deliver()).toMatchObject({ status: 'failed', responseStatusCode: 410 });
     respond = () => Promise.resolve({ status: 302, location: `${url}/elsewhere` });
-    expect((await failure(tell())).message).toMatch(/answered 302; it is not followed elsewhere$/);
-    expect(seen.map(({ path }) => path)).not.toContain('/elsewhere');
+    expect((await expectFailure(deliver())).message).toMatch(
+      /returned HTTP 302; redirects are not followed$/,
+    );
+    expect(received.map(({ path }) => path)).not.toContain('/elsewhere');
   });
 
-  it('is not told where its key or address cannot be read, or its headers would frame the message [T11.2] [T11.3]', async () => {
+  it('is not notified if its key or URL cannot be read, or if it sets a reserved HTTP header [T11.2] [T11.3]', async () => {
     const cases: [Partial<PinnedTarget>, RegExp][] = [
       [{ secretRef: keyIn('hmac'), serviceAccountName: 'powerless' }, /^Forbidden: /],
       [{ secretRef: keyIn('hmac') }, /^NoServiceAccount: /],
@@ -727,22 +733,22 @@ describe('a target', () => {
     ];
     for (const [target, message] of cases) {
       await makeTargetRun(target);
-      expect(await tell()).toEqual({
+      expect(await deliver()).toEqual({
         status: 'failed',
         errorMessage: expect.stringMatching(message) as string,
       });
     }
-    expect(seen).toEqual([]);
+    expect(received).toEqual([]);
   });
 
-  it('that is a bot gets a card of plain text, signed anew at each attempt; its address is shown to nobody [T11.2] [T11.3]', async () => {
+  it('that is a Lark bot receives a plain-text card, signed again on each attempt, and its URL is never revealed [T11.2] [T11.3]', async () => {
     await makeBotRun();
     respond = () => Promise.resolve({ status: 200, text: '{"code":11232,"msg":"too many"}' });
-    const { message } = await failure(tell());
-    expect(message).toMatch(/^127\.0\.0\.1:\d+ answered 200 .*11232.*; code 0 would mean/);
+    const { message } = await expectFailure(deliver());
+    expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 200 .*11232.*; expected code 0/);
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
     await new Promise((resolve) => setTimeout(resolve, 1100));
-    expect(await tell(2)).toEqual({ status: 'success', responseStatusCode: 200 });
+    expect(await deliver(2)).toEqual({ status: 'success', responseStatusCode: 200 });
     const [first, second] = [sentBody(0), sentBody(1)];
     for (const { timestamp, sign } of [first, second]) {
       const right = createHmac('sha256', `${timestamp as string}\n${KEY}`).digest('base64');
@@ -752,10 +758,10 @@ describe('a target', () => {
     expect(JSON.stringify(first.card)).toContain('"content":"move"');
     expect(JSON.stringify(first.card)).not.toContain('lark_md');
     respond = ({ path }) => Promise.resolve({ status: 500, text: path });
-    expect((await failure(tell())).message).not.toContain('canary-of-the-url');
+    expect((await expectFailure(deliver())).message).not.toContain('canary-of-the-url');
   });
 
-  it('that is a bot is believed at code 0 alone; 190xx are final; a card has 20 KB at most [T11.3]', async () => {
+  it('that is a Lark bot succeeds only on code 0, is not retried on 190xx, and receives at most 20 KB [T11.3]', async () => {
     await makeBotRun();
     const cases: [string, 'again' | 'failed' | 'success'][] = [
       ['{"code":0}', 'success'],
@@ -767,7 +773,7 @@ describe('a target', () => {
     ];
     for (const [text, end] of cases) {
       respond = () => Promise.resolve({ status: 200, text });
-      const what = await tell().then(
+      const what = await deliver().then(
         ({ status }) => status,
         () => 'again',
       );
@@ -776,9 +782,9 @@ describe('a target', () => {
     const [description, requester] = ['\u{1f692}'.repeat(2000), '\u{1f692}'.repeat(2000)];
     const { endpointUrl: _, ...rest } = targetOf(bot);
     run = await makeTaskRun({}, { notifications: [rest], about: { ...about, requester, description } });
-    seen = [];
+    received = [];
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
-    await tell(1, { about: 'HostSilent' });
-    expect(Buffer.byteLength(seen[0]!.body)).toBeLessThanOrEqual(20 * 1024);
+    await deliver(1, { about: 'HostSilent' });
+    expect(Buffer.byteLength(received[0]!.body)).toBeLessThanOrEqual(20 * 1024);
   });
 });

@@ -1,7 +1,7 @@
-/** Requests where no admission looks: what nobody vouches for counts only where the installation says so (T1.8). */
+/** Requests with admission disabled: an unverified request counts only if the installation allows it (T1.8). */
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
-import { heal, kill, mend } from '../support/parts.js';
+import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from './support/iac-objects.js';
@@ -12,7 +12,7 @@ beforeAll(async () => {
   stack = await openStack('tf-unverified', { admission: 'disabled' });
   iac = iacObjects(stack.kube, stack.namespace);
 });
-afterEach(mend);
+afterEach(repairStack);
 afterAll(() => stack.close());
 
 async function start(workspace: object, metadata: object = {}, type = 'plan_and_apply'): Promise<string> {
@@ -26,14 +26,14 @@ async function start(workspace: object, metadata: object = {}, type = 'plan_and_
   await iac.create('TerraformRun', name, { workspaceRef: { name: of }, type }, metadata);
   return name;
 }
-const reaches = async (name: string, phase: string): Promise<TerraformRun | undefined> =>
+const waitForPhase = async (name: string, phase: string): Promise<TerraformRun | undefined> =>
   poll(
     () => iac.get<TerraformRun>('TerraformRun', name),
     (run) => run?.status?.phase === phase,
   );
 const answersOf = (run: TerraformRun | undefined) => run?.status?.answers ?? [];
 
-it('a record that nobody has sealed cancels no run, before its start or after [T1.8]', async () => {
+it('an unsealed request record does not cancel a run, before or after it starts [T1.8]', async () => {
   const record = {
     id: 'forged',
     verb: 'cancel',
@@ -44,19 +44,19 @@ it('a record that nobody has sealed cancels no run, before its start or after [T
   };
   const annotations = { 'iac.drover.dev/requests': JSON.stringify([record]) };
   const name = await start({}, { annotations }, 'plan_only');
-  expect((await reaches(name, 'success'))?.status?.reason).toBe('Planned');
+  expect((await waitForPhase(name, 'success'))?.status?.reason).toBe('Planned');
   const waiting = await start({});
-  await reaches(waiting, 'apply_pending');
+  await waitForPhase(waiting, 'apply_pending');
   await iac.annotate('TerraformRun', waiting, annotations);
   await iac.event(waiting, 'Unverified');
   expect((await iac.get<TerraformRun>('TerraformRun', waiting))?.status?.phase).toBe('apply_pending');
 });
 
-it('where the installation lets them count, two approvals are two persons, in the same words too [T1.8] [T6.4]', async () => {
+it('if unverified approvals are enabled, two approvals count as two users even if their text is identical [T1.8] [T6.4]', async () => {
   await kill('bridge');
-  await heal({ DROVER_UNVERIFIED_APPROVALS: 'true' });
+  await restartDeadComponents({ DROVER_UNVERIFIED_APPROVALS: 'true' });
   const name = await start({ approval: { quorum: 2 } });
-  const digest = (await reaches(name, 'apply_pending'))?.status?.planDigest?.slice(0, 12) ?? '';
+  const digest = (await waitForPhase(name, 'apply_pending'))?.status?.planDigest?.slice(0, 12) ?? '';
   const approve = () => iac.annotate('TerraformRun', name, { 'iac.drover.dev/approve': digest });
   await approve();
   const once = await poll(
@@ -64,9 +64,9 @@ it('where the installation lets them count, two approvals are two persons, in th
     (run) => answersOf(run).length === 1,
   );
   expect(once?.status?.phase).toBe('apply_pending');
-  // It was taken off, as admission does: the next one can say the same.
+  // The annotation was removed, as admission would do, so the next user can set the same value.
   expect(once?.metadata.annotations).not.toHaveProperty('iac.drover.dev/approve');
   await approve();
-  const applied = await reaches(name, 'applied');
+  const applied = await waitForPhase(name, 'applied');
   expect(answersOf(applied).map(({ user }) => user)).toEqual(['(not verified)', '(not verified)']);
 });

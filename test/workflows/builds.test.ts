@@ -1,4 +1,4 @@
-/** Several builds of workers beside each other: each run is carried on by the build that began it. */
+/** With several worker builds running side by side, each run stays on the build that started it. */
 import { execFile } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,13 +10,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterId } from '../../api/core/cluster-id.js';
 import { createRuns } from '../../client/runs/runs.js';
 import type { Runs } from '../../client/runs/runs.js';
-import { lookAtRun } from '../../crd-bridge/plan/status/standstill.js';
+import { diagnoseOpenRun } from '../../crd-bridge/plan/status/stall.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { dataPaths } from '../../local/paths.js';
 import { startDetached, stopProcess } from '../../local/processes.js';
-import { becomeCurrent } from '../../worker/current-build.js';
+import { makeBuildCurrent } from '../../worker/current-build.js';
 import { recordServer } from '../support/leftovers.js';
 import { action, stages, startScriptedWorker, workflow } from '../support/scripted.js';
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
@@ -32,13 +32,13 @@ let runs: Runs;
 
 const buildOf = (buildId: string) => ({ deploymentName: '', buildId, pinsRuns: true });
 
-/** Starts a build beside another one, and lets it begin runs as a worker does. */
+/** Starts a worker of a build, optionally alongside another one, and makes that build current as a real worker does. */
 async function start(buildId: string, beside?: ScriptedWorker): Promise<ScriptedWorker> {
   const worker = await startScriptedWorker(servers.temporal, namespace, {
     build: buildOf(buildId),
     ...(beside !== undefined && { beside }),
   });
-  await becomeCurrent(
+  await makeBuildCurrent(
     worker.client.workflowService,
     { ...buildOf(buildId), deploymentName: `drover-${worker.cluster}` },
     { namespace, identity: 'test', log: pino({ level: 'silent' }), signal: ending.signal },
@@ -55,7 +55,7 @@ afterAll(async () => {
   await two?.close();
 });
 
-/** Waits a while, then acts. */
+/** Stages that wait for `ms` and then run one action. */
 const paused = (ms: number) => {
   const pause = action('pause', { type: 'Wait', step: { kind: 'timer', ms }, harmless: true });
   return stages({ name: 'only', workflows: [workflow([pause, 'a'])] });
@@ -63,8 +63,8 @@ const paused = (ms: number) => {
 const buildsOf = async ({ handle: { workflowId } }: ScriptedRun): Promise<unknown[]> =>
   Promise.all([workflowId, `${workflowId}/s0`].map(async (id) => (await runs.describe(id))?.build));
 
-it('the worker names its build, and with DROVER_PIN_RUNS lets a new one begin runs', async () => {
-  // Of its own: on that of the stack no other worker would be given tasks any more.
+it('the worker reports its build and makes it current when DROVER_PIN_RUNS is set', async () => {
+  // Uses a separate Temporal server, because on the shared one no other worker would receive tasks afterward.
   const temporal = await startSecondTemporal();
   const connection = await Connection.connect({ address: temporal.address });
   const folder = await mkdtemp(join(tmpdir(), 'drover-build-'));
@@ -74,7 +74,7 @@ it('the worker names its build, and with DROVER_PIN_RUNS lets a new one begin ru
     args: ['dist/programs/worker.js'],
     env: {
       DROVER_KUBECONFIG: servers.kubeconfig,
-      DROVER_SEAL_RING: dataPaths(servers.dataDir).sealRing,
+      DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
       TEMPORAL_ADDRESS: temporal.address,
       TEMPORAL_NAMESPACE: namespace,
       DROVER_PIN_RUNS: 'true',
@@ -103,7 +103,7 @@ it('the worker names its build, and with DROVER_PIN_RUNS lets a new one begin ru
 });
 
 describe('a run', () => {
-  it('stays with the build that began it, while a newer one begins others; without workers of it, it says so and can be moved [S6.22]', async () => {
+  it('stays on the build that started it while new runs use a newer one, and can be moved when that build has no workers [S6.22]', async () => {
     const [begun, stranded] = [
       await one.run({ stages: paused(4_000) }),
       await one.run({ stages: paused(9_000) }),
@@ -129,18 +129,18 @@ describe('a run', () => {
       (run) => run?.waiting !== undefined,
     );
     if (waiting === undefined) throw new Error('the run is gone');
-    const answers = async () => (await runs.progress(workflowId, { timeoutMs: 1_000 })) !== undefined;
-    const look = await lookAtRun(waiting, answers, { now: Date.now(), taskWaitMs: 0 });
-    expect(look).toMatchObject({ kind: 'stands', standstill: { reason: 'NoWorker' } });
-    const message = look.kind === 'stands' ? look.standstill.message : '';
+    const isResponsive = async () => (await runs.progress(workflowId, { timeoutMs: 1_000 })) !== undefined;
+    const diagnosis = await diagnoseOpenRun(waiting, isResponsive, { now: Date.now(), taskWaitMs: 0 });
+    expect(diagnosis).toMatchObject({ kind: 'stands', stall: { reason: 'NoWorker' } });
+    const message = diagnosis.kind === 'stands' ? diagnosis.stall.message : '';
     expect(message).toContain('is pinned to build "one"');
 
     const command = /\(temporal (workflow update-options [^)]*)\)/.exec(message)?.[1] ?? '';
-    const words = [...command.replace(/BUILD$/, 'two').matchAll(/'([^']*)'|(\S+)/g)].map(
+    const args = [...command.replace(/BUILD$/, 'two').matchAll(/'([^']*)'|(\S+)/g)].map(
       ([, quoted, word]) => quoted ?? word ?? '',
     );
     const where = ['--address', servers.temporal, '--namespace', namespace, '--yes'];
-    await promisify(execFile)(servers.endpoints.temporalCli ?? 'temporal', [...words, ...where]);
+    await promisify(execFile)(servers.endpoints.temporalCli ?? 'temporal', [...args, ...where]);
     expect(await two.client.workflow.getHandle(workflowId).result()).toMatchObject({ phase: 'Succeeded' });
   });
 });

@@ -23,36 +23,41 @@ const clusters = (...names: string[]): Script[string] => ({
   kind: 'clusters',
   clusters: names.map((name) => ({ cluster: `ns/${name}`, clusterId: `id-${name}` })),
 });
-const spread = (name: string, extra: Parameters<typeof action>[1] = {}) =>
+const perClusterAction = (name: string, extra: Parameters<typeof action>[1] = {}) =>
   action(name, { type: 'Subscription', perCluster: {}, ...extra });
-/** Ends once the run has seen an event. */
+/** Returns a scripted action that finishes once the run has recorded `event`. */
 const after = (run: () => ScriptedRun, event: string) => async () => {
   await until(run(), event);
   return {};
 };
-const actionOf = (list: readonly StageStatus[], index: number): ActionStatus => {
+const actionAtIndex = (list: readonly StageStatus[], index: number): ActionStatus => {
   const found = list[0]?.workflowExecutions?.[0]?.actionStatuses?.[index];
   if (found === undefined) throw new Error(`no action ${index}`);
   return found;
 };
-const inClusters = (status: ActionStatus): string[] =>
+const clusterPhases = (status: ActionStatus): string[] =>
   (status.clusterStatuses ?? []).map(
     ({ cluster, phase, reason }) => `${cluster} ${phase}${reason === undefined ? '' : ` ${reason}`}`,
   );
 const subscription = (name: string) => ({ apiVersion: 'v', kind: 'Subscription', name, uid: `uid-${name}` });
-const made = (name: string) => ({
+const createdOutputs = (name: string) => ({
   outputs: { subscriptionRef: subscription(name), created: [subscription(name)] },
 });
 
-describe('actions per cluster', () => {
-  it('take every cluster through what follows each other in order, whatever another cluster is at [S3.43]', async () => {
+describe('per-cluster actions', () => {
+  it('run in order within each cluster, independently of other clusters [S3.43]', async () => {
     const state: { run?: ScriptedRun } = {};
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y'), 'last'])] }) },
+      {
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([perClusterAction('x'), perClusterAction('y'), 'last'])],
+        }),
+      },
       {
         'targets x': clusters('a', 'b'),
         'targets y': clusters('a', 'b', 'c'),
-        'x@ns/a': made('x-a'),
+        'x@ns/a': createdOutputs('x-a'),
         'x@ns/b': after(() => state.run ?? fail(), 'Succeeded y@ns/a'),
       },
     );
@@ -66,12 +71,12 @@ describe('actions per cluster', () => {
     expect(events.indexOf('start y@ns/a')).toBeLessThan(events.indexOf('Succeeded x@ns/b'));
     expect(events.indexOf('start y@ns/b')).toBeGreaterThan(events.indexOf('Succeeded x@ns/b'));
     expect(events.slice(-2)).toEqual(['start last', 'Succeeded last']);
-    expect(inClusters(actionOf(result.stages, 1))).toEqual([
+    expect(clusterPhases(actionAtIndex(result.stages, 1))).toEqual([
       'ns/a Succeeded',
       'ns/b Succeeded',
       'ns/c Succeeded',
     ]);
-    expect(actionOf(result.stages, 0)).toMatchObject({
+    expect(actionAtIndex(result.stages, 0)).toMatchObject({
       effect: 'Done',
       message: '2 of 2 clusters done',
       outputs: { subscriptionRefs: [subscription('x-a')], created: [subscription('x-a')] },
@@ -79,12 +84,12 @@ describe('actions per cluster', () => {
     });
   });
 
-  it('roll through the clusters as many at once as is said, and start no more after a failure [S3.43]', async () => {
+  it('respect the concurrency limit and start no more clusters after a failure [S3.43]', async () => {
     const run = await scripted.run(
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x', { perCluster: { limit: 1 } }), 'last'])],
+          workflows: [workflow([perClusterAction('x', { perCluster: { limit: 1 } }), 'last'])],
         }),
       },
       {
@@ -97,20 +102,22 @@ describe('actions per cluster', () => {
       'targets x', 'start x@ns/a', 'Succeeded x@ns/a', 'start x@ns/b', 'Failed x@ns/b',
     ]); // oxfmt-ignore
     expect(phasesOf(ended)).toEqual(['one=Failed(Failed:x=Failed/NotReady,last=Skipped/FailFast)']);
-    expect(actionOf(ended, 0).message).toBe('1 of 3 clusters done; failed in ns/b: no Base yet');
-    expect(inClusters(actionOf(ended, 0))).toEqual([
+    expect(actionAtIndex(ended, 0).message).toBe('1 of 3 clusters done; failed in ns/b: no Base yet');
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual([
       'ns/a Succeeded',
       'ns/b Failed NotReady',
       'ns/c Skipped FailFast',
     ]);
   });
 
-  it('go on elsewhere with Continue, and leave the rest of the order out where a cluster failed', async () => {
+  it('continue in other clusters with Continue, and skip later actions in the failed cluster', async () => {
     const run = await scripted.run(
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x'), spread('y')], { failurePolicy: 'Continue' })],
+          workflows: [
+            workflow([perClusterAction('x'), perClusterAction('y')], { failurePolicy: 'Continue' }),
+          ],
         }),
       },
       {
@@ -121,11 +128,14 @@ describe('actions per cluster', () => {
     );
     const { stages: ended } = await run.result();
     expect(phasesOf(ended)).toEqual(['one=Failed(Failed:x=Failed/NotReady,y=Failed/DependencyFailed)']);
-    expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Skipped DependencyFailed', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 1))).toEqual([
+      'ns/a Skipped DependencyFailed',
+      'ns/b Succeeded',
+    ]);
   });
 
-  it('that are hooks end in every cluster although one failed', async () => {
-    const hook = (name: string) => spread(name, { perCluster: { limit: 1, independent: true } });
+  it('that are hooks finish in all other clusters when one cluster fails', async () => {
+    const hook = (name: string) => perClusterAction(name, { perCluster: { limit: 1, independent: true } });
     const run = await scripted.run(
       { stages: stages({ name: 'one', workflows: [workflow([hook('x'), hook('y'), 'last'])] }) },
       {
@@ -135,32 +145,39 @@ describe('actions per cluster', () => {
       },
     );
     const { stages: ended } = await run.result();
-    expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Skipped DependencyFailed', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 1))).toEqual([
+      'ns/a Skipped DependencyFailed',
+      'ns/b Succeeded',
+    ]);
     expect(phasesOf(ended)[0]).toContain('last=Skipped/FailFast');
   });
 
-  it('leave out a cluster that was taken out before its turn', async () => {
+  it('skip a cluster that was removed before its turn', async () => {
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([spread('x')])] }) },
+      { stages: stages({ name: 'one', workflows: [workflow([perClusterAction('x')])] }) },
       {
         'targets x': clusters('a', 'b'),
-        'x@ns/a': { phase: 'Failed', reason: 'ClusterGone', message: 'not there any more', effect: 'None' },
+        'x@ns/a': { phase: 'Failed', reason: 'ClusterGone', message: 'no longer exists', effect: 'None' },
       },
     );
     const { stages: ended } = await run.result();
-    expect(inClusters(actionOf(ended, 0))).toEqual(['ns/a Skipped ClusterGone', 'ns/b Succeeded']);
-    expect(actionOf(ended, 0)).toMatchObject({
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual(['ns/a Skipped ClusterGone', 'ns/b Succeeded']);
+    expect(actionAtIndex(ended, 0)).toMatchObject({
       phase: 'Succeeded',
-      message: '1 of 2 clusters done; not in ns/a: not there any more',
+      message: '1 of 2 clusters done; skipped in ns/a: no longer exists',
     });
   });
 
-  it('without clusters, or that a condition skips, never begin', async () => {
+  it('never start if no cluster matches or their condition is false', async () => {
     const run = await scripted.run(
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x'), spread('y'), spread('z')], { failurePolicy: 'Continue' })],
+          workflows: [
+            workflow([perClusterAction('x'), perClusterAction('y'), perClusterAction('z')], {
+              failurePolicy: 'Continue',
+            }),
+          ],
         }),
       },
       {
@@ -173,12 +190,17 @@ describe('actions per cluster', () => {
     expect(phasesOf(ended)).toEqual([
       'one=Failed(Failed:x=Skipped/WhenFalse,y=Failed/NoMatchingCluster,z=Succeeded)',
     ]);
-    expect(actionOf(ended, 1).effect).toBe('None');
+    expect(actionAtIndex(ended, 1).effect).toBe('None');
   });
 
-  it('wait for the whole action before them whose outputs they read', async () => {
+  it('wait for an earlier action to finish in all clusters if they read its outputs', async () => {
     const run = await scripted.run(
-      { stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y', { uses: ['x'] })])] }) },
+      {
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([perClusterAction('x'), perClusterAction('y', { uses: ['x'] })])],
+        }),
+      },
       { 'targets x': clusters('a', 'b'), 'targets y': clusters('a') },
     );
     await run.result();
@@ -187,14 +209,14 @@ describe('actions per cluster', () => {
     );
   });
 
-  it('[F3] are refused before anything is touched where the run would come to too many actions [S3.44]', async () => {
+  it('fail without any effect if the run would exceed its action limit [S3.44]', async () => {
     const named = (count: number): Script[string] =>
       clusters(...Array.from({ length: count }, (_, index) => `c${index}`));
     const run = await scripted.run(
       {
         stages: stages(
-          { name: 'one', workflows: [workflow([spread('x')])] },
-          { name: 'two', workflows: [workflow([spread('y')])] },
+          { name: 'one', workflows: [workflow([perClusterAction('x')])] },
+          { name: 'two', workflows: [workflow([perClusterAction('y')])] },
         ),
       },
       { 'targets x': named(3), 'targets y': named(1998) },
@@ -204,17 +226,17 @@ describe('actions per cluster', () => {
     expect(ended[1]?.workflowExecutions?.[0]?.actionStatuses?.[0]).toMatchObject({
       reason: 'TooManyClusters',
       effect: 'None',
-      message: expect.stringMatching(/^1998 clusters match, and the run has room for 1997 more/) as string,
+      message: expect.stringMatching(/^1998 clusters match, but the run can take only 1997 more/) as string,
     });
     expect(run.recording.events.filter((event) => event.startsWith('start y'))).toEqual([]);
   });
 
-  it('are interrupted by a cancel, settled where they ran, and leave the other clusters alone', async () => {
+  it('are interrupted by a cancel, settled where they were running and skipped in the remaining clusters', async () => {
     const run = await scripted.run(
       {
         stages: stages({
           name: 'one',
-          workflows: [workflow([spread('x', { perCluster: { limit: 1 } }), 'last'])],
+          workflows: [workflow([perClusterAction('x', { perCluster: { limit: 1 } }), 'last'])],
         }),
       },
       { 'targets x': clusters('a', 'b', 'c'), 'x@ns/b': () => untilCancelled() },
@@ -223,15 +245,15 @@ describe('actions per cluster', () => {
     await run.handle.signal('cancel', 'test');
     const { phase, stages: ended } = await run.result();
     expect(phase).toBe('Cancelled');
-    expect(inClusters(actionOf(ended, 0))).toEqual([
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual([
       'ns/a Succeeded',
       'ns/b Failed Cancelled',
       'ns/c Skipped Cancelled',
     ]);
-    expect(actionOf(ended, 0)).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Done' });
+    expect(actionAtIndex(ended, 0)).toMatchObject({ phase: 'Failed', reason: 'Cancelled', effect: 'Done' });
   });
 
-  it('are tried again by a person only where they did not succeed, in a new round [S3.43]', async () => {
+  it('are retried manually in a new round, only in clusters where they did not succeed [S3.43]', async () => {
     const rounds: string[] = [];
     const counted = (name: string, failing: boolean) => (task: { round: number }) => {
       rounds.push(`${name} ${task.round}`);
@@ -240,7 +262,10 @@ describe('actions per cluster', () => {
     const run = await scripted.run(
       {
         onFailure: 'Pause',
-        stages: stages({ name: 'one', workflows: [workflow([spread('x'), spread('y')])] }),
+        stages: stages({
+          name: 'one',
+          workflows: [workflow([perClusterAction('x'), perClusterAction('y')])],
+        }),
       },
       {
         'targets x': clusters('a', 'b'),
@@ -257,21 +282,21 @@ describe('actions per cluster', () => {
     expect(phase).toBe('Succeeded');
     expect(rounds.sort()).toEqual(['x-a 0', 'x-b 0', 'x-b 1', 'y-b 0']);
     expect(run.recording.events.filter((event) => event === 'targets x')).toHaveLength(1);
-    expect(inClusters(actionOf(ended, 1))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 1))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
   });
 
-  it('are undone in every cluster that they may have had an effect in, and only there', async () => {
+  it('are undone only in the clusters where they may have taken effect', async () => {
     const list = stages({
       name: 'one',
-      workflows: [workflow([spread('x', { capture: true, perCluster: { limit: 1 } })])],
+      workflows: [workflow([perClusterAction('x', { capture: true, perCluster: { limit: 1 } })])],
     });
     const target = await scripted.run(
       { stages: list },
       {
         'targets x': clusters('a', 'b', 'c'),
         'x@ns/a': (task) =>
-          Promise.resolve({ outputs: { ...made('x-a').outputs, priorRef: task.prior } } as never),
-        'x@ns/b': { phase: 'Failed', reason: 'Timeout', message: 'no end', effect: 'Unknown' },
+          Promise.resolve({ outputs: { ...createdOutputs('x-a').outputs, priorRef: task.prior } } as never),
+        'x@ns/b': { phase: 'Failed', reason: 'Timeout', message: 'timed out', effect: 'Unknown' },
       },
     );
     const { stages: statuses } = await target.result();
@@ -306,7 +331,7 @@ describe('actions per cluster', () => {
       }),
       expect.objectContaining({ name: 'prior' }),
     ]);
-    expect(inClusters(actionOf(ended, 0))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
+    expect(clusterPhases(actionAtIndex(ended, 0))).toEqual(['ns/a Succeeded', 'ns/b Succeeded']);
   });
 });
 

@@ -1,4 +1,4 @@
-/** The innermost message of an error that came over Temporal, which wraps what an activity or a child says. */
-export function innermost(error: Error): string {
-  return error.cause instanceof Error ? innermost(error.cause) : error.message;
+/** Returns the message of an error's root cause. Temporal wraps the errors of activities and child workflows. */
+export function rootCauseMessage(error: Error): string {
+  return error.cause instanceof Error ? rootCauseMessage(error.cause) : error.message;
 }

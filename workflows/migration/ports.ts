@@ -1,39 +1,38 @@
 /**
- * All that the decisions of a migration need from outside. `temporal-ports.ts` provides it in a workflow; tests provide it in
- * memory, with a clock of their own, and run the same decisions under thousands of schedules.
+ * The external dependencies of the migration logic. `temporal-ports.ts` implements them in a workflow. Tests implement
+ * them in memory with their own clock, and run the same logic under thousands of schedules.
  */
-import type { Failure } from '../../api/migration/stages.js';
-import type { Parties } from './contract-steps.js';
-import type { MigrationTimes, MigrationUpdate, Warning } from './contract.js';
+import type { MigrationFailure } from '../../api/migration/stages.js';
+import type { MigrationParties } from './contract-steps.js';
+import type { MigrationTimes, MigrationUpdate, MigrationWarning } from './contract.js';
 
-/** What a step gave, or why it gave nothing. */
-export type Answer<T> = { ok: true; value: T } | { ok: false; failure: Failure };
+/** A step's return value, or the reason why it failed. */
+export type StepCallResult<T> = { ok: true; value: T } | { ok: false; failure: MigrationFailure };
 
-/** The limits of one call of a step. */
-export interface Bounds {
-  /** For all its attempts together. */
+export interface StepCallOptions {
+  /** The timeout for all attempts combined. */
   withinMs: number;
-  /** One attempt only. */
+  /** Disables retries. */
   once?: boolean;
-  /** A cancel stops it. */
+  /** Whether canceling the migration stops the call. */
   cancellable?: boolean;
 }
 
-/** A step with its input, ready to be called. */
-export type Call<T> = (bounds: Bounds) => Promise<Answer<T>>;
+/** A step bound to its input. */
+export type StepCall<T> = (bounds: StepCallOptions) => Promise<StepCallResult<T>>;
 
-/** The steps of a party, as a workflow calls them. */
-export type Calls<Steps> = {
+/** One party's steps, as a workflow calls them. */
+export type StepCalls<Steps> = {
   [Name in keyof Steps]: Steps[Name] extends (input: infer Input) => infer Output
-    ? (input: Input) => Call<Output>
+    ? (input: Input) => StepCall<Output>
     : never;
 };
 
-/** What a run and its batches both need. */
-export interface Ports {
-  global: Calls<Parties['global']>;
-  source: Calls<Parties['source']>;
-  target: Calls<Parties['target']>;
+/** Dependencies shared by a run and its batches. */
+export interface MigrationPorts {
+  global: StepCalls<MigrationParties['global']>;
+  source: StepCalls<MigrationParties['source']>;
+  target: StepCalls<MigrationParties['target']>;
   times: MigrationTimes;
   now(): number;
   sleep(ms: number): Promise<void>;
@@ -41,54 +40,64 @@ export interface Ports {
 }
 
 /** The work of one child workflow. */
-export interface Batch {
+export interface ClusterBatch {
   kind: 'deploy' | 'register' | 'withdraw' | 'rollback' | 'clean';
-  /** From 1. */
+  /** One-based. */
   number: number;
   clusters: string[];
-  /** In a rollback: the target has no copies, or does not answer. */
+  /** In a rollback: the target has no copies or is not responding. */
   skipsTarget?: boolean;
 }
 
-/** What a batch has achieved. Each of its clusters is done, has a failure, or has turned out to be on the target. */
-export interface BatchResult {
+/** The outcome of a batch. Each cluster is done, has failed, or was found to be on the target. */
+export interface ClusterBatchResult {
   done: string[];
-  failures: Record<string, Failure>;
+  failures: Record<string, MigrationFailure>;
   arrived?: string[];
   secured?: string[];
-  warnings?: Warning[];
+  warnings?: MigrationWarning[];
 }
 
-/** What only a run needs. */
-export interface RunPorts extends Ports {
-  /** @param onProgress told how many of its clusters are done so far */
-  runBatch(batch: Batch, onProgress?: (done: number) => void): Promise<BatchResult>;
-  /** Sends an update towards status without waiting. */
+/** Dependencies that only a run needs. */
+export interface MigrationRunPorts extends MigrationPorts {
+  /** @param onProgress called with the number of clusters finished so far */
+  runBatch(batch: ClusterBatch, onProgress?: (done: number) => void): Promise<ClusterBatchResult>;
+  /** Sends a status update without waiting for it. */
   mirror(update: MigrationUpdate): void;
-  /** Returns when the update is written. */
+  /** Resolves once the update has been written. */
   record(update: MigrationUpdate): Promise<void>;
 }
 
-/** The steps of all parties over one function that calls any of them. */
-export function callsOver(
-  call: (party: keyof Parties, step: string, input: object, bounds: Bounds) => Promise<Answer<unknown>>,
-): Pick<Ports, keyof Parties> {
-  const of = <Party extends keyof Parties>(party: Party): Calls<Parties[Party]> =>
-    new Proxy({} as Calls<Parties[Party]>, {
-      get: (_, step: string) => (input: object) => (bounds: Bounds) => call(party, step, input, bounds),
+/** Builds every party's steps from one generic function that can call any of them. */
+export function createStepCalls(
+  call: (
+    party: keyof MigrationParties,
+    step: string,
+    input: object,
+    bounds: StepCallOptions,
+  ) => Promise<StepCallResult<unknown>>,
+): Pick<MigrationPorts, keyof MigrationParties> {
+  const of = <Party extends keyof MigrationParties>(party: Party): StepCalls<MigrationParties[Party]> =>
+    new Proxy({} as StepCalls<MigrationParties[Party]>, {
+      get: (_, step: string) => (input: object) => (bounds: StepCallOptions) =>
+        call(party, step, input, bounds),
     });
   return { global: of('global'), source: of('source'), target: of('target') };
 }
 
-/** The failure of what a cancel has stopped. */
-export const CANCELLED: Failure = { reason: 'Cancelled', message: 'the migration was cancelled' };
+export const MIGRATION_CANCELED: MigrationFailure = {
+  reason: 'Cancelled',
+  message: 'the migration was canceled',
+};
 
-/** The same failure for several clusters. */
-export const failing = (clusters: readonly string[], failure: Failure): Record<string, Failure> =>
-  Object.fromEntries(clusters.map((name) => [name, failure]));
+/** Assigns the same failure to several clusters. */
+export const failAllClusters = (
+  clusters: readonly string[],
+  failure: MigrationFailure,
+): Record<string, MigrationFailure> => Object.fromEntries(clusters.map((name) => [name, failure]));
 
-/** The names that are in none of the other lists. */
-export function without(names: readonly string[], ...others: Iterable<string>[]): string[] {
+/** Returns the names that are in none of the other lists. */
+export function namesExcept(names: readonly string[], ...others: Iterable<string>[]): string[] {
   const excluded = new Set(others.flatMap((list) => [...list]));
   return names.filter((name) => !excluded.has(name));
 }

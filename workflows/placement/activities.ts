@@ -1,4 +1,4 @@
-/** Activities of placements (P16). While an API server is away they are tried again without end. */
+/** Retry policy of placement activities (P16). They retry indefinitely while an API server is unavailable. */
 import {
   ActivityCancellationType,
   ActivityFailure,
@@ -7,9 +7,9 @@ import {
   proxyLocalActivities,
 } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import type {
-  Observation,
+  PlacementObservation,
   ObserveTask,
   PlacementActivities,
   WriteResult,
@@ -18,7 +18,7 @@ import type {
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
-/** One of them, for one call. */
+/** Returns a proxy for one call of a placement activity. */
 export function placementActivity<Name extends keyof PlacementActivities>(
   { cluster }: { cluster: string },
   name: Name,
@@ -27,37 +27,38 @@ export function placementActivity<Name extends keyof PlacementActivities>(
 ): PlacementActivities[Name] {
   const activities = proxyActivities<PlacementActivities>({
     taskQueue: taskQueues(cluster).worker,
-    // A dead worker is noticed by its heartbeats. A hub that is slow because everything fails over must not be asked twice.
+    // Heartbeats detect a dead worker. The long timeout avoids duplicate requests to a hub that is slow during a mass
+    // failover.
     startToCloseTimeout: '1m',
     heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { ...RETRY, ...limit },
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
   return activities[name];
 }
 
 /**
- * Looks at the hub. A look that waits for no cluster takes milliseconds and may be repeated, so it is tried as a local activity
- * first, which needs no task queue. Whatever keeps that from ending is left to the activity proper.
+ * Reads the hub. A read that waits for no managed cluster takes milliseconds and is safe to repeat, so it first runs as
+ * a local activity, which needs no task queue. If that fails for any reason, it runs as a regular activity.
  *
- * @param options.onSlow called before a look that may take long
+ * @param options.onSlow called before a read that may take a long time
  */
 export async function observeHub(
   task: ObserveTask,
   { summary, onSlow }: { summary: string; onSlow: () => void },
-): Promise<Observation> {
-  const patiently = (): Promise<Observation> => {
+): Promise<PlacementObservation> {
+  const observeOnTaskQueue = (): Promise<PlacementObservation> => {
     onSlow();
     return placementActivity(task.authority.entity, 'placement.observe', summary)(task);
   };
-  if (task.fresh === 'both' || task.fresh.length > 0) return patiently();
-  return onceHere(summary)['placement.observe'](task).catch(patiently);
+  if (task.fresh === 'both' || task.fresh.length > 0) return observeOnTaskQueue();
+  return singleAttemptLocalActivities(summary)['placement.observe'](task).catch(observeOnTaskQueue);
 }
 
 /**
- * Writes on the hub. History has an activity before its effect, and a local one only after it. So only a namespace, which does no
- * harm where the plan then takes another course, is tried as a local activity.
+ * Writes to the hub. History records a regular activity before its effect, but a local activity only afterwards. So
+ * only a namespace write, which is harmless if the plan then takes a different path, first runs as a local activity.
  *
  * @param options.onSlow called when the first attempt has failed
  */
@@ -68,34 +69,34 @@ export function writeOnHub(
   const { entity } = task.authority;
   const once =
     task.mutation.kind === 'namespace'
-      ? onceHere(summary)['placement.write']
+      ? singleAttemptLocalActivities(summary)['placement.write']
       : placementActivity(entity, 'placement.write', summary, { maximumAttempts: 1 });
   return once(task).catch(async (): Promise<WriteResult> => {
     onSlow();
     const result = await placementActivity(entity, 'placement.write', summary)(task);
-    // A hub that was away may have been put back. Its answer proves nothing, so that a look follows.
+    // A hub that was unavailable may have been restored from a backup. Drop its response to force a new read.
     return result.kind === 'Written' ? { kind: 'Written' } : result;
   });
 }
 
-const onceHere = (summary: string): PlacementActivities =>
+const singleAttemptLocalActivities = (summary: string): PlacementActivities =>
   proxyLocalActivities<PlacementActivities>({
     startToCloseTimeout: '4s',
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { maximumAttempts: 1 },
-    summary: cutSummary(summary),
+    summary: truncateSummary(summary),
   });
 
-/** Whether the bridge has said what a person is said to have said. */
-export const vouchActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>
+/** The local activity that verifies the bridge's seal on a manual request. */
+export const manualRequestActivities = (): Pick<PlacementActivities, 'placement.vouchResolve'> =>
   proxyLocalActivities<PlacementActivities>({
     startToCloseTimeout: '10s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
 
-/** What the hub has said, where an activity failed because it may not read there. */
-export const forbiddenBy = (error: unknown): string | undefined =>
+/** Returns the hub's error message if an activity failed because it lacks permission to read. */
+export const forbiddenMessageOf = (error: unknown): string | undefined =>
   error instanceof ActivityFailure &&
   error.cause instanceof ApplicationFailure &&
   error.cause.type === 'Forbidden'

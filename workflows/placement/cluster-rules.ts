@@ -1,59 +1,58 @@
-/** What a DRCluster's workflow does and shows, by what it sees (P14.2, P14.3). Pure. */
+/** Decides the writes and status of a DRCluster from an observation (P14.2, P14.3). Pure. */
 import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEvent } from './contract.js';
-import type { DrClusterObservation, Mutation, RemoveTask } from './contract-activities.js';
+import type { DrClusterObservation, PlacementMutation, RemoveTask } from './contract-activities.js';
 
-/** What is known of a DRCluster from one look to the next. */
+/** The state of a DRCluster that is kept between reconciles and carried across continue-as-new. */
 export interface ClusterMemory {
-  /** The last answer of its store, and when that was asked for. */
+  /** The last response of the S3 store. `storeAt` is the time of that query. */
   store?: NonNullable<DrClusterObservation['store']>;
   storeAt?: number;
-  /** It was fenced, or is: unfencing has something to undo. */
+  /** The cluster is or was fenced, so unfencing has something to undo. */
   wasFenced: boolean;
-  /** Events are told once. */
+  /** The Events already emitted, as `reason: message`, so that each is emitted once. */
   told: string[];
 }
 
-/** What is to be done now. */
-export interface ClusterTurn {
-  writes: Mutation[];
+/** The result of one reconcile. */
+export interface DrClusterActions {
+  writes: PlacementMutation[];
   removes: RemoveTask['target'][];
   update: DrClusterUpdate;
   memory: ClusterMemory;
-  /** Something is on its way: it is looked at soon. */
-  moves: boolean;
-  /** It may go: nothing of it is left. */
-  isFree: boolean;
+  /** An operation is in progress, so the next poll comes soon. */
+  isInProgress: boolean;
+  /** Cleanup is complete, and the finalizer can be removed. */
+  canRelease: boolean;
 }
 
 interface Fencing {
   phase: NonNullable<DrClusterUpdate['phase']>;
   fenced?: PlacementCondition;
   clean?: PlacementCondition;
-  writes: Mutation[];
+  writes: PlacementMutation[];
   removes: RemoveTask['target'][];
-  moves: boolean;
+  isInProgress: boolean;
   event?: PlacementEvent;
 }
 
-/** Judges one look. */
-export function clusterTurn(
+export function decideDrClusterActions(
   obs: DrClusterObservation,
   { generation, spec }: { generation: number; spec: DrClusterDesired },
   memory: ClusterMemory,
-): ClusterTurn {
+): DrClusterActions {
   const isRetiring = obs.deleting === true;
-  // It is held while a DRPolicy names it (P14.1).
+  // Deletion is blocked while a DRPolicy references the cluster (P14.1).
   const isHeld = obs.policies.length > 0;
-  if (isRetiring && !isHeld) return retiring(obs, generation, memory);
+  if (isRetiring && !isHeld) return deletionActions(obs, generation, memory);
   const store = obs.store ?? memory.store;
-  const fencing = fence(obs, spec, memory, generation);
+  const fencing = decideFencing(obs, spec, memory, generation);
   const stale = [...new Set(obs.maintenanceModes.flatMap(({ staleClaims }) => staleClaims))];
-  const writes: Mutation[] = [
+  const writes: PlacementMutation[] = [
     ...(obs.clusterWork === undefined ? [{ kind: 'drCluster' as const }] : []),
     ...(stale.length > 0 ? [{ kind: 'sweepClaims' as const, uids: stale }] : []),
     ...fencing.writes,
   ];
-  const validated = validation(obs, store, generation);
+  const validated = validatedCondition(obs, store, generation);
   const events = newEvents(memory, fencing.event);
   return {
     writes,
@@ -80,26 +79,26 @@ export function clusterTurn(
       wasFenced: fencing.phase !== 'Available' && fencing.phase !== 'Unfenced',
       told: fencing.event === undefined ? [] : [keyOf(fencing.event)],
     },
-    moves:
+    isInProgress:
       validated.status !== 'True' ||
-      fencing.moves ||
+      fencing.isInProgress ||
       obs.clusterWork === undefined ||
-      obs.maintenanceModes.some(isMoving),
-    isFree: false,
+      obs.maintenanceModes.some(isActivating),
+    canRelease: false,
   };
 }
 
-/** The hub may not be read: nothing is known but that. */
-export const forbiddenTurn = (
+/** The result when reading the hub is forbidden: only that error is reported. */
+export const forbiddenDrClusterActions = (
   message: string,
   observedGeneration: number,
   memory: ClusterMemory,
-): ClusterTurn => ({
+): DrClusterActions => ({
   writes: [],
   removes: [],
   memory,
-  moves: true,
-  isFree: false,
+  isInProgress: true,
+  canRelease: false,
   update: {
     observedGeneration,
     conditions: { Validated: { status: 'False', reason: 'Forbidden', message, observedGeneration } },
@@ -107,7 +106,7 @@ export const forbiddenTurn = (
   },
 });
 
-const isMoving = ({ conditions, claims }: DrClusterObservation['maintenanceModes'][number]): boolean =>
+const isActivating = ({ conditions, claims }: DrClusterObservation['maintenanceModes'][number]): boolean =>
   claims.length > 0 &&
   !conditions.some(({ type, status }) => type === 'FailoverActivated' && status === 'True');
 
@@ -116,7 +115,11 @@ const keyOf = ({ reason, message }: PlacementEvent): string => `${reason}: ${mes
 const newEvents = ({ told }: ClusterMemory, event: PlacementEvent | undefined): PlacementEvent[] =>
   event === undefined || told.includes(keyOf(event)) ? [] : [event];
 
-function retiring(obs: DrClusterObservation, generation: number, memory: ClusterMemory): ClusterTurn {
+function deletionActions(
+  obs: DrClusterObservation,
+  generation: number,
+  memory: ClusterMemory,
+): DrClusterActions {
   const removes: RemoveTask['target'][] = [
     ...(obs.fence === undefined
       ? []
@@ -127,13 +130,13 @@ function retiring(obs: DrClusterObservation, generation: number, memory: Cluster
     writes: [],
     removes,
     memory,
-    moves: removes.length > 0,
-    isFree: removes.length === 0,
+    isInProgress: removes.length > 0,
+    canRelease: removes.length === 0,
     update: { observedGeneration: generation, conditions: {}, maintenanceModes: [] },
   };
 }
 
-function validation(
+function validatedCondition(
   obs: DrClusterObservation,
   store: ClusterMemory['store'],
   observedGeneration: number,
@@ -148,7 +151,7 @@ function validation(
     return no('DrClustersDeployFailed', obs.clusterWork.notApplied);
   switch (store?.kind) {
     case undefined:
-      return no('Initializing', 'its store was not asked yet');
+      return no('Initializing', 'the S3 store has not been checked yet');
     case 'Listed':
     case 'NoS3':
       return { status: 'True', reason: 'Succeeded', message: 'Validated the cluster', observedGeneration };
@@ -159,7 +162,7 @@ function validation(
   }
 }
 
-function fence(
+function decideFencing(
   obs: DrClusterObservation,
   { clusterFence }: DrClusterDesired,
   { wasFenced }: ClusterMemory,
@@ -171,21 +174,21 @@ function fence(
     message,
     observedGeneration,
   });
-  const nothing = { writes: [], removes: [], moves: false };
+  const nothing = { writes: [], removes: [], isInProgress: false };
   switch (clusterFence) {
     case 'ManuallyFenced':
       return {
         ...nothing,
         phase: 'Fenced',
-        fenced: condition('True', 'Fenced', 'a person says that it is fenced'),
-        clean: condition('False', 'Fenced', 'it is fenced'),
+        fenced: condition('True', 'Fenced', 'the cluster is marked as manually fenced'),
+        clean: condition('False', 'Fenced', 'the cluster is fenced'),
       };
     case 'ManuallyUnfenced':
       return {
         ...nothing,
         phase: 'Unfenced',
-        fenced: condition('False', 'Unfenced', 'a person says that it is not fenced'),
-        clean: condition('True', 'Clean', 'a person says that it is clean'),
+        fenced: condition('False', 'Unfenced', 'the cluster is marked as manually unfenced'),
+        clean: condition('True', 'Clean', 'the cluster is assumed clean after manual unfencing'),
       };
     case 'Fenced':
       return fencing(obs, condition);
@@ -195,63 +198,63 @@ function fence(
   }
 }
 
-type Conditioned = (status: 'True' | 'False', reason: string, message: string) => PlacementCondition;
+type ConditionBuilder = (status: 'True' | 'False', reason: string, message: string) => PlacementCondition;
 
-function fencing(obs: DrClusterObservation, condition: Conditioned): Fencing {
+function fencing(obs: DrClusterObservation, condition: ConditionBuilder): Fencing {
   const [peer] = obs.peers;
   const fail = (message: string): Fencing => ({
     phase: 'Fencing',
     writes: [],
     removes: [],
-    moves: false,
+    isInProgress: false,
     fenced: condition('False', 'FenceError', message),
   });
   if (!obs.fenceable.ok) return fail(obs.fenceable.message);
-  if (peer === undefined) return fail('no DRPolicy names a peer that could fence it');
+  if (peer === undefined) return fail('no DRPolicy names a peer that can fence this cluster');
   const at = obs.fence;
   if (at?.state === 'Fenced' && at.result === 'Succeeded')
     return {
       phase: 'Fenced',
       writes: [],
       removes: [],
-      moves: false,
+      isInProgress: false,
       fenced: condition('True', 'Fenced', 'fenced'),
-      clean: condition('False', 'Fenced', 'it is fenced'),
+      clean: condition('False', 'Fenced', 'the cluster is fenced'),
     };
   const mustWrite = at === undefined || (at.state !== 'Fenced' && !at.deleting);
   return {
     phase: 'Fencing',
     removes: [],
-    moves: true,
+    isInProgress: true,
     writes: mustWrite ? [{ kind: 'fence', state: 'Fenced', peer: at?.peer ?? peer }] : [],
-    fenced: condition('False', 'Fencing', at?.message ?? 'it is being fenced'),
+    fenced: condition('False', 'Fencing', at?.message ?? 'the cluster is being fenced'),
   };
 }
 
-function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced: boolean): Fencing {
+function unfencing(obs: DrClusterObservation, condition: ConditionBuilder, wasFenced: boolean): Fencing {
   const at = obs.fence;
   if (at === undefined) {
-    const nothing = { writes: [], removes: [], moves: false };
+    const nothing = { writes: [], removes: [], isInProgress: false };
     if (!wasFenced) return { ...nothing, phase: 'Available' };
     return {
       ...nothing,
       phase: 'Unfenced',
       fenced: condition('False', 'Clean', 'not fenced'),
-      clean: condition('True', 'Clean', 'it is clean'),
+      clean: condition('True', 'Clean', 'the cluster is clean'),
     };
   }
   const base = {
     phase: 'Unfencing' as const,
-    moves: true,
-    clean: condition('False', 'Unfencing', 'it is being unfenced'),
+    isInProgress: true,
+    clean: condition('False', 'Unfencing', 'the cluster is being unfenced'),
   };
   if (at.deleting)
     return { ...base, writes: [], removes: [], fenced: condition('False', 'Unfenced', 'not fenced') };
   if (at.state === 'Fenced') {
     const fenced = condition('True', 'Fenced', 'still fenced');
-    // It would write beside the cluster that has taken over.
+    // Once unfenced, the cluster would write concurrently with the one that took over.
     if (obs.heldBy !== undefined) {
-      const message = `it stays fenced while ${obs.heldBy} may still be writing there: two writers`;
+      const message = `the cluster stays fenced because ${obs.heldBy} may still be writing there, which would cause a split brain`;
       return {
         ...base,
         writes: [],
@@ -269,6 +272,6 @@ function unfencing(obs: DrClusterObservation, condition: Conditioned, wasFenced:
     removes: isDone ? [{ kind: 'fenceWork', peer: at.peer, uid: at.uid }] : [],
     fenced: isDone
       ? condition('False', 'Unfenced', 'not fenced')
-      : condition('True', 'Unfencing', 'not answered yet'),
+      : condition('True', 'Unfencing', 'waiting for the NetworkFence result'),
   };
 }

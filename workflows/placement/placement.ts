@@ -14,95 +14,115 @@ import { listenForCancel } from '../core/cancel.js';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { forbiddenBy, observeHub, placementActivity, vouchActivities, writeOnHub } from './activities.js';
+import {
+  forbiddenMessageOf,
+  observeHub,
+  placementActivity,
+  manualRequestActivities,
+  writeOnHub,
+} from './activities.js';
 import { PLACEMENT_PROGRESS_QUERY, PLACEMENT_SIGNALS } from './contract.js';
 import type {
   PlacementAuthority,
   PlacementDesired,
   PlacementProgress,
   PlacementUpdate,
-  Resolve,
-  ResolveOutcome,
+  PlacementResolveRequest,
+  PlacementResolveOutcome,
 } from './contract.js';
-import type { Site, WriteTask } from './contract-activities.js';
-import { EpochOver, openLife, show, tell, waitFor } from './life.js';
-import type { Effects, Life } from './life.js';
-import { look } from './look-after.js';
-import { progressOf } from './progress.js';
-import { startReporter, type Reporter } from './reporter.js';
-import { unknownPlacement } from './state.js';
+import type { PlacementSite, WriteTask } from './contract-activities.js';
+import {
+  EpochOver,
+  createPlacementContext,
+  mirrorPlacementStatus,
+  queuePlacementEvent,
+  reportAndWait,
+} from './context.js';
+import type { PlacementEffects, PlacementContext } from './context.js';
+import { reconcilePlacement } from './reconcile.js';
+import { buildPlacementProgress } from './progress.js';
+import { startPlacementReporter, type PlacementReporter } from './reporter.js';
+import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
-import { refusalOf } from './words.js';
+import { upgradePlacementMessages } from './upgrade-messages.js';
+import { validatePlacementManualRequest } from './manual-requests.js';
 
-/** What one run of the workflow hands to the next. */
+/** The state that one workflow run passes to the next. */
 export interface PlacementCarried {
   state: PlacementState;
-  /** What persons have said meanwhile. */
-  words: Resolve[];
-  /** The status that was sent last. */
+  /** Manual requests that have not been handled yet. */
+  words: PlacementResolveRequest[];
+  /** The last status sent, as JSON. */
   sent?: string;
 }
 
 type PlacementEntity = Entity<PlacementDesired, PlacementCarried, PlacementUpdate>;
 
 const DEFAULT_MAX_EVENTS = 2000;
-/** While the bridge is away status is carried along only where the history cannot grow any more. */
-const MAX_EVENTS_UNSAID = 20_000;
+/** While the bridge is unavailable, continue-as-new waits for unsent status until the history reaches this size. */
+const MAX_EVENTS_WITH_UNSENT_STATUS = 20_000;
 
-const resolveUpdate = defineUpdate<ResolveOutcome, [Resolve]>(PLACEMENT_SIGNALS.resolve);
+const resolveUpdate = defineUpdate<PlacementResolveOutcome, [PlacementResolveRequest]>(
+  PLACEMENT_SIGNALS.resolve,
+);
 const resolveSignal = defineSignal<[unknown]>(PLACEMENT_SIGNALS.resolve);
 const progressQuery = defineQuery<PlacementProgress | undefined>(PLACEMENT_PROGRESS_QUERY);
 
 /**
- * Looks after one DRPlacementControl (P16). A cancel changes nothing: only its spec says what is to happen (P9.1). An idle run
- * has no timer.
+ * Manages one DRPlacementControl (P16). Cancellation is ignored, because only the spec controls what happens (P9.1). An
+ * idle run has no timer.
  */
 export async function drPlacement(
   input: EntityInput<PlacementDesired, PlacementCarried>,
 ): Promise<EntityEnd> {
-  const opened: { life?: Life } = {};
-  const words: Resolve[] = [...(input.carried?.state.words ?? [])];
-  listenForWords(input, words, opened);
+  const opened: { placement?: PlacementContext } = {};
+  const manualRequests: PlacementResolveRequest[] = [...(input.carried?.state.words ?? [])];
+  listenForManualRequests(input, manualRequests, opened);
   const cancel = listenForCancel(CancellationScope.current(), () => {
-    if (opened.life !== undefined) ignoreCancel(opened.life);
+    if (opened.placement !== undefined) ignoreCancel(opened.placement);
   });
   return CancellationScope.nonCancellable(async () => {
     const entity: PlacementEntity = await openEntity<PlacementDesired, PlacementCarried, PlacementUpdate>(
       input,
       {
         mirror: { debounceMs: 1000, intervalMs: 1000 },
-        // Every step is said by itself, in order: see the reporter.
+        // The reporter sends every status update separately and in order.
         collect: () => undefined,
       },
     );
-    const state = input.carried?.state.state ?? unknownPlacement();
-    const life = openLife(
-      effectsOf(entity, words, () => opened.life),
+    const { state, sent = '' } = upgradePlacementMessages(
+      input.carried?.state ?? { state: initialPlacementState() },
+    );
+    const placement = createPlacementContext(
+      createEffects(entity, manualRequests, () => opened.placement),
       entity.identity,
       state,
     );
-    life.sent = input.carried?.state.sent ?? '';
-    opened.life = life;
-    if (cancel.record !== undefined) ignoreCancel(life);
-    while (!(await lookOnce(life)));
+    placement.sent = sent;
+    opened.placement = placement;
+    if (cancel.record !== undefined) ignoreCancel(placement);
+    while (!(await reconcileOnce(placement)));
     return { kind: 'retired' };
   });
 }
 
-/** One look; true once it has retired. A hub that may not be read is shown, and asked again. */
-async function lookOnce(life: Life): Promise<boolean> {
+/**
+ * Runs one reconcile, and returns true once the placement has been deleted. A forbidden read is reported in status and
+ * retried.
+ */
+async function reconcileOnce(placement: PlacementContext): Promise<boolean> {
   try {
-    return await look(life);
+    return await reconcilePlacement(placement);
   } catch (error) {
     if (error instanceof EpochOver) throw ApplicationFailure.nonRetryable(error.message, error.reason);
-    const seen = forbiddenBy(error);
+    const seen = forbiddenMessageOf(error);
     if (seen === undefined) throw error;
-    const { plan, stuck } = life.state;
+    const { plan, stuck } = placement.state;
     const since = stuck?.step === 'Observe' ? Date.parse(stuck.since) : Date.now();
-    await waitFor(life, {
+    await reportAndWait(placement, {
       reason: 'Forbidden',
       step: 'Observe',
-      awaited: 'the hub may be read',
+      awaited: 'the hub can be read',
       seen,
       plan,
       since,
@@ -113,93 +133,112 @@ async function lookOnce(life: Life): Promise<boolean> {
   }
 }
 
-function listenForWords(
+function listenForManualRequests(
   { entity }: EntityInput<PlacementDesired, PlacementCarried>,
-  words: Resolve[],
-  opened: { life?: Life },
+  manualRequests: PlacementResolveRequest[],
+  opened: { placement?: PlacementContext },
 ): void {
-  const take = async (said: unknown): Promise<ResolveOutcome> => {
-    if (!isResolve(said)) return { kind: 'refused', message: 'neither retry, skip nor abandon' };
-    const vouched = await vouchActivities()['placement.vouchResolve']({ entity, resolve: said });
-    if (vouched.kind === 'refused') return { kind: 'refused', message: vouched.message };
-    const { life } = opened;
+  const take = async (request: unknown): Promise<PlacementResolveOutcome> => {
+    if (!isResolve(request))
+      return { kind: 'refused', message: 'the request must be retry, skip or abandon' };
+    const verification = await manualRequestActivities()['placement.vouchResolve']({
+      entity,
+      resolve: request,
+    });
+    if (verification.kind === 'refused') return { kind: 'refused', message: verification.message };
+    const { placement } = opened;
     const refusal =
-      life === undefined ? undefined : refusalOf(life.state, said, life.effects.retiring() !== undefined);
-    // It is refused aloud, too: who wrote an annotation reads Events.
-    words.push(said);
+      placement === undefined
+        ? undefined
+        : validatePlacementManualRequest(
+            placement.state,
+            request,
+            placement.effects.retiring() !== undefined,
+          );
+    // Queue rejected requests too, so that a user who set the annotation gets an Event.
+    manualRequests.push(request);
     return refusal === undefined
-      ? { kind: 'done', message: 'taken up' }
+      ? { kind: 'done', message: 'accepted' }
       : { kind: 'refused', message: refusal };
   };
-  setHandler(resolveSignal, async (said) => {
-    await CancellationScope.nonCancellable(() => take(said));
+  setHandler(resolveSignal, async (request) => {
+    await CancellationScope.nonCancellable(() => take(request));
   });
-  setHandler(resolveUpdate, (said) => CancellationScope.nonCancellable(() => take(said)));
-  setHandler(progressQuery, () => (opened.life === undefined ? undefined : progressOf(opened.life)));
+  setHandler(resolveUpdate, (request) => CancellationScope.nonCancellable(() => take(request)));
+  setHandler(progressQuery, () =>
+    opened.placement === undefined ? undefined : buildPlacementProgress(opened.placement),
+  );
 }
 
-const isResolve = (said: unknown): said is Resolve => {
-  if (!isObject(said) || typeof said.seal !== 'string') return false;
-  if (said.verb === 'abandon') return typeof said.what === 'string';
+const isResolve = (request: unknown): request is PlacementResolveRequest => {
+  if (!isObject(request) || typeof request.seal !== 'string') return false;
+  if (request.verb === 'abandon') return typeof request.what === 'string';
   return (
-    (said.verb === 'retry' || said.verb === 'skip') &&
-    typeof said.plan === 'number' &&
-    typeof said.step === 'string'
+    (request.verb === 'retry' || request.verb === 'skip') &&
+    typeof request.plan === 'number' &&
+    typeof request.step === 'string'
   );
 };
 
-function ignoreCancel(life: Life): void {
+function ignoreCancel(placement: PlacementContext): void {
   const back =
-    life.state.running === undefined
-      ? 'nothing runs'
-      : `to go back, set action: Failover and failoverCluster: ${life.state.running.record.home}`;
-  tell(life, 'Warning', 'CancelIgnored', `a cancel changes nothing: ${back}`);
-  show(life);
+    placement.state.running === undefined
+      ? 'no plan is running'
+      : `to go back, set action: Failover and failoverCluster: ${placement.state.running.record.home}`;
+  queuePlacementEvent(placement, 'Warning', 'CancelIgnored', `cancellation is ignored: ${back}`);
+  mirrorPlacementStatus(placement);
 }
 
-/** What it does to the world, by activities. */
-function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life | undefined): Effects {
+/** Implements the effects with activities. */
+function createEffects(
+  entity: PlacementEntity,
+  manualRequests: PlacementResolveRequest[],
+  getPlacement: () => PlacementContext | undefined,
+): PlacementEffects {
   const { identity } = entity;
-  const reporter = startReporter(entity, indexing(entity, lifeOf));
+  const reporter = startPlacementReporter(entity, createSearchAttributeUpdater(entity, getPlacement));
   const flush = (): void => void reporter.flush();
   let isWaiting = false;
   const authority = (): PlacementAuthority => {
     const retire = entity.retiring();
     return { entity: identity, desired: entity.desired(), ...(retire !== undefined && { retire }) };
   };
-  const site = (): Site => {
-    const { vrgNamespace, clusters, plan = 0, home } = lifeOf()?.state ?? {};
+  const site = (): PlacementSite => {
+    const { vrgNamespace, clusters, plan = 0, home } = getPlacement()?.state ?? {};
     return {
-      // Until something is placed, an ApplicationSet may still come that names another.
+      // Until the application is placed, an ApplicationSet may still appear and name a different namespace.
       ...((plan > 0 || home !== undefined) && { vrgNamespace }),
       ...(clusters !== undefined && { clusters }),
     };
   };
-  const who = (): { authority: PlacementAuthority; site: Site } => ({ authority: authority(), site: site() });
+  const taskBase = (): { authority: PlacementAuthority; site: PlacementSite } => ({
+    authority: authority(),
+    site: site(),
+  });
   return {
     now: () => Date.now(),
     observe(task, summary) {
-      entity.forgetLooks();
+      entity.clearRefreshSignals();
       const onSlow = (): void => (reporter.hasNewLine() ? flush() : undefined);
-      return observeHub({ ...who(), ...task }, { summary, onSlow });
+      return observeHub({ ...taskBase(), ...task }, { summary, onSlow });
     },
     write(mutation, token, summary) {
       const task: WriteTask = {
-        ...who(),
+        ...taskBase(),
         mutation,
         ...(token !== undefined && { token }),
-        ...(lifeOf()?.state.running !== undefined && { mayRecall: true }),
+        ...(getPlacement()?.state.running !== undefined && { mayRecall: true }),
       };
-      // Status has to show the step of a write that does not go through.
+      // If a write is delayed, status must show which step it belongs to.
       return writeOnHub(task, { summary, onSlow: flush });
     },
     remove(target, summary) {
       flush();
-      return placementActivity(identity, 'placement.remove', summary)({ ...who(), target });
+      return placementActivity(identity, 'placement.remove', summary)({ ...taskBase(), target });
     },
     store(summary) {
       flush();
-      return placementActivity(identity, 'placement.store', summary)(who());
+      return placementActivity(identity, 'placement.store', summary)(taskBase());
     },
     record: reporter.record,
     mirror(update) {
@@ -210,43 +249,59 @@ function effectsOf(entity: PlacementEntity, words: Resolve[], lifeOf: () => Life
     async wait(ms) {
       flush();
       isWaiting = true;
-      await entity.news(ms, () => words.length > 0);
+      await entity.waitForChange(ms, () => manualRequests.length > 0);
       isWaiting = false;
     },
-    rest: (state, ended) => carryOn(entity, { state, words, reporter, ended, sent: lifeOf()?.sent }),
+    checkpoint: (state, ended) =>
+      continueAsNewIfDue(entity, {
+        state,
+        words: manualRequests,
+        reporter,
+        ended,
+        sent: getPlacement()?.sent,
+      }),
     desired: entity.desired,
     retiring: entity.retiring,
-    words: () => words.splice(0),
+    takeManualRequests: () => manualRequests.splice(0),
   };
 }
 
-async function carryOn(
+async function continueAsNewIfDue(
   entity: PlacementEntity,
-  { state, words, sent, reporter, ended }: PlacementCarried & { reporter: Reporter; ended: boolean },
+  {
+    state,
+    words: manualRequests,
+    sent,
+    reporter,
+    ended,
+  }: PlacementCarried & { reporter: PlacementReporter; ended: boolean },
 ): Promise<void> {
   const { historyLength } = workflowInfo();
   const { maxEvents = DEFAULT_MAX_EVENTS } = entity.desired().spec;
-  const isDue = ended || historyLength >= maxEvents || entity.isLong();
-  if (!isDue || words.length > 0) return;
-  if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_UNSAID) return;
-  // A cancel that comes meanwhile adds an Event.
+  const isDue = ended || historyLength >= maxEvents || entity.isHistoryLong();
+  if (!isDue || manualRequests.length > 0) return;
+  if (reporter.isBusy() && !ended && historyLength < MAX_EVENTS_WITH_UNSENT_STATUS) return;
+  // A cancellation during the flush adds an Event.
   do await reporter.flush();
   while (reporter.isBusy());
-  // The very list: what is said until the end goes along.
-  await entity.carryOn({ state, words, sent });
+  // Pass the same array, not a copy, so that requests that arrive until the run ends are carried too.
+  await entity.continueAsNew({ state, words: manualRequests, sent });
 }
 
-/** Finds it in the Web UI by policy, action and phase. */
-function indexing(entity: PlacementEntity, lifeOf: () => Life | undefined): () => void {
+/** Upserts search attributes, so that the Temporal Web UI can filter by policy, action and phase. */
+function createSearchAttributeUpdater(
+  entity: PlacementEntity,
+  getPlacement: () => PlacementContext | undefined,
+): () => void {
   let shown = '';
   return () => {
     const { policy, searchAttributes, action } = entity.desired().spec;
-    const life = lifeOf();
-    if (searchAttributes !== true || life === undefined) return;
+    const placement = getPlacement();
+    if (searchAttributes !== true || placement === undefined) return;
     const values = {
       DrPlan: policy ?? '',
-      DrOperation: life.state.running?.record.action ?? action ?? 'Deploy',
-      DrPhase: life.state.shown.phase ?? '',
+      DrOperation: placement.state.running?.record.action ?? action ?? 'Deploy',
+      DrPhase: placement.state.shown.phase ?? '',
     };
     const text = JSON.stringify(values);
     if (text === shown) return;

@@ -1,11 +1,10 @@
-/** What the query `progress` answers. Pure. */
+/** Builds the result of the `progress` query. Pure. */
 import type { PlacementProgress, PlanView } from './contract.js';
 import type { ClusterAnswer } from './contract-activities.js';
-import type { Life } from './life.js';
+import type { PlacementContext } from './context.js';
 import type { RunningPlan } from './state.js';
 
-/** A placement for people. */
-export function progressOf({ state, request, answers }: Life): PlacementProgress {
+export function buildPlacementProgress({ state, request, answers }: PlacementContext): PlacementProgress {
   const { observed, home, running, past, paused, stuck } = state;
   return {
     generation: observed,

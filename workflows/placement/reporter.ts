@@ -1,41 +1,47 @@
-/** What a placement says to its bridge, in order (P10.1). Steps that take no time travel together, and are written one by one. */
+/**
+ * Sends a placement's status updates to the bridge in order (P10.1). Updates in quick succession are sent together but
+ * written one by one.
+ */
 import { CancellationScope } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { EntityBridgeActivities } from '../core/contract-entity.js';
 import type { Entity } from '../core/entity.js';
-import { lineOf, withUpdate } from './backlog.js';
+import { statusLineOf, appendStatusUpdate } from './backlog.js';
 import type { PlacementUpdate } from './contract.js';
 
-/** Once a report has failed, the bridge does not vouch for this workflow: all later ones reject with that failure. */
-export interface Reporter {
-  /** Keeps an update for the next report. */
+/**
+ * A failed report means that the bridge no longer accepts this workflow, so all later reports reject with the same
+ * failure.
+ */
+export interface PlacementReporter {
+  /** Queues an update for the next report. */
   note: (update: PlacementUpdate) => void;
-  /** Sends what is kept; to be called before anything that may take long. Need not be awaited. */
+  /** Sends the queued updates. Call it before anything that may take a long time. It need not be awaited. */
   flush: () => Promise<void>;
-  /** Whether what is kept differs from the last report in more than words. */
+  /** Whether the queued updates differ from the last report in more than their messages. */
   hasNewLine: () => boolean;
-  /** Writes annotations and status, after what is kept. */
+  /** Writes annotations and status after the queued updates. */
   record: (annotations: Record<string, string | null>, status: PlacementUpdate) => Promise<void>;
-  /** Takes the finalizer off, after what is kept. */
+  /** Removes the finalizer after the queued updates. */
   release: () => Promise<void>;
-  /** Whether something has not been written yet. */
+  /** Whether any update has not been written yet. */
   isBusy: () => boolean;
 }
 
 /** @param onSend called for each report */
-export function startReporter(
-  entity: Pick<Entity<unknown, never, PlacementUpdate>, 'identity' | 'release' | 'say'>,
+export function startPlacementReporter(
+  entity: Pick<Entity<unknown, never, PlacementUpdate>, 'identity' | 'release' | 'buildEnvelope'>,
   onSend: () => void,
-): Reporter {
+): PlacementReporter {
   const bridge = bridgeActivities<EntityBridgeActivities>(entity.identity, 'status');
   let backlog: PlacementUpdate[] = [];
   let last: Promise<void> = Promise.resolve();
   let open = 0;
   let line = '';
 
-  function inTurn(job: () => Promise<unknown>): Promise<void> {
+  function enqueue(job: () => Promise<unknown>): Promise<void> {
     open += 1;
-    // Also from the handler of a cancel.
+    // This is also called from the cancellation handler.
     last = last
       .then(() => CancellationScope.nonCancellable(job))
       .then(() => {
@@ -48,26 +54,27 @@ export function startReporter(
   async function send(): Promise<void> {
     const newest = backlog.pop();
     if (newest === undefined) return;
-    line = lineOf(newest);
+    line = statusLineOf(newest);
     onSend();
-    await bridge.mirror(entity.say(newest, backlog.splice(0)));
+    await bridge.mirror(entity.buildEnvelope(newest, backlog.splice(0)));
   }
 
   return {
     note(update) {
-      backlog = withUpdate(backlog, update, line);
+      backlog = appendStatusUpdate(backlog, update, line);
     },
-    flush: () => (backlog.length === 0 ? last : inTurn(send)),
-    hasNewLine: () => backlog.some((update) => lineOf(update) !== line || (update.events ?? []).length > 0),
+    flush: () => (backlog.length === 0 ? last : enqueue(send)),
+    hasNewLine: () =>
+      backlog.some((update) => statusLineOf(update) !== line || (update.events ?? []).length > 0),
     record: (annotations, update) =>
-      inTurn(() => {
-        const earlier = withUpdate(backlog.splice(0), update, line);
+      enqueue(() => {
+        const earlier = appendStatusUpdate(backlog.splice(0), update, line);
         const status = earlier.pop();
-        line = lineOf(update);
+        line = statusLineOf(update);
         onSend();
-        return bridge.record(entity.say({ annotations, status }, earlier));
+        return bridge.record(entity.buildEnvelope({ annotations, status }, earlier));
       }),
-    release: () => inTurn(() => send().then(entity.release)),
+    release: () => enqueue(() => send().then(entity.release)),
     isBusy: () => open > 0 || backlog.length > 0,
   };
 }

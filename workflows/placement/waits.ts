@@ -1,10 +1,12 @@
-/** How long things are waited for, and what to do about those that last too long (P11). Pure. */
+/** Poll intervals, time limits, and advice for waits that are stuck (P11). Pure. */
 import { PLACEMENT_TIMES } from './contract.js';
 import type { PlacementTimes } from './contract.js';
-import type { Step } from './steps.js';
+import type { PlacementStep } from './steps.js';
 import type { StuckReason } from './terms.js';
 
-/** Polls by the age of a wait: those before the first bound come every so many milliseconds (P11.1). */
+/**
+ * Poll intervals by the age of a wait, in milliseconds. The first row whose `before` exceeds the age applies (P11.1).
+ */
 const POLLS: readonly [before: number, every: number][] = [
   [60_000, 2000],
   [600_000, 10_000],
@@ -12,13 +14,13 @@ const POLLS: readonly [before: number, every: number][] = [
 ];
 const LAST_POLL = 600_000;
 
-/** Times with what a workflow was given. */
-export const timesOf = (given: Partial<PlacementTimes> | undefined): PlacementTimes => ({
+/** Merges the given durations with the defaults. */
+export const withDefaultTimes = (given: Partial<PlacementTimes> | undefined): PlacementTimes => ({
   ...PLACEMENT_TIMES,
   ...given,
 });
 
-/** How long a wait of this age waits for the next look, if no signal comes before. */
+/** The delay until the next poll for a wait of this age, unless a signal arrives first. */
 export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'pollScale'>): number {
   const age = ageMs / pollScale;
   const [, every] = POLLS.find(([before]) => age < before) ?? [0, LAST_POLL];
@@ -26,88 +28,95 @@ export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'po
 }
 
 /**
- * The same for a wait that may last days. After a disaster all applications wait for the dead cluster: asking every two seconds,
- * those that are back would hold up those that are not.
+ * The poll delay for a wait that may last for days. After a disaster every application waits for the failed cluster. If
+ * the recovered ones polled every two seconds, they would delay those that are still failing over.
  */
-export const patientPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
+export const slowPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
-/** When a wait is stuck; undefined = never. */
-export const boundMs = (bound: Step['bound'] | 'delete', times: PlacementTimes): number | undefined =>
-  bound === 'none' ? undefined : times[bound];
+/** The age at which a wait is stuck, or undefined for never. */
+export const boundMs = (
+  bound: PlacementStep['bound'] | 'delete',
+  times: PlacementTimes,
+): number | undefined => (bound === 'none' ? undefined : times[bound]);
 
-/** What each reason of `Stuck` means, and what a person does about it. Names in braces are filled in. */
-export const STUCK: Record<StuckReason, { means: string; todo: string }> = {
+/**
+ * The meaning of each `Stuck` reason and how to fix it. Names in braces are filled in. `todo` is stored in carried
+ * state: see `upgrade-messages.ts`.
+ */
+export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }> = {
   ClusterUnreachable: {
-    means: 'a cluster does not answer: its agents, or the cluster, are away',
-    todo: 'bring {cluster} back, and it goes on by itself; if it is lost: while relocating, ask for a Failover; while deleting or cleaning up, `drover placement abandon {name} {cluster} -n {namespace}`',
+    means: 'a cluster does not respond: the cluster or its agents are unavailable',
+    todo: 'restore {cluster}, and the operation resumes automatically; if the cluster is lost, request a Failover during a relocate, or run `drover placement abandon {name} {cluster} -n {namespace}` during deletion or cleanup',
   },
   WorkNotApplied: {
-    means: 'an agent has not taken a manifest up',
-    todo: 'look at ManifestWork {work} in namespace {cluster} of the hub and at the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` drives it again',
+    means: 'an agent has not applied a manifest',
+    todo: 'check ManifestWork {work} in namespace {cluster} on the hub, and the work agent of {cluster}; `drover placement resolve {name} {plan}/{step}/retry -n {namespace}` retries the step',
   },
   WorkConflict: {
-    means: 'somebody holds or changes what was written: a foreign finalizer, a hand, another controller',
-    todo: 'find out who writes the ManifestWork or PlacementDecision of {name}, or holds it by a finalizer, and let it be; it is written again once a minute',
+    means:
+      'a foreign finalizer, a user or another controller is blocking or changing an object that Drover wrote',
+    todo: 'find and stop whatever modifies the ManifestWork or PlacementDecision of {name} or blocks it with a finalizer; Drover rewrites it once a minute',
   },
   TargetNotSecondary: {
-    means: 'the target has no copy that is Secondary, so it cannot take over',
-    todo: 'look at the VolumeReplicationGroup on {cluster}: the conditions say what is missing',
+    means: 'the target has no VolumeReplicationGroup in state Secondary, so it cannot take over',
+    todo: 'check the conditions of the VolumeReplicationGroup on {cluster} to see what is missing',
   },
   NotFenced: {
-    means: 'Metro: the old home may still write',
-    todo: 'set `clusterFence: Fenced` (or, once it is off for sure, `ManuallyFenced`) in DRCluster {cluster}',
+    means: 'Metro: the old primary may still be writing',
+    todo: 'set `clusterFence: Fenced` (or `ManuallyFenced`, if you are sure that the cluster is down) in DRCluster {cluster}',
   },
   MaintenanceModePending: {
-    means: 'the storage of the target is not ready for a failover',
-    todo: 'look at the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` goes on without',
+    means: "the target's storage is not ready for a failover",
+    todo: 'check the MaintenanceModes on {cluster}; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues without them',
   },
   StorageIdentifiersUnknown: {
-    means: 'nobody knows which storage the volumes are on: neither view nor store answers',
-    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` goes on without MaintenanceMode',
+    means: 'the storage of the volumes is unknown, because neither the view nor an S3 store responds',
+    todo: 'make one of the S3 stores reachable; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues without MaintenanceMode',
   },
   FinalSyncPending: {
-    means: 'the old home has not finished its final sync; the application is stopped from R3 on',
-    todo: 'look at the VolumeReplicationGroup on {cluster}; at R4, `drover placement resolve {name} {plan}/R4/skip -n {namespace}` leaves the sync to the demotion',
+    means: 'the old primary has not finished its final sync; the application is stopped from R3 onward',
+    todo: 'check the VolumeReplicationGroup on {cluster}; at R4, `drover placement resolve {name} {plan}/R4/skip -n {namespace}` skips the final sync and relies on the demotion to sync',
   },
   VolumesInUse: {
     means: 'volumes are in use, or their PersistentVolumeClaims are not deleted',
-    todo: 'end what uses them on {cluster}; delete the PersistentVolumeClaims of StatefulSets and of discovered applications by hand',
+    todo: 'stop the workloads that use the volumes on {cluster}; delete the PersistentVolumeClaims of StatefulSets and discovered applications manually',
   },
   DataNotProtected: {
-    means: 'the last writes of the old home have not reached its peer',
-    todo: 'look at the storage replication between the clusters; if the peer is lost for good see "By hand" in docs/placement/overview.md',
+    means: 'the last writes of the old primary have not been replicated to its peer',
+    todo: 'check the storage replication between the clusters; if the peer is permanently lost, see "Manual recovery" in the Drover manual',
   },
   RestorePending: {
     means: 'the target has not restored the objects or the volumes yet',
-    todo: 'look at the VolumeReplicationGroup on {cluster}, conditions DataReady and ClusterDataReady, and at its S3 stores',
+    todo: 'check the DataReady and ClusterDataReady conditions of the VolumeReplicationGroup on {cluster}, and its S3 stores',
   },
   StoreUnknown: {
-    means: 'no S3 store answers, and what it knows decides',
+    means: 'no S3 store responds, and the next step depends on its content',
     todo: 'make one of the S3 stores reachable',
   },
   Forbidden: {
-    means: 'the hub refuses what is to be written',
-    todo: 'give the account of --placement-service-account what the message names; nothing is lost meanwhile',
+    means: 'the hub rejects a write',
+    todo: 'grant the missing permission to the service account in --placement-service-account; nothing is lost in the meantime',
   },
   Superseded: {
     means:
-      'somebody else writes under a higher number: another hub, or another Drover, looks after the same clusters',
-    todo: 'end the other one; then `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
+      'another controller is writing with a higher fence number: another hub or Drover installation manages the same clusters',
+    todo: 'stop the other controller, then run `drover placement resolve {name} {plan}/pause/retry -n {namespace}`',
   },
   TwoPrimaries: {
-    means: 'both clusters say primary',
-    todo: 'decide by hand which copy counts: see "Two primaries" in docs/placement/overview.md',
+    means: 'both clusters are primary',
+    todo: 'decide which copy to keep: see "Two primaries" in the Drover manual',
   },
 };
 
-/** A reason's advice for an object. */
-export const adviceOf = (
+/** The advice for a Stuck reason, with the object's names filled in. */
+export const stuckAdviceFor = (
   reason: StuckReason,
   names: { cluster: string; name: string; namespace: string; work: string; step: string; plan: number },
 ): string =>
-  STUCK[reason].todo.replace(/\{(cluster|name|namespace|work|step|plan)\}/g, (_, key: keyof typeof names) =>
-    String(names[key]),
+  STUCK_REASONS[reason].todo.replace(
+    /\{(cluster|name|namespace|work|step|plan)\}/g,
+    (_, key: keyof typeof names) => String(names[key]),
   );
 
 /** A Go duration with milliseconds, such as `1m2.5s`. */
@@ -118,8 +127,8 @@ export function goDuration(ms: number): string {
   return `${hours > 0 ? `${hours}h` : ''}${hours > 0 || minutes > 0 ? `${minutes}m` : ''}${seconds}s`;
 }
 
-/** What a person can do about a pause (P13.4). */
-export const wayOutOfPause = ({
+/** Advice on how to end a pause (P13.4). */
+export const pauseAdviceFor = ({
   name,
   namespace,
   plan,
@@ -128,4 +137,4 @@ export const wayOutOfPause = ({
   namespace: string;
   plan: number;
 }): string =>
-  `Make the spec say where the application is, or ask for a Failover; one that the spec names already begins by \`drover placement resolve ${name} ${plan}/pause/retry -n ${namespace}\``;
+  `Edit the spec to match where the application runs, or request a Failover; to start one that is already in the spec, run \`drover placement resolve ${name} ${plan}/pause/retry -n ${namespace}\``;

@@ -10,21 +10,21 @@ import {
 import { isDefaultRetry } from '../../api/plan/actions/default-retry.js';
 import { activityOf, isStepType, traitsOf } from '../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
-import { wholeOutputs } from '../../api/plan/undo/lean-outputs.js';
-import { innermost } from '../core/failure.js';
+import { expandOutputs } from '../../api/plan/undo/lean-outputs.js';
+import { rootCauseMessage } from '../core/failure.js';
 import { UNSETTLED } from './contract-tasks.js';
 import type { ActionOutcome, ActionTask, CleanupOutcome, PriorRef } from './contract-tasks.js';
 import { actionActivities, helperActivities, settleTask, withStop } from './options.js';
 import { prepareEffect } from './preparation.js';
 import type { SeriesSetup } from './series.js';
 import { withFallback, withLastResort } from './site.js';
-import { carryOutStep } from './step.js';
+import { runWorkflowStep } from './step.js';
 
-/** A cancel no longer waits for the end of a wait; in runs begun before 0.2 it does. */
-const WAIT_LETS_GO = 'wait-lets-go';
+/** With this patch, a cancel abandons a wait activity. Runs started before 0.2 wait for the activity to end. */
+const ABANDON_WAIT_PATCH = 'wait-lets-go';
 
-/** The part of a task that comes from its action. */
-export const taskPart = ({
+/** Returns the task fields that come from the action. */
+export const actionTaskFields = ({
   name,
   type,
   timeoutMs,
@@ -48,29 +48,31 @@ export const taskPart = ({
 });
 
 /**
- * Carries out one action: records prior state where the action changes existing objects, attempts the effect, and
- * settles an attempt that ended without an outcome. Always returns an outcome; a cancel of the current scope gives
- * Failed, `Cancelled`. Starts nothing in a scope that is already cancelled.
+ * Runs one action: captures prior state if the action changes existing objects, attempts the effect, and settles an
+ * attempt that ended without an outcome. It always returns an outcome, which is Failed with reason `Cancelled` if the
+ * current scope is canceled. It starts nothing in a scope that is already canceled.
  */
 export async function executeAction(series: SeriesSetup): Promise<ActionOutcome> {
   const { step, optional, cleanup } = series.input;
   const cleans = cleanup !== undefined && series.task.direction === 'forward';
   let unconfirmed: string[] = [];
   if (cleans && cleanup.beforeCreate === true) {
-    const room = await makeRoom(series);
-    if ('ended' in room) return room.ended;
-    if (room.ready.kind === 'done') unconfirmed = room.ready.stopUnconfirmed ?? [];
+    const cleanedUp = await deleteHookLeftovers(series);
+    if ('ended' in cleanedUp) return cleanedUp.ended;
+    if (cleanedUp.ready.kind === 'done') unconfirmed = cleanedUp.ready.stopUnconfirmed ?? [];
   }
-  const ended = await (step === undefined ? carryOut(series) : carryOutStep(series, step));
-  const carried = unconfirmed.length === 0 ? ended : alsoUnconfirmed(ended, unconfirmed);
-  const outcome = cleans ? await removeMade(series, carried) : carried;
+  const ended = await (step === undefined ? runActionActivity(series) : runWorkflowStep(series, step));
+  const merged = unconfirmed.length === 0 ? ended : addUnconfirmedStops(ended, unconfirmed);
+  const outcome = cleans ? await deleteHookObjects(series, merged) : merged;
   if (optional !== true || outcome.phase !== 'Failed' || outcome.reason === 'Cancelled') return outcome;
   const { message, round, retryCount } = outcome;
   return { phase: 'Skipped', reason: 'NotDelivered', message, round, retryCount };
 }
 
-/** Adds what was in the way of an action, and may still run, to what the action itself reports as unconfirmed. */
-function alsoUnconfirmed(outcome: ActionOutcome, places: readonly string[]): ActionOutcome {
+/**
+ * Adds leftovers that were deleted before the action, but may still be running, to the action's own `stopUnconfirmed`.
+ */
+function addUnconfirmedStops(outcome: ActionOutcome, places: readonly string[]): ActionOutcome {
   if (outcome.phase === 'Skipped') return outcome;
   const { outputs } = outcome;
   return {
@@ -79,13 +81,16 @@ function alsoUnconfirmed(outcome: ActionOutcome, places: readonly string[]): Act
   };
 }
 
-/** Deletes what is in the way of a hook, or returns how the action ends without having begun. */
-function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffect<CleanupOutcome>> {
+/** Deletes leftovers that block a hook, or returns the outcome of an action that cannot start. */
+function deleteHookLeftovers({
+  task,
+  bounds,
+}: SeriesSetup): ReturnType<typeof prepareEffect<CleanupOutcome>> {
   return prepareEffect(
     task,
     () =>
       withFallback(withStop(task, bounds), (sent) =>
-        helperActivities(`make room: ${task.name}`, { task: sent, bounds }).cleanUp({
+        helperActivities(`delete leftovers: ${task.name}`, { task: sent, bounds }).cleanUp({
           ...sent,
           moment: 'before',
         }),
@@ -93,13 +98,15 @@ function makeRoom({ task, bounds }: SeriesSetup): ReturnType<typeof prepareEffec
     {
       cancelled: 'cancelled before the hook was created',
       reason: 'HookCleanupFailed',
-      problem: 'what an earlier run has left is in the way and could not be removed',
+      problem: 'cannot delete conflicting objects left by an earlier run',
     },
   );
 }
 
-/** Deletes what a hook has created, where its outcome calls for that. The outcome keeps its phase. */
-async function removeMade(
+/**
+ * Deletes a hook's objects if its cleanup policy requires that for this outcome. The outcome's phase does not change.
+ */
+async function deleteHookObjects(
   { input, task, bounds }: SeriesSetup,
   outcome: ActionOutcome,
 ): Promise<ActionOutcome> {
@@ -107,9 +114,9 @@ async function removeMade(
   const { onSuccess, onFailure } = input.cleanup ?? {};
   const { outputs } = outcome;
   const isWanted = outcome.phase === 'Succeeded' ? onSuccess === true : onFailure === true;
-  const isThere = outputs?.jobRef !== undefined || (outputs?.created ?? []).length > 0;
-  if (!isWanted || !isThere) return outcome;
-  const told = (text: string): ActionOutcome => ({
+  const hasObjects = outputs?.jobRef !== undefined || (outputs?.created ?? []).length > 0;
+  if (!isWanted || !hasObjects) return outcome;
+  const appendMessage = (text: string): ActionOutcome => ({
     ...outcome,
     message: outcome.message === undefined ? text : `${outcome.message}; ${text}`,
   });
@@ -124,14 +131,14 @@ async function removeMade(
         }),
       ),
     );
-    return cleaned.message === undefined ? outcome : told(cleaned.message);
+    return cleaned.message === undefined ? outcome : appendMessage(cleaned.message);
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    return told(`what it has created could not be removed: ${innermost(error)}`);
+    return appendMessage(`cannot delete the objects that it created: ${rootCauseMessage(error)}`);
   }
 }
 
-async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
+async function runActionActivity(series: SeriesSetup): Promise<ActionOutcome> {
   const { input, task } = series;
   const shielded = input.interruptible ? run : CancellationScope.nonCancellable.bind(CancellationScope);
 
@@ -143,28 +150,28 @@ async function carryOut(series: SeriesSetup): Promise<ActionOutcome> {
   }
 
   const { type } = task;
-  if (isStepType(type)) throw new Error(`no activity carries out ${type}`);
+  if (isStepType(type)) throw new Error(`action type ${type} has no activity`);
   const withPrior = withStop(prior === undefined ? task : { ...task, prior }, series.bounds);
-  const letsGo = traitsOf(type).isWait === true && patched(WAIT_LETS_GO);
-  const options = { scheduleToCloseMs: series.totalMs ?? serverTotal(input), letsGo };
+  const abandonOnCancel = traitsOf(type).isWait === true && patched(ABANDON_WAIT_PATCH);
+  const options = { scheduleToCloseMs: series.totalMs ?? serverTimeoutMs(input), abandonOnCancel };
   try {
-    return whole(
+    return expandOutcome(
       await shielded(() =>
         withFallback(withPrior, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
       ),
     );
   } catch (error) {
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
-    const isHarmless = letsGo && traitsOf(type).asksFirst !== true;
-    return isHarmless && isCancellation(error) ? abandonWait(task) : settle(series, withPrior, error);
+    const isHarmless = abandonOnCancel && traitsOf(type).asksFirst !== true;
+    return isHarmless && isCancellation(error) ? abandonWait(task) : settleAttempt(series, withPrior, error);
   }
 }
 
-/** A wait changes nothing, so an abandoned one needs no settling. */
+/** A wait has no side effects, so an abandoned one does not need to be settled. */
 const abandonWait = ({ round }: ActionTask): ActionOutcome => ({
   phase: 'Failed',
   reason: 'Cancelled',
-  message: 'cancelled while it waited',
+  message: 'cancelled while waiting',
   effect: 'None',
   round,
   retryCount: 0,
@@ -172,8 +179,8 @@ const abandonWait = ({ round }: ActionTask): ActionOutcome => ({
 
 const run = <T>(fn: () => Promise<T>): Promise<T> => fn();
 
-/** The activity keeps to the total itself; the server's bound only catches attempts that are lost again and again. */
-const serverTotal = (input: ActionInput): number | undefined =>
+/** The activity enforces the total timeout. The server's timeout only catches attempts that are repeatedly lost. */
+const serverTimeoutMs = (input: ActionInput): number | undefined =>
   input.totalTimeoutMs === undefined ? undefined : input.totalTimeoutMs + 60_000;
 
 async function recordPrior({
@@ -189,25 +196,29 @@ async function recordPrior({
     {
       cancelled: 'cancelled before anything was changed',
       reason: 'CaptureFailed',
-      problem: 'the state before the action could not be recorded, so nothing was changed',
+      problem: 'cannot record the prior state, so nothing was changed',
     },
   );
   if ('ended' in recorded) return recorded;
   return { prior: recorded.ready.kind === 'captured' ? recorded.ready.prior : undefined };
 }
 
-/** An attempt that ended without an outcome may have had its effect: find it, stop it, say what became of it. */
-async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Promise<ActionOutcome> {
+/**
+ * An attempt that ended without an outcome may have had an effect. Finds that effect, stops it and reports the result.
+ */
+async function settleAttempt(series: SeriesSetup, task: ActionTask, cause: Error): Promise<ActionOutcome> {
   const cancelled = isCancellation(cause);
   const because = cancelled ? 'cancelled' : isUnsettled(cause) ? 'timedOut' : 'interrupted';
   const why = cancelled
-    ? { reason: 'Cancelled', message: 'cancelled while it ran' }
+    ? { reason: 'Cancelled', message: 'cancelled while running' }
     : {
         reason: isTimeout(cause) || isUnsettled(cause) ? 'Timeout' : 'Interrupted',
-        message: isUnsettled(cause) ? innermost(cause) : `ended without an answer: ${innermost(cause)}`,
+        message: isUnsettled(cause)
+          ? rootCauseMessage(cause)
+          : `ended without a result: ${rootCauseMessage(cause)}`,
       };
   try {
-    const outcome = whole(
+    const outcome = expandOutcome(
       await CancellationScope.nonCancellable(() => settleTask(task, series.bounds, because)),
     );
     if (outcome.phase !== 'Failed') return outcome;
@@ -217,7 +228,7 @@ async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Prom
     return {
       phase: 'Failed',
       reason: why.reason,
-      message: `${why.message}; whether it had its effect could not be found out: ${innermost(error)}`,
+      message: `${why.message}; cannot determine whether it took effect: ${rootCauseMessage(error)}`,
       effect: 'Unknown',
       round: task.round,
       retryCount: 0,
@@ -225,15 +236,15 @@ async function settle(series: SeriesSetup, task: ActionTask, cause: Error): Prom
   }
 }
 
-/** The attempt timed out, and leaves what it has begun to `settle`. */
+/** Whether the attempt timed out and left its work for `settle`. */
 const isUnsettled = ({ cause }: Error): boolean =>
   cause instanceof ApplicationFailure && cause.type === UNSETTLED;
 
 const isTimeout = (error: Error): boolean => error.cause instanceof TimeoutFailure;
 
-/** An activity's outcome with the output fields restored that were left out in transit. */
-export function whole(outcome: ActionOutcome): ActionOutcome {
+/** Restores the output fields that an activity omitted to keep its result small. */
+export function expandOutcome(outcome: ActionOutcome): ActionOutcome {
   if (outcome.phase === 'Skipped' || outcome.outputs === undefined) return outcome;
   const { same, outputs, ...rest } = outcome;
-  return { ...rest, outputs: wholeOutputs({ outputs, ...(same !== undefined && { same }) }) };
+  return { ...rest, outputs: expandOutputs({ outputs, ...(same !== undefined && { same }) }) };
 }

@@ -2,18 +2,18 @@ import type { StageStatus } from '../../api/plan/types.js';
 import type { StageUpdate, WorkflowChange } from './contract-updates.js';
 
 /**
- * The changes of a stage since its last update. A step carries only these: with whole statuses, a history would grow
- * with the square of the number of actions.
+ * Tracks a stage's changes since its last update. An update carries only the changes, because sending the whole status
+ * would make the history grow quadratically with the number of actions.
  */
-export interface Changes {
-  /** Something of a workflow changed; with an action, that action too. */
+export interface StageChanges {
+  /** Marks a workflow as changed, and optionally one of its actions. */
   mark: (workflow: number, action?: number) => void;
-  /** What to send now. Taking it loses nothing: a step is retried until it is in status. */
+  /** Returns and clears the changes. Nothing is lost, because an update is retried until it is in status. */
   take: () => StageUpdate;
 }
 
-/** Follows the changes of one stage, whose status is changed in place. */
-export function followChanges(index: number, status: StageStatus): Changes {
+/** @param status the stage's status, which the caller mutates in place */
+export function trackStageChanges(index: number, status: StageStatus): StageChanges {
   const changed = new Map<number, Set<number>>();
   return {
     mark: (workflow, action) => {
@@ -38,13 +38,12 @@ export function followChanges(index: number, status: StageStatus): Changes {
         ];
       });
       changed.clear();
-      return { index, status: shellOf(status), changes };
+      return { index, status: withoutWorkflows(status), changes };
     },
   };
 }
 
-/** A stage's status without its workflows. */
-export function shellOf(status: StageStatus): StageStatus {
+export function withoutWorkflows(status: StageStatus): StageStatus {
   const { workflowExecutions: _, ...shell } = status;
   return shell;
 }

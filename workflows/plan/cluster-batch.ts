@@ -1,15 +1,15 @@
 /**
- * Actions that are carried out in each of their clusters separately. Consecutive actions per cluster make a batch: a
- * cluster goes through them in order, independently of the others, and what comes after the batch waits for all
- * clusters. The clusters are found once, before the first of them is touched; each part is an activity of its own, so
- * that nothing that has ended is ever repeated.
+ * Runs per-cluster actions. Consecutive per-cluster actions form a batch. Each cluster runs the batch in order,
+ * independently of the other clusters, and the actions after the batch wait for all clusters. The clusters are resolved
+ * once, before any of them is changed. Each action runs as a separate activity in each cluster, so finished work is
+ * never repeated.
  */
 import { CancellationScope } from '@temporalio/workflow';
 import { MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus, ClusterActionStatus } from '../../api/plan/types.js';
-import { inLanes } from '../core/lanes.js';
-import { skip } from '../core/outcome.js';
+import { forEachConcurrently } from '../core/concurrency.js';
+import { markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { executeAction } from './action.js';
 import {
@@ -24,68 +24,70 @@ import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from './cluster-p
 import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
 import { helperActivities } from './options.js';
-import { failedItself } from './outcome.js';
+import { failedOnItsOwn } from './outcome.js';
 import { prepareEffect } from './preparation.js';
-import type { Vouchers } from './vouchers.js';
+import type { SealStore } from './seal-store.js';
 
-/** One action of a batch. */
 export interface BatchAction {
   input: ActionInput;
-  /** Changed in place; every change is followed by `changed`. */
+  /** Mutated in place. Call `changed` after every change. */
   status: ActionStatus;
-  /** The task without what belongs to a cluster. */
+  /** The task without its cluster-specific fields. */
   task: ActionTask;
   changed: () => void;
-  /** All its clusters have ended. */
+  /** Called when the action has ended in all its clusters. */
   ended: (outcome: ActionOutcome) => void;
 }
 
-/** What a batch runs in. */
-export interface Batch {
-  /** In the order that a cluster goes through them. */
+export interface ClusterBatch {
+  /** The actions in the order in which each cluster runs them. */
   actions: BatchAction[];
   bounds: RunBounds;
-  vouchers: Vouchers;
-  /** How many more actions the clusters yet to be found may add to the run. */
+  vouchers: SealStore;
+  /** How many more actions the run can gain from clusters that are not resolved yet. */
   clustersLeft: () => number;
-  /** Whether one failed cluster keeps others from starting. */
+  /** Whether a failure in one cluster prevents others from starting. */
   failFast: boolean;
-  /** Why the current scope was cancelled, once it is. */
+  /** Returns the cause once the current scope is canceled. */
   interruption: () => Cause;
 }
 
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'another cluster failed before it' };
 
-/** Runs a batch in the current scope, until every action has ended. Must be called in a cancellable scope. */
-export async function runClusterBatch(batch: Batch): Promise<void> {
+/** Runs a batch until every action has ended. Call it in a cancellable scope. */
+export async function runClusterBatch(batch: ClusterBatch): Promise<void> {
   const scope = CancellationScope.current();
   const state = { failed: false };
   const ready: BatchAction[] = [];
   for (const action of batch.actions) {
     if (state.failed && batch.failFast) {
-      end(action, { phase: 'Skipped', ...FAIL_FAST, message: 'an action of the workflow failed before it' });
+      endAction(action, {
+        phase: 'Skipped',
+        ...FAIL_FAST,
+        message: 'an action of the workflow failed before it',
+      });
       continue;
     }
-    const outcome = await resolve(action, batch);
+    const outcome = await resolveClusters(action, batch);
     if (outcome === undefined) ready.push(action);
     else {
-      end(action, outcome);
+      endAction(action, outcome);
       state.failed ||= outcome.phase === 'Failed';
     }
   }
 
-  const open = new Map(ready.map((action) => [action, statusesOf(action).filter(isOpen).length]));
+  const open = new Map(ready.map((action) => [action, statusesOf(action).filter(isPending).length]));
   const closed = (action: BatchAction): void => {
     const left = (open.get(action) ?? 0) - 1;
     open.set(action, left);
     if (left > 0) action.status.message = describeClusters(statusesOf(action));
     action.changed();
-    if (left === 0) end(action, conclude(action));
+    if (left === 0) endAction(action, concludeAction(action));
   };
-  for (const action of ready) if (open.get(action) === 0) end(action, conclude(action));
+  for (const action of ready) if (open.get(action) === 0) endAction(action, concludeAction(action));
 
-  /** Why nothing more is started in a cluster for an action. */
-  const obstacle = (action: BatchAction): Cause | undefined => {
+  /** Returns the reason why an action must not start in any more clusters, if any. */
+  const findStopCause = (action: BatchAction): Cause | undefined => {
     if (scope.consideredCancelled) return batch.interruption();
     return state.failed && batch.failFast && action.input.perCluster?.independent !== true
       ? FAIL_FAST
@@ -97,20 +99,20 @@ export async function runClusterBatch(batch: Batch): Promise<void> {
     for (const action of ready) {
       const status = statusesOf(action).find((one) => one.cluster === cluster);
       if (status === undefined) continue;
-      if (!isOpen(status)) {
+      if (!isPending(status)) {
         if (status.phase === 'Failed') broken = failedBefore(action);
         continue;
       }
-      const cause = broken ?? obstacle(action);
+      const cause = broken ?? findStopCause(action);
       if (cause !== undefined) {
-        skip(status, cause);
+        markSkipped(status, cause);
         closed(action);
         continue;
       }
-      await runPart(action, status, batch);
+      await runInCluster(action, status, batch);
       if (hasFailed(status)) {
         broken = failedBefore(action);
-        state.failed ||= failedItself(status);
+        state.failed ||= failedOnItsOwn(status);
       }
       closed(action);
     }
@@ -121,13 +123,13 @@ export async function runClusterBatch(batch: Batch): Promise<void> {
     MAX_CLUSTERS_AT_ONCE,
     ...ready.map((action) => action.input.perCluster?.limit ?? MAX_CLUSTERS_AT_ONCE),
   );
-  await inLanes(clusters, limit, runOne);
+  await forEachConcurrently(clusters, limit, runOne);
 }
 
-/** Finds the clusters of an action, or how it ends without any. An action that is tried again keeps its clusters. */
-async function resolve(
+/** Resolves an action's clusters, or returns its outcome if it cannot run. A retried action keeps its clusters. */
+async function resolveClusters(
   action: BatchAction,
-  { bounds, vouchers, clustersLeft }: Batch,
+  { bounds, vouchers, clustersLeft }: ClusterBatch,
 ): Promise<ActionOutcome | undefined> {
   const { status, task } = action;
   if (status.clusterStatuses !== undefined) {
@@ -141,23 +143,23 @@ async function resolve(
     {
       cancelled: 'cancelled before anything was changed',
       reason: 'ClustersUnknown',
-      problem: 'the clusters could not be found out, so nothing was changed',
+      problem: 'cannot resolve the target clusters, so nothing was changed',
     },
   );
   if ('ended' in found) return found.ended;
   const { clusters, message } = found.ready;
-  const room = clustersLeft() + 1;
-  if (clusters.length > room) {
+  const capacity = clustersLeft() + 1;
+  if (clusters.length > capacity) {
     return {
       phase: 'Failed',
       reason: 'TooManyClusters',
       effect: 'None',
-      message: `${clusters.length} clusters match, and the run has room for ${Math.max(0, room)} more: it may come to ${MAX_ACTIONS} actions, where one per cluster counts once for each; split the plan`,
+      message: `${clusters.length} clusters match, but the run can take only ${Math.max(0, capacity)} more: the limit is ${MAX_ACTIONS} actions, and a per-cluster action counts once for each cluster; split the plan`,
       retryCount: 0,
       round: task.round,
     };
   }
-  vouchers.found(task.at, clusters);
+  vouchers.addClusterSeals(task.at, clusters);
   if (message !== undefined) status.message = message;
   status.clusterStatuses = clusters.map(({ cluster, clusterId }) => ({
     cluster,
@@ -168,7 +170,11 @@ async function resolve(
   return undefined;
 }
 
-async function runPart(action: BatchAction, status: ClusterActionStatus, batch: Batch): Promise<void> {
+async function runInCluster(
+  action: BatchAction,
+  status: ClusterActionStatus,
+  batch: ClusterBatch,
+): Promise<void> {
   const { input, task } = action;
   beginInCluster(status);
   action.changed();
@@ -180,24 +186,27 @@ async function runPart(action: BatchAction, status: ClusterActionStatus, batch: 
     task: seal === undefined ? part : { ...part, seals: { ...part.seals, cluster: seal } },
     bounds: batch.bounds,
   });
-  batch.vouchers.ended(part.at, outcome);
+  batch.vouchers.addEffectSeal(part.at, outcome);
   applyInCluster(status, outcome);
   if (outcome.phase === 'Failed' && outcome.reason === 'Cancelled')
     status.reason = batch.interruption().reason;
-  // Nothing is left to do in a cluster that was removed before its turn.
+  // A cluster that was removed before the action started there needs no work.
   if (outcome.phase === 'Failed' && outcome.reason === 'ClusterGone' && status.effect === 'None') {
     status.phase = 'Skipped';
   }
   addOutputs(action.status, outcome);
 }
 
-function end(action: BatchAction, outcome: ActionOutcome | Omit<Skipped, 'round' | 'retryCount'>): void {
+function endAction(
+  action: BatchAction,
+  outcome: ActionOutcome | Omit<Skipped, 'round' | 'retryCount'>,
+): void {
   action.ended('round' in outcome ? outcome : { ...outcome, round: action.task.round, retryCount: 0 });
 }
 
 type Skipped = Extract<ActionOutcome, { phase: 'Skipped' }>;
 
-function conclude({ status, task }: BatchAction): ActionOutcome {
+function concludeAction({ status, task }: BatchAction): ActionOutcome {
   return concludeClusters(status.clusterStatuses ?? [], task.round, status.outputs);
 }
 
@@ -207,5 +216,5 @@ const failedBefore = ({ task }: BatchAction): Cause => ({
 });
 
 const statusesOf = ({ status }: BatchAction): ClusterActionStatus[] => status.clusterStatuses ?? [];
-const isOpen = ({ phase }: ClusterActionStatus): boolean => phase === 'Pending';
+const isPending = ({ phase }: ClusterActionStatus): boolean => phase === 'Pending';
 const hasFailed = ({ phase }: ClusterActionStatus): boolean => phase === 'Failed';

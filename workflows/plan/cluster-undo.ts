@@ -1,9 +1,9 @@
 import { CancellationScope } from '@temporalio/workflow';
 import type { ActionAddress, ActionInput } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../api/plan/types.js';
-import { recordInCluster } from '../../api/plan/undo/trace.js';
-import { inLanes } from '../core/lanes.js';
-import { skip } from '../core/outcome.js';
+import { buildClusterUndoRecord } from '../../api/plan/undo/trace.js';
+import { forEachConcurrently } from '../core/concurrency.js';
+import { markSkipped } from '../core/outcome.js';
 import { executeAction } from './action.js';
 import { applyInCluster, beginInCluster, concludeClusters, mayHaveEffect } from './cluster-outcome.js';
 import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from './cluster-part.js';
@@ -11,8 +11,9 @@ import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from './contract-tasks.js';
 
 /**
- * Undoes an action in each cluster that it was carried out in, by its custom rollback or by the automatic inverse.
- * Every cluster is tried: each is a site of its own, and what is already undone is only checked the next time.
+ * Undoes an action in each cluster where it ran, with its custom rollback or the automatic inverse. Every cluster is
+ * attempted even if one fails, because each is an independent site and a later retry only verifies what is already
+ * undone.
  */
 export async function undoInClusters(undo: {
   input: ActionInput;
@@ -22,7 +23,7 @@ export async function undoInClusters(undo: {
   bounds: RunBounds;
   totalMs: number;
   changed: () => void;
-  /** Seals of the part in a cluster. */
+  /** Returns the seals for one cluster. */
   sealsOf: (at: ActionAddress) => TaskSeals;
 }): Promise<ActionOutcome> {
   const { input, status, task, forward, bounds, totalMs, changed, sealsOf } = undo;
@@ -36,11 +37,11 @@ export async function undoInClusters(undo: {
   changed();
   const outcomes = new Map<string, ActionOutcome>();
   const limit = Math.min(MAX_CLUSTERS_AT_ONCE, input.perCluster?.limit ?? MAX_CLUSTERS_AT_ONCE);
-  await inLanes([...records].reverse(), limit, async (record) => {
+  await forEachConcurrently([...records].reverse(), limit, async (record) => {
     const own = status.clusterStatuses?.find((one) => one.cluster === record.cluster);
     if (own === undefined) throw new Error(`no cluster ${record.cluster}`);
     if (scope.consideredCancelled) {
-      skip(own, { reason: 'Cancelled', message: 'not undone: the run was cancelled' });
+      markSkipped(own, { reason: 'Cancelled', message: 'not undone: the run was cancelled' });
       changed();
       return;
     }
@@ -52,7 +53,7 @@ export async function undoInClusters(undo: {
       task: {
         ...part,
         seals: { ...part.seals, ...sealsOf(part.at) },
-        forward: recordInCluster(forward, record),
+        forward: buildClusterUndoRecord(forward, record),
         ...(record.priorRef !== undefined && { prior: record.priorRef }),
       },
       bounds,

@@ -1,26 +1,26 @@
 import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
 import { defineSearchAttributeKey } from '@temporalio/common';
-import { reportOf } from '../../api/plan/undo/undo.js';
+import { buildRevertReport } from '../../api/plan/undo/undo.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import { now } from '../core/outcome.js';
 import { rollbackWorkflowId, stageWorkflowId } from './contract.js';
 import type { RunInput, RunResult } from './contract.js';
 import type { BridgeActivities } from './contract-bridge.js';
-import { envelopeOf } from './contract-updates.js';
+import { buildRunEnvelope } from './contract-updates.js';
 import type { FinishUpdate } from './contract-updates.js';
-import { endEarlierStages } from './earlier-stages.js';
+import { cancelPreResetStages } from './pre-reset-stages.js';
 import { openRun } from './open-run.js';
 import type { OpenRun } from './open-run.js';
 import { checkRunOrigin } from './origin.js';
-import type { RunContext, Verdict } from './run-context.js';
+import type { RunContext, RunConclusion } from './run-context.js';
 import { runStages, stopsPlan } from './stage-scheduler.js';
 import { revert, rollBack } from './undoing.js';
-import { judge } from './verdict.js';
+import { concludeRun } from './run-conclusion.js';
 
 /**
- * One run of a plan, or the revert of one. Starts stages as their dependencies allow, each as a child workflow, and
- * ends with one step that frees the plan and writes the terminal status. Never fails as a Temporal workflow: how the
- * run went is its result.
+ * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one
+ * activity that releases the plan and writes the terminal status. The Temporal workflow never fails: the run's outcome
+ * is its result.
  */
 export async function drPlanExecution(input: RunInput): Promise<RunResult> {
   checkRunOrigin(input);
@@ -28,14 +28,14 @@ export async function drPlanExecution(input: RunInput): Promise<RunResult> {
   const root = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const run = openRun(input, startTime, root);
-    const verdict = await carryOut(run.context, startTime);
+    const conclusion = await executeRun(run.context, startTime);
     await endUnreachedStages(run);
-    return finish(run, verdict);
+    return finishRun(run, conclusion);
   });
 }
 
-/** The work of the run, from its first task to the phase that it ends in. */
-async function carryOut(context: RunContext, startTime: string): Promise<Verdict> {
+/** Does the run's work and returns its terminal phase. */
+async function executeRun(context: RunContext, startTime: string): Promise<RunConclusion> {
   const { input, stages } = context;
   if (Date.now() > Date.parse(input.startDeadline)) {
     stages.forEach((_, index) => {
@@ -44,39 +44,40 @@ async function carryOut(context: RunContext, startTime: string): Promise<Verdict
     return {
       phase: 'Failed',
       reason: 'StartDeadlineExceeded',
-      message:
-        `the run would have started at ${startTime}, after its deadline ${input.startDeadline}: nothing was done; ` +
-        'create a new execution to run the plan now',
+      message: `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; create a new execution to run the plan now`,
     };
   }
   if (input.run.operation === 'Revert') return revert(context);
   await runStages(context);
-  const verdict = judge(
+  const conclusion = concludeRun(
     stages,
     context.isCancelled(),
     (index) => input.stages[index]?.failurePolicy !== 'Continue',
   );
-  if (verdict.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
-    return { ...verdict, ...(await rollBack(context)) };
+  if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
+    return { ...conclusion, ...(await rollBack(context)) };
   }
-  return verdict;
+  return conclusion;
 }
 
-/** After a reset: ends stages from before it that this run has not reached. */
+/** After a reset, cancels the stages that started before it and that this run never reached. */
 function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {
   const idOf = context.input.run.operation === 'Revert' ? rollbackWorkflowId : stageWorkflowId;
   const ids = context.stages.map((_, index) => idOf(workflowInfo().workflowId, index));
-  return endEarlierStages(ids.filter((id) => !begun.has(id)));
+  return cancelPreResetStages(ids.filter((id) => !begun.has(id)));
 }
 
-/** The last step: what is not in status yet, and the end of the run, which frees the plan. */
-async function finish({ context, mirror, outbox, shown }: OpenRun, verdict: Verdict): Promise<RunResult> {
+/** Sends the remaining status updates and the run's result, which releases the plan. */
+async function finishRun(
+  { context, mirror, outbox, shown: runStatus }: OpenRun,
+  conclusion: RunConclusion,
+): Promise<RunResult> {
   const { input, stages } = context;
   const { run } = input;
-  const { startTime } = shown;
-  const { phase, reason, message } = verdict;
+  const { startTime } = runStatus;
+  const { phase, reason, message } = conclusion;
   mirror.close();
-  shown.phase = phase;
+  runStatus.phase = phase;
   const completionTime = now();
   if (input.searchAttributes) {
     upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
@@ -90,14 +91,17 @@ async function finish({ context, mirror, outbox, shown }: OpenRun, verdict: Verd
     startTime,
     completionTime,
     stages: outbox.rest(),
-    ...(shown.cancelRequest !== undefined && { cancelRequest: shown.cancelRequest }),
-    ...(run.operation === 'Revert' && reportOf(stages)),
-    ...(verdict.rolledBack !== undefined && { rolledBack: verdict.rolledBack, undone: verdict.undone }),
+    ...(runStatus.cancelRequest !== undefined && { cancelRequest: runStatus.cancelRequest }),
+    ...(run.operation === 'Revert' && buildRevertReport(stages)),
+    ...(conclusion.rolledBack !== undefined && {
+      rolledBack: conclusion.rolledBack,
+      undone: conclusion.undone,
+    }),
   };
-  const { finish: tell } = bridgeActivities<BridgeActivities>(run, 'finish');
+  const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
   const sequence = mirror.nextSequence();
-  await tell(
-    input.mirror.envelope === true ? envelopeOf(run, 'run', sequence, end) : { run, sequence, ...end },
+  await sendFinish(
+    input.mirror.envelope === true ? buildRunEnvelope(run, 'run', sequence, end) : { run, sequence, ...end },
   );
   return { phase, reason, message, startTime, completionTime };
 }

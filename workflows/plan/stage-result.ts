@@ -1,15 +1,18 @@
 import type { StageStatus } from '../../api/plan/types.js';
-import type { Changes } from './changes.js';
+import type { StageChanges } from './changes.js';
 import type { StageResult } from './contract.js';
 import type { RunMirror } from './run-mirror.js';
 
-/** A larger result goes into status first, and to the parent without its bulk: payloads have a limit of 2 MiB. */
+/**
+ * A larger result is mirrored to status first and returned to the parent in reduced form, because payloads are limited
+ * to 2 MiB.
+ */
 const MAX_RESULT_CHARACTERS = 250_000;
 
-/** What a stage leaves to its parent, in a size that fits. `mirror` is absent where status does not show the stage. */
-export async function resultOf(
+/** Builds a stage's result within the size limit. `mirror` is undefined if status does not show the stage. */
+export async function buildStageResult(
   status: StageStatus,
-  changes: Changes,
+  changes: StageChanges,
   mirror: RunMirror | undefined,
 ): Promise<Pick<StageResult, 'status' | 'told' | 'pace'>> {
   const isSmall = JSON.stringify(status).length <= MAX_RESULT_CHARACTERS;
@@ -22,7 +25,7 @@ export async function resultOf(
   };
 }
 
-/** What a rollback needs of a stage: no bodies, no messages. */
+/** Keeps only what a rollback needs, dropping response bodies and messages. */
 function withoutBulk(status: StageStatus): StageStatus {
   return {
     ...status,

@@ -1,16 +1,16 @@
 import type { CancellationScope } from '@temporalio/workflow';
-import { addedByClusters } from '../../api/plan/snapshot/parts.js';
+import { countExtraClusterActions } from '../../api/plan/snapshot/parts.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
-import type { Nudges } from '../core/nudges.js';
+import type { RefreshSignals } from '../core/refresh-signals.js';
 import type { Cause } from '../core/outcome.js';
 import type { Approvals } from './approvals.js';
-import type { Changes } from './changes.js';
+import type { StageChanges } from './changes.js';
 import type { StageRunInput } from './contract.js';
 import { closeWorkflow, skipWorkflow } from './outcome.js';
 import type { Pauses } from './pause.js';
 import type { RunMirror } from './run-mirror.js';
 import { RUN_CANCELLED } from './stage-outcome.js';
-import type { Vouchers } from './vouchers.js';
+import type { SealStore } from './seal-store.js';
 import { runActions } from './workflow-runner.js';
 
 const SIBLING_FAILED: Cause = {
@@ -18,29 +18,28 @@ const SIBLING_FAILED: Cause = {
   message: 'another workflow of the stage failed before it',
 };
 
-/** What the parts of a stage share. */
 export interface StageContext {
   input: StageRunInput;
-  /** Changed in place. */
+  /** Mutated in place. */
   status: StageStatus;
-  /** Everything that a cancel interrupts runs in here. */
+  /** The scope for all work that a cancel interrupts. */
   forward: CancellationScope;
-  changes: Changes;
+  changes: StageChanges;
   mirror: RunMirror;
   pauses: Pauses;
   approvals: Approvals;
-  nudges: Nudges;
-  vouchers: Vouchers;
+  refreshes: RefreshSignals;
+  vouchers: SealStore;
   state: {
     cancelled: boolean;
-    /** A workflow has failed, and the stage starts no other. */
+    /** A workflow has failed, so the stage starts no more workflows. */
     stopping: boolean;
-    /** Rank of the action that ended last. */
+    /** The completion order of the last action that ended. */
     order: number;
   };
 }
 
-/** Runs one use of a workflow to its end, pauses included, or skips it when the stage starts nothing more. */
+/** Runs one of the stage's workflows to completion, including pauses, or skips it if the stage is stopping. */
 export async function runWorkflow(stage: StageContext, index: number): Promise<void> {
   const { input, status, forward, changes, mirror, pauses, state } = stage;
   const { failurePolicy, workflows } = input.stage;
@@ -66,9 +65,10 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
         status: workflow,
         bounds: input.bounds,
         approvals: stage.approvals,
-        nudges: stage.nudges,
+        refreshes: stage.refreshes,
         vouchers: stage.vouchers,
-        clustersLeft: () => (input.clustersLeft ?? Number.POSITIVE_INFINITY) - addedByClusters([status]),
+        clustersLeft: () =>
+          (input.clustersLeft ?? Number.POSITIVE_INFINITY) - countExtraClusterActions([status]),
         changed: (action) => {
           changes.mark(index, action);
           mirror.touch();
@@ -80,7 +80,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
     closeWorkflow(workflow);
     if (!shouldPause(stage, workflow)) break;
     const decision = await pauses.wait(workflow);
-    // Whatever a person decides may change every action.
+    // A user's decision can change any action.
     markActions();
     if (decision === 'end') {
       closeWorkflow(workflow);

@@ -2,45 +2,45 @@ import { ActivityFailure, CancellationScope, CancelledFailure, sleep } from '@te
 import { formatDuration } from '../../api/core/duration.js';
 import type { StepInput } from '../../api/plan/actions/step-input.js';
 import { positionOf } from '../../api/plan/undo/undo.js';
-import { innermost } from '../core/failure.js';
-import type { ActionOutcome, Decision } from './contract-tasks.js';
-import { carryOutNested } from './nested-plan.js';
+import { rootCauseMessage } from '../core/failure.js';
+import type { ActionOutcome, StepDecision } from './contract-tasks.js';
+import { runNestedStep } from './nested-plan.js';
 import { helperActivities } from './options.js';
 import type { SeriesSetup } from './series.js';
 
 /**
- * Carries out an action that is a condition of the workflow itself (docs/dev/contracts/plans.md#other-types): nothing waits in a
- * worker meanwhile, so it may take days. Always ends with an outcome; a cancel ends it at once.
+ * Runs an action that waits in the workflow itself (docs/dev/contracts/plans/3-actions.md#other-action-types-and-options). It holds no worker slot,
+ * so it can take days. It always returns an outcome, and a cancel ends it immediately.
  */
-export async function carryOutStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
-  if (step.kind === 'plan' || step.kind === 'terraform') return carryOutNested(series, step);
+export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Promise<ActionOutcome> {
+  if (step.kind === 'plan' || step.kind === 'terraform') return runNestedStep(series, step);
   const { input, task } = series;
   const shielded = <T>(fn: () => Promise<T>): Promise<T> =>
     input.interruptible ? fn() : CancellationScope.nonCancellable(fn);
-  const none = { round: task.round, retryCount: 0 };
+  const counts = { round: task.round, retryCount: 0 };
   try {
-    const decision = await decide(series, step);
+    const decision = await resolveStep(series, step);
     switch (decision.kind) {
       case 'skipped':
-        return { phase: 'Skipped', reason: decision.reason, message: decision.message, ...none };
+        return { phase: 'Skipped', reason: decision.reason, message: decision.message, ...counts };
       case 'failed':
         return {
           phase: 'Failed',
           reason: decision.reason,
           message: decision.message,
           effect: 'None',
-          ...none,
+          ...counts,
         };
       case 'approval': {
         if (series.approvals === undefined) throw new Error('an approval outside a stage');
-        const outcome = await series.approvals.wait(positionOf(task.at), decision, series.say);
-        return { ...outcome, ...none };
+        const outcome = await series.approvals.wait(positionOf(task.at), decision, series.report);
+        return { ...outcome, ...counts };
       }
       case 'timer': {
         const { ms } = decision;
-        series.say?.(`waits until ${new Date(Date.now() + ms).toISOString()}`);
+        series.report?.(`waiting until ${new Date(Date.now() + ms).toISOString()}`);
         await shielded(() => sleep(ms));
-        return { phase: 'Succeeded', message: `waited ${formatDuration(ms)}`, ...none };
+        return { phase: 'Succeeded', message: `waited ${formatDuration(ms)}`, ...counts };
       }
     }
   } catch (error) {
@@ -48,23 +48,23 @@ export async function carryOutStep(series: SeriesSetup, step: StepInput): Promis
       return {
         phase: 'Failed',
         reason: 'Cancelled',
-        message: 'cancelled while it waited',
+        message: 'cancelled while waiting',
         effect: 'None',
-        ...none,
+        ...counts,
       };
     }
     if (!(error instanceof ActivityFailure)) throw error;
     return {
       phase: 'Failed',
       reason: 'NotDecided',
-      message: `what to wait for could not be found out: ${innermost(error)}`,
+      message: `cannot determine what to wait for: ${rootCauseMessage(error)}`,
       effect: 'None',
-      ...none,
+      ...counts,
     };
   }
 }
 
-function decide({ task, bounds }: SeriesSetup, step: StepInput): Promise<Decision> | Decision {
+function resolveStep({ task, bounds }: SeriesSetup, step: StepInput): Promise<StepDecision> | StepDecision {
   if (step.kind === 'timer' && step.ms !== undefined) return { kind: 'timer', ms: step.ms };
   return helperActivities(`decide: ${task.name}`, { task: { run: task.run }, bounds }).decide(task);
 }

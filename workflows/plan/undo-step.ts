@@ -1,31 +1,31 @@
 import { isDefaultRetry } from '../../api/plan/actions/default-retry.js';
 import type { ActionAddress, UndoStep } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus } from '../../api/plan/types.js';
-import { executeAction, taskPart } from './action.js';
+import { executeAction, actionTaskFields } from './action.js';
 import { runClusterBatch } from './cluster-batch.js';
 import { undoInClusters } from './cluster-undo.js';
 import type { StageRollbackInput } from './contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from './contract-tasks.js';
 import type { SeriesSetup } from './series.js';
-import { createVouchers } from './vouchers.js';
-import type { Vouchers } from './vouchers.js';
+import { createSealStore } from './seal-store.js';
+import type { SealStore } from './seal-store.js';
 
-/** Where a step shows how far it is, and what wakes it. */
-export interface ShownStep extends Pick<SeriesSetup, 'nudges' | 'say'> {
+/** How an undo step reports progress and receives refresh signals. */
+export interface UndoStepContext extends Pick<SeriesSetup, 'refreshes' | 'report'> {
   status: ActionStatus;
   changed: () => void;
-  vouchers: Vouchers;
+  vouchers: SealStore;
 }
 
-/** Undoes one action by its custom rollback or the automatic inverse, or runs a hook around the undoing. */
+/** Undoes one action with its custom rollback or the automatic inverse, or runs a rollback hook. */
 export function undoStep(
   input: StageRollbackInput,
   step: UndoStep,
-  shown: ShownStep,
+  context: UndoStepContext,
 ): Promise<ActionOutcome> {
-  if (step.hook === true) return runHook(input, step, shown);
-  const { status, changed, vouchers, ...hooks } = shown;
-  // A custom rollback brings its own times and retries.
+  if (step.hook === true) return runHook(input, step, context);
+  const { status, changed, vouchers, ...hooks } = context;
+  // A custom rollback has its own timeouts and retries.
   const { rollback } = step.input;
   const rule =
     rollback === undefined
@@ -40,7 +40,7 @@ export function undoStep(
         };
   const { bounds } = input;
   const { forward } = step;
-  const sealsOf = (at: ActionAddress): TaskSeals => sealsOfStep(step, vouchers, at);
+  const sealsOf = (at: ActionAddress): TaskSeals => collectStepSeals(step, vouchers, at);
   const task: ActionTask = {
     run: input.run,
     at: step.at,
@@ -65,8 +65,11 @@ export function undoStep(
     : executeAction({ input: rule, task, bounds, totalMs, ...hooks });
 }
 
-/** In a revert, the bridge vouches for each step; in a run that rolls back, the workers that did what is undone. */
-function sealsOfStep(step: UndoStep, vouchers: Vouchers, at: ActionAddress): TaskSeals {
+/**
+ * In a revert, the bridge seals each step. In a rollback within a run, the seals come from the workers that produced
+ * the effects.
+ */
+function collectStepSeals(step: UndoStep, vouchers: SealStore, at: ActionAddress): TaskSeals {
   const { bodySeal } = step.input;
   const seal = at.cluster === undefined ? step.seal : step.partSeals?.[at.cluster];
   return {
@@ -76,17 +79,17 @@ function sealsOfStep(step: UndoStep, vouchers: Vouchers, at: ActionAddress): Tas
   };
 }
 
-/** A hook around the undoing: carried out as it is written, in the name of the run that undoes. */
+/** Runs a rollback hook in the forward direction, on behalf of the undoing run. */
 async function runHook(
   input: StageRollbackInput,
   step: UndoStep,
-  { status, changed, vouchers: _, ...hooks }: ShownStep,
+  { status, changed, vouchers: _, ...hooks }: UndoStepContext,
 ): Promise<ActionOutcome> {
   const { input: action, at, outputs, phases, packedPhases } = step;
   const { bounds } = input;
-  const part = taskPart(action);
+  const part = actionTaskFields(action);
   const task: ActionTask = {
-    // Activities see from the calling workflow that the mode is Rollback.
+    // For a sealed run, activities infer mode Rollback from the calling workflow's ID.
     run: input.run.seal === undefined ? { ...input.run, mode: 'Rollback' } : input.run,
     at,
     direction: 'forward',
@@ -104,7 +107,7 @@ async function runHook(
   await runClusterBatch({
     actions: [{ input: action, status, task, changed, ended: (how) => (outcome = how) }],
     bounds,
-    vouchers: createVouchers(),
+    vouchers: createSealStore(),
     clustersLeft: () => Number.POSITIVE_INFINITY,
     failFast: true,
     interruption: () => ({ reason: 'Cancelled', message: 'the run was cancelled before it began' }),

@@ -3,12 +3,17 @@ import type { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
 import type { UndoStageInput } from '../../api/plan/snapshot/run.js';
 import type { StageStatus } from '../../api/plan/types.js';
-import { leftOf, planUndo, positionOf, undoneOf } from '../../api/plan/undo/undo.js';
+import {
+  listUnrevertedPositions,
+  planUndo,
+  positionOf,
+  listUndonePositions,
+} from '../../api/plan/undo/undo.js';
 import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { rollbackWorkflowId, WORKFLOW_TYPES } from './contract.js';
-import type { Settled } from './contract-updates.js';
-import type { RunContext, Verdict } from './run-context.js';
+import type { SettledAction } from './contract-updates.js';
+import type { RunContext, RunConclusion } from './run-context.js';
 
 /** Undoes stages one at a time, and stops at the first that fails. */
 async function undoStages(
@@ -19,7 +24,7 @@ async function undoStages(
     undo: UndoStageInput,
     status: StageStatus,
     detail?: 'interrupted' | 'told',
-    settled?: Settled[],
+    settled?: SettledAction[],
   ) => void,
 ): Promise<{ failed?: StageStatus; left: readonly UndoStageInput[] }> {
   const { run, bounds } = context.input;
@@ -58,8 +63,8 @@ async function undoStages(
   return { left: [] };
 }
 
-/** A Revert: undoes what its target did (docs/dev/contracts/plans.md#revert). */
-export async function revert(context: RunContext): Promise<Verdict> {
+/** Runs a Revert, which undoes its target execution (docs/dev/contracts/plans/5-executions.md#revert). */
+export async function revert(context: RunContext): Promise<RunConclusion> {
   const { input, stages } = context;
   const { failed, left } = await undoStages(
     context,
@@ -82,14 +87,14 @@ export async function revert(context: RunContext): Promise<Verdict> {
     return {
       phase: 'Cancelled',
       reason: 'Cancelled',
-      message: 'cancelled; what was not undone yet can be undone by another Revert',
+      message: 'cancelled; create another Revert to undo the remaining actions',
     };
   }
   if (failed !== undefined) {
     return {
       phase: 'Failed',
       reason: 'UndoFailed',
-      message: `${failed.message ?? `stage "${failed.name}" was not undone`}; correct the cause and create another Revert: it goes on where this one stopped`,
+      message: `${failed.message ?? `stage "${failed.name}" was not undone`}; fix the cause and create another Revert, which resumes where this one stopped`,
     };
   }
   return {
@@ -99,11 +104,12 @@ export async function revert(context: RunContext): Promise<Verdict> {
   };
 }
 
-/** Compensation inside a failed run (`onFailure: Rollback`). Only a forced cancel stops it. */
-export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'rolledBack' | 'undone'>> {
+/** Rolls back a failed run (`onFailure: Rollback`). Only a forced cancel stops it. */
+export async function rollBack(context: RunContext): Promise<Pick<RunConclusion, 'rolledBack' | 'undone'>> {
   context.announce('rolling back');
   const plan = planUndo({ stages: context.input.stages, statuses: context.stages, undone: [] });
-  // What a terminated stage did is in its own history and in status, not here: a Revert can undo it.
+  // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo
+  // them.
   const unknown = context.stages.filter((stage) => stage.reason === 'StageTerminated');
   const ended: { index: number; status: StageStatus }[] = [];
   const { failed, left } = await undoStages(context, plan, context.rollback, ({ index }, status) =>
@@ -111,10 +117,12 @@ export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'roll
   );
   context.announce(undefined);
   const missing = [
-    ...plan.flatMap((undo) => (undo.steps.length === 0 ? leftOf(undo.index, undo.status) : [])),
+    ...plan.flatMap((undo) =>
+      undo.steps.length === 0 ? listUnrevertedPositions(undo.index, undo.status) : [],
+    ),
     ...left.flatMap((undo) => undo.steps.map((step) => positionOf(step.at))),
-    ...ended.flatMap(({ index, status }) => leftOf(index, status)),
-    ...unknown.map((stage) => `stage "${stage.name}" (ended from outside; revert this execution)`),
+    ...ended.flatMap(({ index, status }) => listUnrevertedPositions(index, status)),
+    ...unknown.map((stage) => `stage "${stage.name}" (terminated externally; revert this execution)`),
   ];
   const unconfirmed = ended.flatMap(({ status }) =>
     (status.workflowExecutions ?? []).flatMap((workflow) =>
@@ -123,7 +131,7 @@ export async function rollBack(context: RunContext): Promise<Pick<Verdict, 'roll
   );
   const list = `not undone: ${missing.join(', ')}`;
   return {
-    undone: ended.flatMap(({ index, status }) => undoneOf(index, status)),
+    undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),
     rolledBack: {
       complete: failed === undefined && missing.length === 0,
       message:

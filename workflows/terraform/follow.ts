@@ -7,59 +7,59 @@ import {
   startChild,
 } from '@temporalio/workflow';
 import { WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { cutSummary } from '../core/text.js';
+import { truncateSummary } from '../core/text.js';
 import { recordActivities } from './activities.js';
 import { TF_WORKFLOWS } from './contract.js';
 import type { TfOperationInput } from './contract.js';
-import type { OperationEndNews, OperationNews } from './contract-activities.js';
+import type { OperationEndUpdate, OperationUpdate } from './contract-activities.js';
 import type { tfOperation } from './operation.js';
 
-/** How long one look at a record waits for something new. */
+/** How long one poll of a record waits for a change. */
 const RECORD_WAIT_MS = 30_000;
 
 /**
- * Has an operation carried out by a workflow of its own, which outlives the one that asks. Where that one runs already, as
- * after a reset, or was ended from outside, the record is followed instead (T16.3).
+ * Runs an operation in a child workflow that outlives its parent. If that workflow is already running, as after a
+ * reset, or was closed externally, follows the operation's record instead (T16.3).
  *
- * @param told called with what the record says; the workflow of the operation tells its run by signals
- * @throws CancelledFailure when the current scope is cancelled and nothing was begun
+ * @param onUpdate called with updates from the record; the child workflow reports to its run by signal instead
+ * @throws CancelledFailure if the current scope is canceled before the operation starts
  */
 export async function followOperation(
   workflowId: string,
   input: TfOperationInput,
-  told: (news: OperationNews) => void,
-): Promise<OperationEndNews> {
+  onUpdate: (update: OperationUpdate) => void,
+): Promise<OperationEndUpdate> {
   try {
     const child = await startChild<typeof tfOperation>(TF_WORKFLOWS.operation, {
       workflowId,
       args: [input],
       parentClosePolicy: ParentClosePolicy.ABANDON,
-      // What was begun when a cancel came is told by its end.
+      // The child's result shows whether the operation had started when the cancellation arrived.
       cancellationType: ChildWorkflowCancellationType.WAIT_CANCELLATION_COMPLETED,
-      staticSummary: cutSummary(input.operation),
+      staticSummary: truncateSummary(input.operation),
     });
     return await child.result();
   } catch (error) {
     if (isCancellation(error) && CancellationScope.current().consideredCancelled) throw error;
-    const mayGoOn =
+    const canFollowRecord =
       error instanceof WorkflowExecutionAlreadyStartedError || error instanceof ChildWorkflowFailure;
-    if (!mayGoOn) throw error;
+    if (!canFollowRecord) throw error;
   }
-  return CancellationScope.nonCancellable(() => followRecord(input, told));
+  return CancellationScope.nonCancellable(() => followRecord(input, onUpdate));
 }
 
-/** Follows what the server says of an operation, to its end. */
+/** Polls the server's record of an operation until the operation ends. */
 export async function followRecord(
   input: TfOperationInput,
-  told: (news: OperationNews) => void,
-): Promise<OperationEndNews> {
+  onUpdate: (update: OperationUpdate) => void,
+): Promise<OperationEndUpdate> {
   const { run, operation, place } = input;
   let revision = 0;
   for (;;) {
     const { tfWatchRecord } = recordActivities(input, RECORD_WAIT_MS);
-    const news = await tfWatchRecord({ run, operation, revision, place, waitMs: RECORD_WAIT_MS });
-    if (news.end !== undefined) return news.end;
-    ({ revision } = news);
-    told(news);
+    const update = await tfWatchRecord({ run, operation, revision, place, waitMs: RECORD_WAIT_MS });
+    if (update.end !== undefined) return update.end;
+    ({ revision } = update);
+    onUpdate(update);
   }
 }

@@ -5,26 +5,26 @@ import { REQUEST_UPDATE } from './contract.js';
 import type { RequestNotice, RequestOutcome } from './contract.js';
 import type { ConfirmedRequest, RequestContext, TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelRun } from './run-cancel.js';
-import type { RunContext } from './run-context.js';
-import { isEnd } from '../../api/terraform/run-ends.js';
-import { STAGES } from './phases.js';
+import type { TfRunContext } from './run-context.js';
+import { isTerminalRunPhase } from '../../api/terraform/run-ends.js';
+import { TF_RUN_STAGES } from './phases.js';
 import { overridableTasks, overrideTask } from './run-tasks.js';
 
 const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE);
 const MAX_ID = 253;
 
 /**
- * Listens for what persons ask of the run. The update carries an id alone: what was asked, and whether that person may, is
- * read and judged by the bridge (T1.8). The same id has the same answer.
+ * Handles manual requests for the run. The update carries only an ID. The bridge reads the request and checks that the
+ * user is authorized (T1.8). The same ID always gets the same outcome.
  */
-export function listenForRequests(run: RunContext): void {
+export function listenForRequests(run: TfRunContext): void {
   const outcomes = new Map<string, Promise<RequestOutcome>>();
   setHandler(
     requestUpdate,
     ({ id }) => {
       let outcome = outcomes.get(id);
       if (outcome === undefined) {
-        outcome = CancellationScope.nonCancellable(() => handle(run, id));
+        outcome = CancellationScope.nonCancellable(() => handleRequest(run, id));
         outcomes.set(id, outcome);
       }
       return outcome;
@@ -33,18 +33,18 @@ export function listenForRequests(run: RunContext): void {
       validator: (notice: unknown) => {
         const id = isObject(notice) ? notice.id : undefined;
         if (typeof id !== 'string' || id === '' || id.length > MAX_ID)
-          throw new Error('a request needs the id of its record');
+          throw new Error('a request must have the ID of its record');
       },
     },
   );
 }
 
-async function handle(run: RunContext, id: string): Promise<RequestOutcome> {
+async function handleRequest(run: TfRunContext, id: string): Promise<RequestOutcome> {
   const { input } = run;
   const { tfConfirmRequest } = bridgeActivities<TfRunBridgeActivities>(input, 'confirm a request');
-  const confirmed = await tfConfirmRequest({ object: input.object, id, context: contextOf(run) });
-  const outcome = act(run, confirmed);
-  // Of what the bridge has refused it has told itself.
+  const confirmed = await tfConfirmRequest({ object: input.object, id, context: buildRequestContext(run) });
+  const outcome = applyRequest(run, confirmed);
+  // The bridge has already reported the requests that it rejected.
   if (confirmed.kind === 'refused') return outcome;
   run.status.note({
     key: `request-${id}`,
@@ -55,8 +55,8 @@ async function handle(run: RunContext, id: string): Promise<RequestOutcome> {
   return outcome;
 }
 
-function contextOf(run: RunContext): RequestContext {
-  const { operation, plan, asking } = run.state;
+function buildRequestContext(run: TfRunContext): RequestContext {
+  const { operation, plan, pendingApproval } = run.state;
   const overridable = overridableTasks(run);
   return {
     ...run.status.place(),
@@ -68,91 +68,98 @@ function contextOf(run: RunContext): RequestContext {
       },
     }),
     ...(overridable.length > 0 && { overridable }),
-    // The stage says that it waits; a decision may have come a moment ago.
-    ...(asking?.decision !== undefined && { phase: 'running' }),
+    // The stage still shows that the run is waiting, but a decision may have just been made.
+    ...(pendingApproval?.decision !== undefined && { phase: 'running' }),
   };
 }
 
 const done = (message: string): RequestOutcome => ({ kind: 'done', message });
 const refuse = (reason: string, message: string): RequestOutcome => ({ kind: 'refused', reason, message });
 
-/** Does what was confirmed, as the run is now: it may have gone on while the bridge was asked. */
-function act(run: RunContext, confirmed: ConfirmedRequest): RequestOutcome {
+/** Applies a confirmed request to the run's current state, which may have changed during the call to the bridge. */
+function applyRequest(run: TfRunContext, confirmed: ConfirmedRequest): RequestOutcome {
   switch (confirmed.kind) {
     case 'refused':
       return refuse(confirmed.reason, confirmed.message);
     case 'answer':
-      return answer(run, confirmed);
+      return handleAnswer(run, confirmed);
     case 'override': {
       const { task, user } = confirmed;
       return overrideTask(run, confirmed)
-        ? done(`${user} has overridden the result of task "${task}"`)
-        : refuse('NotOverridable', `task "${task}" has no result now that may be overridden`);
+        ? done(`${user} overrode the result of task "${task}"`)
+        : refuse('NotOverridable', `task "${task}" currently has no result that can be overridden`);
     }
     case 'trigger':
-      return switchTrigger(run, confirmed);
+      return toggleTrigger(run, confirmed);
     case 'cancel':
-      return cancel(run, confirmed);
+      return handleCancel(run, confirmed);
     case 'kill':
       if (run.state.operation !== undefined) run.state.operation.interruptedAt ??= new Date().toISOString();
-      return done(`${confirmed.user} has the engine killed: ${confirmed.reason}`);
+      return done(`${confirmed.user} requested that the engine be killed: ${confirmed.reason}`);
     case 'release':
-      return done(`${confirmed.user} has released the run: ${confirmed.reason}`);
+      return done(`${confirmed.user} released the run: ${confirmed.reason}`);
     case 'resolve':
-      return refuse('NotAWorkspace', 'resolve is a request of the workspace');
+      return refuse('NotAWorkspace', 'resolve applies to a workspace, not to a run');
   }
 }
 
-function answer(run: RunContext, said: Extract<ConfirmedRequest, { kind: 'answer' }>): RequestOutcome {
-  const { asking } = run.state;
-  const { user, at, comment, permitted } = said;
-  if (asking === undefined || asking.decision !== undefined || run.isCancelled())
-    return refuse('NotApplyPending', 'the run does not wait for an approval any more');
+function handleAnswer(
+  run: TfRunContext,
+  request: Extract<ConfirmedRequest, { kind: 'answer' }>,
+): RequestOutcome {
+  const { pendingApproval } = run.state;
+  const { user, at, comment, permitted } = request;
+  if (pendingApproval === undefined || pendingApproval.decision !== undefined || run.isCancelled())
+    return refuse('NotApplyPending', 'the run is no longer waiting for approval');
   const answers = run.status.get('answers') ?? [];
   run.status.set('answers', [
     ...answers,
-    { user, at, answer: said.answer, ...(comment !== undefined && { comment }) },
+    { user, at, answer: request.answer, ...(comment !== undefined && { comment }) },
   ]);
-  if (said.answer === 'reject') {
+  if (request.answer === 'reject') {
     const why = comment === undefined ? '' : `: ${comment}`;
-    asking.decision = { phase: 'cancelled', reason: 'Rejected', message: `rejected by ${user}${why}` };
-    return done(`${user} has rejected the plan`);
+    pendingApproval.decision = {
+      phase: 'cancelled',
+      reason: 'Rejected',
+      message: `rejected by ${user}${why}`,
+    };
+    return done(`${user} rejected the plan`);
   }
-  if (permitted) asking.decision = 'approved';
-  return done(permitted ? `${user} has approved the plan` : `${user} has approved; others have to as well`);
+  if (permitted) pendingApproval.decision = 'approved';
+  return done(permitted ? `${user} approved the plan` : `${user} approved; more approvals are required`);
 }
 
-/** Counts until the state is saved (T12.3). */
-function switchTrigger(
-  run: RunContext,
+/** Takes effect only until the state is saved (T12.3). */
+function toggleTrigger(
+  run: TfRunContext,
   { name, isOn, user, at }: Extract<ConfirmedRequest, { kind: 'trigger' }>,
 ): RequestOutcome {
   const { stage, phase } = run.status.place();
   const triggers = run.status.get('triggers') ?? [];
-  if (!triggers.some((one) => one.name === name))
+  if (!triggers.some((trigger) => trigger.name === name))
     return refuse('UnknownTrigger', `the run has no trigger "${name}"`);
-  if (isEnd(phase) || STAGES.indexOf(stage) > STAGES.indexOf('saving_state'))
-    return refuse('TooLate', 'triggers are fired already');
+  if (isTerminalRunPhase(phase) || TF_RUN_STAGES.indexOf(stage) > TF_RUN_STAGES.indexOf('saving_state'))
+    return refuse('TooLate', 'the triggers have already fired');
   run.status.set(
     'triggers',
-    triggers.map((one) => {
-      if (one.name !== name) return one;
-      const { temporarilyDisabled: _, disabledBy: __, disabledAt: ___, ...rest } = one;
+    triggers.map((trigger) => {
+      if (trigger.name !== name) return trigger;
+      const { temporarilyDisabled: _, disabledBy: __, disabledAt: ___, ...rest } = trigger;
       return isOn ? rest : { ...rest, temporarilyDisabled: true, disabledBy: user, disabledAt: at };
     }),
   );
-  return done(`${user} has switched trigger "${name}" ${isOn ? 'on' : 'off'} for this run`);
+  return done(`${user} switched trigger "${name}" ${isOn ? 'on' : 'off'} for this run`);
 }
 
-function cancel(
-  run: RunContext,
+function handleCancel(
+  run: TfRunContext,
   { user, interrupt }: Extract<ConfirmedRequest, { kind: 'cancel' }>,
 ): RequestOutcome {
   const { operation } = run.state;
   if (interrupt && operation?.kind === 'apply') {
-    // The order is in the store already; the engine ends by itself.
+    // The interrupt order is already stored, and the engine will exit by itself.
     operation.interruptedAt ??= new Date().toISOString();
-    return done(`${user} has the engine interrupted: it saves its state and ends`);
+    return done(`${user} interrupted the engine; it will save its state and exit`);
   }
   return cancelRun(run, { requestedBy: user, via: 'Annotation', time: new Date().toISOString() });
 }

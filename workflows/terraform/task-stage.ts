@@ -9,36 +9,38 @@ import {
 } from '@temporalio/workflow';
 import { taskDigest } from '../../api/terraform/task-digest.js';
 import { SIGNALS } from '../core/contract.js';
-import { outwardActivities, serverActivities, taskActivities } from './activities.js';
+import { outboundCallActivities, serverActivities, taskActivities } from './activities.js';
 import { TF_SIGNALS } from './contract.js';
 import { checkTasksOrigin } from './origin.js';
 import type { TaskResult, TaskStage, TfTaskStageInput, TfTimes } from './contract.js';
 
 const tasksSignal = defineSignal<[TaskResult[]]>(TF_SIGNALS.tasks);
 
-/** Whether nothing more is expected of a task. */
-export const isFinal = ({ status }: TaskResult): boolean => status !== 'pending' && status !== 'running';
+/** Whether a task has reached a final status. */
+export const isTaskFinal = ({ status }: TaskResult): boolean => status !== 'pending' && status !== 'running';
 
 /**
- * Asks the tasks of one stage, all at once, and waits for their results; the server says when one is over its time (T10.5).
- * A cancel ends what has no result yet.
+ * Calls all tasks of one stage in parallel, and waits for their results. The server decides when a task has timed out
+ * (T10.5). Cancellation ends the tasks that have no result yet.
  */
 export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]> {
   checkTasksOrigin(input);
   const { run, stage, tasks } = input;
   const parent = getExternalWorkflowHandle(input.parent);
-  let looks = 0;
+  let refreshCount = 0;
   setHandler(defineSignal(SIGNALS.look), () => {
-    looks += 1;
+    refreshCount += 1;
   });
   try {
     await Promise.all(
-      tasks.map(({ name }) => outwardActivities(input, `ask ${name}`).tfSendTask({ run, stage, task: name })),
+      tasks.map(({ name }) =>
+        outboundCallActivities(input, `call ${name}`).tfSendTask({ run, stage, task: name }),
+      ),
     );
-    return await awaitTasks(input, {
-      looks: () => looks,
-      // A run that has ended meanwhile needs no news.
-      tell: (results) => void parent.signal(tasksSignal, results).catch(() => undefined),
+    return await awaitTaskResults(input, {
+      refreshCount: () => refreshCount,
+      // The run may have ended in the meantime, in which case it needs no report.
+      onResults: (results) => void parent.signal(tasksSignal, results).catch(() => undefined),
     });
   } catch (error) {
     if (!isCancellation(error)) throw error;
@@ -48,55 +50,55 @@ export async function tfTaskStage(input: TfTaskStageInput): Promise<TaskResult[]
   }
 }
 
-/** The results of a stage are waited for; runs of earlier builds look from time to time. */
-const HEARS_RESULTS = 'hears-task-results';
+/** Patch: long-poll for a stage's results. Runs from earlier builds poll on a timer. */
+const PATCH_LONG_POLL_RESULTS = 'hears-task-results';
 
-interface AskedStage {
+interface StageRef {
   cluster: string;
   run: string;
   stage: TaskStage;
   times: TfTimes;
 }
-interface Watching {
-  looks: () => number;
-  /** Takes results that are news. */
-  tell: (results: TaskResult[]) => void;
+interface ResultObserver {
+  refreshCount: () => number;
+  /** Called when the results change. */
+  onResults: (results: TaskResult[]) => void;
 }
 
-/** Waits for the results of a stage until all are final. What is said of a task is heard at once. */
-export async function awaitTasks(input: AskedStage, watching: Watching): Promise<TaskResult[]> {
-  if (!patched(HEARS_RESULTS)) return pollTasks(input, watching);
+/** Waits until all results of a stage are final. Changes are received immediately. */
+export async function awaitTaskResults(input: StageRef, observer: ResultObserver): Promise<TaskResult[]> {
+  if (!patched(PATCH_LONG_POLL_RESULTS)) return pollTasks(input, observer);
   const { cluster, run, stage, times } = input;
   const waitMs = times.maxTaskPoll;
   let seen: string | undefined;
   for (;;) {
     const { tfTaskResults } = taskActivities({ cluster }, waitMs);
     const results = await tfTaskResults({ run, stage, ...(seen !== undefined && { seen, waitMs }) });
-    if (results.every(isFinal)) return results;
+    if (results.every(isTaskFinal)) return results;
     const digest = taskDigest(results);
-    if (digest !== seen) watching.tell(results);
+    if (digest !== seen) observer.onResults(results);
     seen = digest;
   }
 }
 
-/** Looks at the results of a stage until all are final: soon, then less often, and soon again after something new. */
+/** Polls the results of a stage until all are final. The interval grows, and is reset after each change. */
 async function pollTasks(
-  { cluster, run, stage, times }: AskedStage,
-  { looks, tell }: Watching,
+  { cluster, run, stage, times }: StageRef,
+  { refreshCount, onResults }: ResultObserver,
 ): Promise<TaskResult[]> {
-  let shown = '';
+  let lastResults = '';
   let waitMs = times.taskPoll;
   for (;;) {
-    const seen = looks();
+    const seen = refreshCount();
     const results = await taskActivities({ cluster }, 0).tfTaskResults({ run, stage });
-    if (results.every(isFinal)) return results;
+    if (results.every(isTaskFinal)) return results;
     const next = JSON.stringify(results);
-    if (next !== shown) {
-      shown = next;
+    if (next !== lastResults) {
+      lastResults = next;
       waitMs = times.taskPoll;
-      tell(results);
+      onResults(results);
     }
-    await condition(() => looks() > seen, waitMs, { summary: 'waits for results' });
+    await condition(() => refreshCount() > seen, waitMs, { summary: 'waiting for task results' });
     waitMs = Math.min(waitMs * 2, times.maxTaskPoll);
   }
 }

@@ -1,50 +1,50 @@
 import { ActivityFailure, allHandlersFinished, condition, continueAsNew } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
-import { innermost } from '../core/failure.js';
+import { rootCauseMessage } from '../core/failure.js';
 import { serverActivities } from './activities.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
-import type { RunContext } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
-/** A workspace without a workflow has one again soon. */
-const AWAY_MS = 5000;
+/** The retry delay while the workspace has no workflow. It gets a new one soon. */
+const WORKSPACE_RETRY_MS = 5000;
 
-/** Times that a run asks for its turn before its history is begun anew. */
-const MAX_ASKS = 500;
+/** The number of requests for a turn before the run continues as new. */
+const MAX_TURN_REQUESTS = 500;
 
-/** Continues as new, unless its turn has come meanwhile: a run that waits has nothing that it would lose. */
-function goOnAsNew({ input, status, state, isCancelled }: RunContext): Promise<void> {
-  return status.alone(async () => {
+/** Continues as new, unless the turn has been granted in the meantime. A waiting run has no state to lose. */
+function continueAsNewWhileQueued({ input, status, state, isCancelled }: TfRunContext): Promise<void> {
+  return status.withMirrorPaused(async () => {
     await condition(allHandlersFinished);
     if (!state.isGranted && !isCancelled()) await continueAsNew(input);
   });
 }
 
-/** Asks the workspace for a turn until it has one, and pins what the run is to do (T3.5, T5.1). */
-export async function takeTurn(run: RunContext): Promise<RunEnd | undefined> {
+/** Requests a turn from the workspace until it is granted, and then pins the run (T3.5, T5.1). */
+export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
   const bridge = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
-  const { maxAsks = MAX_ASKS } = input;
-  state.hasAsked = true;
-  for (let asks = 0; !state.isGranted && !run.isCancelled(); asks += 1) {
-    if (asks >= maxAsks) await goOnAsNew(run);
-    const told = await bridge.tfTellWorkspace({ object: input.object, signal: 'enqueue', run: run.self });
-    if (told.kind === 'gone')
+  const { maxAsks = MAX_TURN_REQUESTS } = input;
+  state.hasRequestedTurn = true;
+  for (let requests = 0; !state.isGranted && !run.isCancelled(); requests += 1) {
+    if (requests >= maxAsks) await continueAsNewWhileQueued(run);
+    const result = await bridge.tfTellWorkspace({ object: input.object, signal: 'enqueue', run: run.self });
+    if (result.kind === 'gone')
       return failedEnd({
         reason: 'WorkspaceGone',
-        message: `there is no workspace "${input.workspace.name}" any more`,
+        message: `workspace "${input.workspace.name}" no longer exists`,
       });
-    if (told.kind === 'away')
-      status.waits({
+    if (result.kind === 'away')
+      status.setWaiting({
         reason: 'WorkspaceNotReady',
-        message: `nobody looks after workspace "${input.workspace.name}" now; see its Ready condition`,
+        message: `workspace "${input.workspace.name}" has no running workflow; see its Ready condition`,
       });
-    const ms = told.kind === 'away' ? Math.min(AWAY_MS, times.enqueue) : times.enqueue;
-    await condition(() => state.isGranted || run.isCancelled(), ms, { summary: 'waits for its turn' });
+    const ms = result.kind === 'away' ? Math.min(WORKSPACE_RETRY_MS, times.enqueue) : times.enqueue;
+    await condition(() => state.isGranted || run.isCancelled(), ms, { summary: 'waiting for its turn' });
   }
   if (run.isCancelled()) return cancelledEnd(run);
-  status.waits(undefined);
+  status.setWaiting(undefined);
   const pinned = await bridge.tfPin({ object: input.object });
   if (pinned.kind === 'refused') return failedEnd(pinned);
   state.pin = pinned.pin;
@@ -62,10 +62,10 @@ const FIRST_WAIT_MS = 500;
 const USER_WAIT_MS = 15_000;
 
 /**
- * Takes the slot. A person's engine that has it is waited for as long as lockTimeout says (T3.3); whatever else holds it
- * ends by itself, or by somebody who is named. The answer is always waited for: the slot may have been taken.
+ * Acquires the slot. If a user's engine holds it, waits up to lockTimeout (T3.3). Any other holder either releases it
+ * by itself or is named in the status. The activity is always awaited, because it may have acquired the slot.
  */
-async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
+async function takeSlot(run: TfRunContext): Promise<RunEnd | undefined> {
   const { input, times, status, state } = run;
   const { lockTimeoutMs } = pinOf(run);
   let waitMs = FIRST_WAIT_MS;
@@ -74,17 +74,17 @@ async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
     const answer = await serverActivities(input, 'take the slot').tfGrant({ run: input.object.uid });
     if (answer.kind === 'granted') {
       state.turn = answer.turn;
-      status.waits(undefined);
+      status.setWaiting(undefined);
       return undefined;
     }
     if (run.isCancelled()) return cancelledEnd(run);
-    status.waits(answer);
+    status.setWaiting(answer);
     userSince = answer.by === 'user' ? (userSince ?? Date.now()) : undefined;
     const leftMs = userSince === undefined ? Infinity : userSince + lockTimeoutMs - Date.now();
     if (leftMs <= 0) return failedEnd({ reason: 'StateLocked', message: answer.message });
-    const { looks } = state;
-    await condition(() => run.isCancelled() || state.looks > looks, Math.min(waitMs, leftMs), {
-      summary: 'waits for the slot',
+    const { refreshCount } = state;
+    await condition(() => run.isCancelled() || state.refreshCount > refreshCount, Math.min(waitMs, leftMs), {
+      summary: 'waiting for the slot',
     });
     const maxMs = answer.by === 'user' ? Math.max(USER_WAIT_MS, lockTimeoutMs / 100) : times.enqueue;
     waitMs = Math.min(waitMs * 2, maxMs);
@@ -92,11 +92,12 @@ async function takeSlot(run: RunContext): Promise<RunEnd | undefined> {
 }
 
 /**
- * Gives the slot back. The server keeps it while an apply is under way, and is asked until it is not.
+ * Releases the slot. The server rejects this while an apply is in progress, so the request is retried until the apply
+ * ends.
  *
- * @returns why it does not take it, where that is for good: then the run does not have it any more
+ * @returns the reason for a permanent rejection, which means that the run no longer holds the slot
  */
-export async function giveBack(slot: {
+export async function releaseWorkspaceSlot(slot: {
   cluster: string;
   run: string;
   turn: number;
@@ -107,14 +108,14 @@ export async function giveBack(slot: {
     return undefined;
   } catch (error) {
     if (!(error instanceof ActivityFailure)) throw error;
-    return innermost(error);
+    return rootCauseMessage(error);
   }
 }
 
-/** Tells the workspace that the run has given back what it had, or waits no longer. */
-export async function leaveQueue({ input, self, state }: RunContext): Promise<void> {
-  if (!state.hasAsked) return;
+/** Notifies the workspace that the run has released its turn or stopped waiting. */
+export async function leaveQueue({ input, self, state }: TfRunContext): Promise<void> {
+  if (!state.hasRequestedTurn) return;
   const { tfTellWorkspace } = bridgeActivities<TfRunBridgeActivities>(input, 'workspace');
-  // A workspace whose workflow is away builds its queue anew, from the runs that there are.
+  // If the workspace has no workflow now, its next one rebuilds the queue from the existing runs.
   await tfTellWorkspace({ object: input.object, signal: state.isGranted ? 'released' : 'leave', run: self });
 }

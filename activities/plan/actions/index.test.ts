@@ -9,7 +9,7 @@ import type { Handlers } from './index.js';
 type With<Descriptor> = typeof ACTIONS & { Untold: Descriptor };
 const plain = {} as Handler;
 
-it('has a handler for each type that can do what its descriptor says', () => {
+it('has a handler for each action type that implements what its descriptor declares', () => {
   expect(Object.keys(HANDLERS).sort()).toEqual([...ACTIVITY_TYPES].sort());
   for (const type of ACTIVITY_TYPES) {
     const { preflight, operations, creates, perCluster, captures } = descriptorOf(type);
@@ -17,14 +17,14 @@ it('has a handler for each type that can do what its descriptor says', () => {
     expect({
       type,
       writes: handler.writes !== undefined,
-      look: handler.look !== undefined,
+      inspect: handler.inspect !== undefined,
       capture: handler.capture !== undefined,
       leftovers: handler.leftovers !== undefined,
       targets: handler.targets !== undefined,
     }).toEqual({
       type,
       writes: preflight === 'writes',
-      look: preflight === 'look',
+      inspect: preflight === 'inspect',
       capture: captures ?? operations !== undefined,
       leftovers: creates === true,
       targets: perCluster === true,
@@ -32,14 +32,14 @@ it('has a handler for each type that can do what its descriptor says', () => {
   }
 });
 
-it('does not compile where a type has no handler, or one that cannot do what it says', () => {
+it('does not compile if an action type has no handler or an incomplete one', () => {
   // @ts-expect-error no handler
   const none: Handlers<With<{ preflight: 'nothing' }>> = HANDLERS;
-  // @ts-expect-error nothing tells a preflight what it would write
-  const mute: Handlers<With<{ preflight: 'writes' }>> = { ...HANDLERS, Untold: () => plain };
-  // @ts-expect-error nothing tells a preflight what there is to see
-  const blind: Handlers<With<{ preflight: 'look' }>> = { ...HANDLERS, Untold: () => plain };
+  // @ts-expect-error the handler does not report its writes for preflight
+  const withoutWrites: Handlers<With<{ preflight: 'writes' }>> = { ...HANDLERS, Untold: () => plain };
+  // @ts-expect-error the handler has no preflight read
+  const withoutRead: Handlers<With<{ preflight: 'inspect' }>> = { ...HANDLERS, Untold: () => plain };
   const done: Handlers<With<{ preflight: 'nothing' }>> = { ...HANDLERS, Untold: () => plain };
   const step: Handlers<With<{ preflight: 'nothing'; traits: { isStep: true } }>> = HANDLERS;
-  expect([none, mute, blind, done, step]).toHaveLength(5);
+  expect([none, withoutWrites, withoutRead, done, step]).toHaveLength(5);
 });

@@ -3,48 +3,56 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { describeKey } from '../../../kube/object.js';
 import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract-tasks.js';
-import { HELPER_TIMEOUT_MS, inherited, notBegun, pulseOf, readError } from './attempt.js';
+import {
+  HELPER_TIMEOUT_MS,
+  inheritedFromSeries,
+  toNotBegunOutcome,
+  startSeriesMonitor,
+  handleAttemptError,
+} from './attempt.js';
 import { PODS_REMAIN } from './handler.js';
 import type { Attempt, AttemptResult, Handler, Leftover } from './handler.js';
 import { deleteObject } from '../objects/object-delete.js';
-import { keyIn } from '../objects/objects.js';
-import { prepare } from './prepare.js';
+import { keyFromReference } from '../objects/objects.js';
+import { prepareAttempt } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
-import { resumeSeries } from './series.js';
+import { resumeAttemptSeries } from './series.js';
 
-/** Longest wait until a hook's object is gone (S1.22). */
-const GONE_MS = 120_000;
+/** Maximum wait for a hook's object to be deleted (S1.22). */
+const DELETE_WAIT_MS = 120_000;
 
 type Done = Extract<CleanupOutcome, { kind: 'done' }>;
 
 /**
- * Deletes what a hook leaves behind (S1.22). Before: whatever has the names that the action is
- * about to create, so that it can. After: what this very action has created, by uid. Repeated until it is gone or its
- * bounds are reached; what is gone already is success.
+ * Cleans up a hook's objects (S1.22). Before the hook, it deletes any objects with the names that the action is about
+ * to create. After the hook, it deletes the objects that this action created, by UID. It is retried until they are gone
+ * or its limits are reached. An object that is already gone counts as success.
  */
 export async function cleanUpAction(
   task: CleanupTask,
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<CleanupOutcome> {
-  const series = resumeSeries(task, deps.notes);
-  const pulse = pulseOf(series, HELPER_TIMEOUT_MS, deps);
+  const series = resumeAttemptSeries(task, deps.notes);
+  const monitor = startSeriesMonitor(series, HELPER_TIMEOUT_MS, deps);
   let result: AttemptResult | Done;
   try {
-    // The hook's condition is evaluated only before it: afterwards, the caller knows that it held.
+    // The hook's `when` is evaluated only before the hook. Afterward, the caller knows that it was true.
     const method = task.moment === 'before' ? 'capture' : 'settle';
-    const prepared = await prepare(task, method, pulse, inherited(series), deps);
+    const prepared = await prepareAttempt(task, method, monitor, inheritedFromSeries(series), deps);
     result = 'attempt' in prepared ? await cleanUp(task, prepared.attempt, handler) : prepared;
   } catch (error) {
-    result = readError(error, task, pulse, deps);
+    result = handleAttemptError(error, task, monitor, deps);
   } finally {
-    pulse.stop();
+    monitor.stop();
   }
-  return result.kind === 'done' ? result : notBegun(result, pulse, 'interrupted before it was cleaned up');
+  return result.kind === 'done'
+    ? result
+    : toNotBegunOutcome(result, monitor, 'interrupted before it was cleaned up');
 }
 
 async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): Promise<AttemptResult | Done> {
-  const found = task.moment === 'before' ? await handler.leftovers?.(attempt) : madeBy(task.made);
+  const found = task.moment === 'before' ? await handler.leftovers?.(attempt) : listCreatedObjects(task.made);
   if (found === undefined) return { kind: 'done' };
   if ('kind' in found) return found;
   const removed: string[] = [];
@@ -54,7 +62,7 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
       { key, uid },
       {
         signal: attempt.signal,
-        finalizerWaitMs: GONE_MS,
+        finalizerWaitMs: DELETE_WAIT_MS,
         deadline: attempt.deadline,
         beforeEffect: () => attempt.beforeEffect(),
       },
@@ -68,12 +76,12 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
     if (deletion.kind === 'deleted') removed.push(describeKey(key));
   }
   const stopUnconfirmed: string[] = [];
-  for (const { outlived } of found) {
-    const pods = await outlived?.();
+  for (const { waitForPods } of found) {
+    const pods = await waitForPods?.();
     if (pods?.kind === 'waiting') {
       return attempt.signal.reason === 'timeout'
-        ? { kind: 'retry', reason: PODS_REMAIN, message: pods.said, round: 'Unclear', afterMs: 1 }
-        : { kind: 'interrupted', message: pods.said, effect: 'None' };
+        ? { kind: 'retry', reason: PODS_REMAIN, message: pods.message, round: 'Unclear', afterMs: 1 }
+        : { kind: 'interrupted', message: pods.message, effect: 'None' };
     }
     if (pods?.kind === 'unconfirmed') stopUnconfirmed.push(...pods.places);
   }
@@ -84,23 +92,23 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
   };
 }
 
-/** What an action has created, last first. */
-function madeBy({ created = [], jobRef }: ActionOutputs = {}): Leftover[] {
+/** The objects that an action created, in reverse order. */
+function listCreatedObjects({ created = [], jobRef }: ActionOutputs = {}): Leftover[] {
   const job: ObjectReference[] =
     jobRef === undefined ? [] : [{ ...jobRef, apiVersion: 'batch/v1', kind: 'Job' }];
   return [...job, ...created].reverse().flatMap((reference) => {
-    const key = keyIn(reference);
-    // Without a uid it could be somebody else's by now.
+    const key = keyFromReference(reference);
+    // Without a UID, the name may refer to a different object by now.
     return key === undefined || reference.uid === undefined ? [] : [{ key, uid: reference.uid }];
   });
 }
 
 /**
- * Label value by which the Jobs of a hook are found again, whose names differ from run to run: plan and place of the
- * action.
+ * The label value that identifies a hook's Jobs, whose names differ between runs. It is a hash of the plan and the
+ * action's position.
  */
 export function hookId({ run, at, name }: Pick<Attempt['task'], 'run' | 'at' | 'name'>): string {
   const { namespace, name: plan } = run.plan;
-  const place = JSON.stringify([namespace, plan, at.stage, at.workflow, name]);
-  return createHash('sha256').update(place).digest('hex').slice(0, 32);
+  const position = JSON.stringify([namespace, plan, at.stage, at.workflow, name]);
+  return createHash('sha256').update(position).digest('hex').slice(0, 32);
 }

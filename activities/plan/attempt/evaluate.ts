@@ -1,26 +1,26 @@
 import { unpackPhases } from '../../../api/plan/snapshot/packed-phases.js';
-import { stageParameters } from '../../../api/plan/snapshot/snapshot.js';
+import { mergeStageParameters } from '../../../api/plan/snapshot/snapshot.js';
 import { evaluateWhen } from '../../../api/plan/when/when.js';
 import type { WhenScope } from '../../../api/plan/when/when.js';
 import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
 import type { SnapshotStore } from './snapshots.js';
-import { NotVouched, NotYetVouched, tryVouchedAgain } from './vouching.js';
+import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/contract-tasks.js';
 
 /**
- * Evaluates a stage's `when` over parameters, modes and the phases of the other stages (S4.7).
+ * Evaluates a stage's `when` against parameters, modes and the phases of the other stages (S4.7).
  *
- * @throws ApplicationFailure while nobody vouches for the run; KubeError when the snapshot cannot be read now
+ * @throws ApplicationFailure while the run cannot be verified yet; KubeError if the snapshot is temporarily unreadable
  */
 export async function evaluateStage(
   task: EvaluateTask,
-  { vouching, snapshots }: Pick<AttemptDeps, 'vouching' | 'snapshots'>,
+  { verifier, snapshots }: Pick<AttemptDeps, 'verifier' | 'snapshots'>,
 ): Promise<EvaluateOutcome> {
   const { run, stage } = task;
   try {
-    await vouching.run(run, stage ?? 0);
-    const { params, phases } = await valuesOf(task, snapshots);
+    await verifier.run(run, stage ?? 0);
+    const { params, phases } = await loadWhenInputs(task, snapshots);
     return evaluateWhen(task.expression, {
       params,
       outputs: {},
@@ -30,14 +30,14 @@ export async function evaluateStage(
       operation: run.operation,
     });
   } catch (error) {
-    if (error instanceof NotVouched || error instanceof SnapshotError) return { error: error.message };
-    if (error instanceof NotYetVouched) throw tryVouchedAgain(error);
+    if (error instanceof SealRejected || error instanceof SnapshotError) return { error: error.message };
+    if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
     throw error;
   }
 }
 
-/** What the condition is over; what does not travel is in the snapshot. */
-async function valuesOf(
+/** The condition's inputs. Values that are not in the task are read from the snapshot. */
+async function loadWhenInputs(
   { run, params, phases, packedPhases }: EvaluateTask,
   snapshots: SnapshotStore,
 ): Promise<Pick<WhenScope, 'params' | 'phases'>> {
@@ -45,7 +45,7 @@ async function valuesOf(
   const snapshot = await snapshots.read(run.snapshot);
   const names = snapshot.plan.spec.stages.map(({ name }) => name);
   return {
-    params: params ?? stageParameters(snapshot).values,
+    params: params ?? mergeStageParameters(snapshot).values,
     phases: packedPhases === undefined ? phases : unpackPhases(packedPhases, names),
   };
 }

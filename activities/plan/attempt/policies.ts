@@ -6,24 +6,24 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
-/** The policies for namespaces, as they are now. */
-export interface Policies {
+/** Provides the current policy for a namespace. */
+export interface PolicyCache {
   /**
-   * While the API server does not answer, the policies read last still hold: a failover must not wait only to read the
-   * same ones again.
+   * While the API server is unavailable, the last policies read stay in effect. A failover must not wait just to read
+   * the same policies again.
    *
-   * @throws KubeError when they could not be read at all: then nothing is done
+   * @throws KubeError if the policies could not be read at all, in which case the action does nothing
    */
-  of(namespace: string): Promise<Policy>;
-  /** Reads them anew the next time: nothing is refused by policies that may have changed since. */
-  forget(): void;
+  forNamespace(namespace: string): Promise<Policy>;
+  /** Forces a fresh read next time, so that nothing is rejected based on outdated policies. */
+  invalidate(): void;
 }
 
-/** A change of a policy counts after this time at the latest. */
-const FRESH_MS = 5000;
+/** Maximum time before a policy change takes effect. */
+const CACHE_TTL_MS = 5000;
 
-/** Policies read with the controller's own rights. */
-export function createPolicies(kube: KubeClient): Policies {
+/** Reads policies with the controller's own permissions. */
+export function createPolicyCache(kube: KubeClient): PolicyCache {
   let reading: { at: number; specs: Promise<DRPolicySpec[]> } | undefined;
   let last: DRPolicySpec[] | undefined;
   async function read(): Promise<DRPolicySpec[]> {
@@ -32,15 +32,15 @@ export function createPolicies(kube: KubeClient): Policies {
       last = items.map(({ spec }) => spec);
       return last;
     } catch (error) {
-      // An installation whose definitions are older has no policies.
+      // An installation with older CRDs has no DRPolicy kind.
       if (error instanceof KubeError && error.reason === 'KindNotFound') return [];
       if (last !== undefined && isRetryable(error)) return last;
       throw error;
     }
   }
   return {
-    async of(namespace) {
-      if (reading === undefined || Date.now() - reading.at > FRESH_MS) {
+    async forNamespace(namespace) {
+      if (reading === undefined || Date.now() - reading.at > CACHE_TTL_MS) {
         const specs = read();
         reading = { at: Date.now(), specs };
         specs.catch(() => {
@@ -49,17 +49,17 @@ export function createPolicies(kube: KubeClient): Policies {
       }
       return policyFor(namespace, await reading.specs);
     },
-    forget() {
+    invalidate() {
       reading = undefined;
     },
   };
 }
 
 /**
- * A client that sends nothing that the policy refuses, whatever asks it to. The kinds count, not the operations: a step
- * of an allowed operation, such as an undo, is allowed with it.
+ * Wraps a client so that it rejects any write that the policy forbids, whoever the caller is. Only kinds are checked,
+ * not operations, so the steps of an allowed operation, such as its undo, are allowed too.
  */
-export function guarded(kube: KubeClient, policy: Policy): KubeClient {
+export function withPolicyGuard(kube: KubeClient, policy: Policy): KubeClient {
   const check = (object: Record<string, unknown>): void => {
     const why = policy.refuseObject(object);
     if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
@@ -92,6 +92,6 @@ export function guarded(kube: KubeClient, policy: Policy): KubeClient {
       check(keyed(key, undefined));
       return kube.delete(key, options);
     },
-    as: (who) => guarded(kube.as(who), policy),
+    as: (who) => withPolicyGuard(kube.as(who), policy),
   };
 }

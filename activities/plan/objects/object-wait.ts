@@ -1,23 +1,23 @@
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { observe } from './observe.js';
+import { watchObjectsUntil } from './observe.js';
 
-/** How a wait for an object's removal ended. */
-export type Gone = { gone: true } | { gone: false; left: KubeObject };
+/** The result of waiting for an object to be deleted. */
+export type DeletionWaitResult = { gone: true } | { gone: false; left: KubeObject };
 
 /**
- * Waits until the object of this uid is gone; another one of the same name does not count.
+ * Waits until the object with this UID is gone. A different object with the same name is ignored.
  *
- * @throws the reason of the signal
+ * @throws the signal's reason if it is aborted
  */
 export async function waitUntilGone(
   kube: KubeClient,
   object: { key: ObjectKey; uid: string },
   options: { signal: AbortSignal; timeoutMs: number },
-): Promise<Gone> {
+): Promise<DeletionWaitResult> {
   const { key, uid } = object;
   let left: KubeObject | undefined;
-  const gone = await observe(
+  const gone = await watchObjectsUntil(
     kube,
     { object: { apiVersion: key.apiVersion, kind: key.kind, namespace: key.namespace, name: key.name } },
     (state) => {
@@ -27,7 +27,7 @@ export async function waitUntilGone(
     options,
   );
   if (gone === true) return { gone: true };
-  // The time may have been up before the first answer came.
+  // The timeout may have expired before the first response.
   left ??= await kube.get(key, { signal: options.signal });
   return left?.metadata.uid === uid ? { gone: false, left } : { gone: true };
 }

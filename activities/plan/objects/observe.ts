@@ -2,43 +2,41 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError, isRetryable } from '../../../kube/error.js';
 import { listAndWatch } from '../../../kube/list-and-watch.js';
-import { startTimer } from '../../../kube/long-timer.js';
+import { startLongTimer } from '../../../kube/long-timer.js';
 import type { KubeObject } from '../../../kube/object.js';
 
-/** A set of objects to keep an eye on. */
-export interface Selection {
+/** A set of objects to watch. */
+export interface WatchSelection {
   apiVersion: string;
   kind: string;
   namespace?: string | undefined;
-  /** Only the object of this name. */
+  /** Restricts the selection to the object with this name. */
   name?: string | undefined;
   labelSelector?: string | undefined;
 }
 
-/** How long and how often to look. */
 export interface ObserveOptions {
   signal: AbortSignal;
-  /** Longest wait in milliseconds. */
   timeoutMs: number;
-  /** Also checks again after this time without a change, in milliseconds (default: never). */
+  /** Also runs the check after this long without a change. By default it never does. */
   recheckMs?: number | undefined;
 }
 
-/** Wait before a watch that broke off, or a poll where watching is not allowed, is tried again. */
-const PAUSE_MS = 1000;
+/** Delay before restarting a failed watch, and the polling interval if watching is forbidden. */
+const RETRY_INTERVAL_MS = 1000;
 
 /**
- * Waits by watch until `check` finds what it looks for among the objects of several selections; it is called with the
- * first state and then after every change.
+ * Watches several selections until `check` returns a value. `check` is called with the initial state and after every
+ * change.
  *
- * A single object that may be read but not watched is polled once a second. A broken watch is taken up again.
+ * A single object that may be read but not watched is polled once a second. A failed watch is restarted.
  *
- * @returns what `check` gave, or undefined when the time was up
- * @throws the reason of the signal, and {@link KubeError} for a selection that cannot be read at all
+ * @returns the value from `check`, or undefined on timeout
+ * @throws the signal's reason if it is aborted, and {@link KubeError} if a selection cannot be read at all
  */
-export async function observe<Name extends string, T>(
+export async function watchObjectsUntil<Name extends string, T>(
   kube: KubeClient,
-  selections: Record<Name, Selection>,
+  selections: Record<Name, WatchSelection>,
   check: (state: Record<Name, KubeObject[]>) => T | undefined,
   options: ObserveOptions,
 ): Promise<T | undefined> {
@@ -50,7 +48,7 @@ export async function observe<Name extends string, T>(
   let wake = (): void => {};
   let problem: { error: unknown } | undefined;
   const sources = names.map((name) =>
-    feed(kube, selections[name], stop.signal, (objects) => {
+    streamObjects(kube, selections[name], stop.signal, (objects) => {
       state.set(name, objects);
       wake();
     }).catch((error: unknown) => {
@@ -78,7 +76,7 @@ export async function observe<Name extends string, T>(
       }
       const left = end - Date.now();
       if (left <= 0) return undefined;
-      const endTimer = startTimer(Math.min(left, options.recheckMs ?? left), wake);
+      const endTimer = startLongTimer(Math.min(left, options.recheckMs ?? left), wake);
       await changed;
       endTimer();
     }
@@ -90,29 +88,29 @@ export async function observe<Name extends string, T>(
 }
 
 /**
- * Reports the objects of a selection, first all, then after each change, until the signal ends it.
+ * Reports the objects of a selection initially and after each change, until the signal is aborted.
  *
- * @param report `changed` is the object that has changed; absent: any of them may have
- * @throws KubeError for a selection that cannot be read at all
+ * @param report receives all objects and the one that changed; if `changed` is absent, any of them may have changed
+ * @throws KubeError if the selection cannot be read at all
  */
-export async function feed(
+export async function streamObjects(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
   report: (objects: ReadonlyMap<string, KubeObject>, changed?: KubeObject) => void,
 ): Promise<void> {
   try {
-    await feedByWatch(kube, selection, signal, report);
+    await streamByWatch(kube, selection, signal, report);
   } catch (error) {
     const mayRead = error instanceof KubeError && error.code === 403 && selection.name !== undefined;
     if (!mayRead) throw error;
-    await feedByPolls(kube, selection, signal, report);
+    await streamByPolling(kube, selection, signal, report);
   }
 }
 
-async function feedByWatch(
+async function streamByWatch(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
   report: (objects: ReadonlyMap<string, KubeObject>, changed?: KubeObject) => void,
 ): Promise<void> {
@@ -131,12 +129,12 @@ async function feedByWatch(
       return { items, version: metadata.resourceVersion };
     },
     watch: (version) => kube.watch(type, { ...options, resourceVersion: version }),
-    backoff: { minMs: PAUSE_MS, maxMs: PAUSE_MS },
+    backoff: { minMs: RETRY_INTERVAL_MS, maxMs: RETRY_INTERVAL_MS },
     signal,
   });
   for await (const step of steps) {
     if (step.kind === 'read') {
-      // Items of a list come without their kind.
+      // List items have no apiVersion or kind.
       objects = new Map(step.state.items.map((item) => [idOf(item), { ...item, apiVersion, kind }]));
       report(objects);
     } else if (step.kind === 'event' && step.event.type !== 'BOOKMARK') {
@@ -148,10 +146,10 @@ async function feedByWatch(
   }
 }
 
-/** An object that may be read but not watched. */
-async function feedByPolls(
+/** Polls an object that may be read but not watched. */
+async function streamByPolling(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
   report: (objects: ReadonlyMap<string, KubeObject>) => void,
 ): Promise<void> {
@@ -162,13 +160,13 @@ async function feedByPolls(
       if (signal.aborted) return;
       if (!isRetryable(error)) throw error;
     }
-    await sleep(PAUSE_MS, undefined, { signal }).catch(() => undefined);
+    await sleep(RETRY_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
 async function readOne(
   kube: KubeClient,
-  selection: Selection,
+  selection: WatchSelection,
   signal: AbortSignal,
 ): Promise<Map<string, KubeObject>> {
   const { apiVersion, kind, namespace, name = '' } = selection;

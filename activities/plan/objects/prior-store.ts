@@ -1,7 +1,7 @@
 /**
- * Keeps the state of objects before an action in a Secret owned by the execution: a revert needs no history, and what
- * is secret stays in a Secret (S3.15, S3.18, S5.18). Whoever may make Secrets must not decide with one
- * what an undo restores: nobody can guess the name, and the content is sealed.
+ * Stores the state of objects before an action in a Secret owned by the execution. A revert therefore needs no workflow
+ * history, and secret data stays in a Secret (S3.15, S3.18, S5.18). Permission to create Secrets must not allow anyone
+ * to control what an undo restores, so the name is unguessable and the content is sealed.
  */
 import { canonicalJson } from '../../../api/core/json.js';
 import { priorSecretName } from '../../../api/plan/naming.js';
@@ -12,32 +12,32 @@ import type { ObjectKey } from '../../../kube/object.js';
 import type { PriorRef } from '../../../workflows/plan/contract-tasks.js';
 import { isSameKey } from './objects.js';
 import {
-  bytesOf,
-  digestOf,
-  isOwnedBy,
+  priorPartBytes,
+  priorStateDigest,
+  isPriorSecretOwnedBy,
   MAX_PRIOR_BYTES,
-  pack,
-  priorSecret,
+  packPriorPart,
+  buildPriorSecret,
   sealedEntries,
-  unpack,
+  unpackPriorPart,
 } from './prior-secret.js';
-import type { Kept, PriorOwner, PriorSecret } from './prior-secret.js';
+import type { StoredPriorPart, PriorOwner, PriorSecret } from './prior-secret.js';
 import type { AfterDocument, PriorDocument, PriorProblem, PriorState, PriorStore } from './prior.js';
-import { NotYetVouched } from '../attempt/vouching.js';
+import { SealNotYetVerified } from '../attempt/task-verifier.js';
 
-/** Where prior state is kept: `kube` acts as the controller in the cluster of the execution. */
-interface Vault {
+/** `kube` uses the controller's identity in the execution's cluster. */
+interface StoreDeps {
   kube: KubeClient;
   sealer: Sealer;
 }
 
-/** A store in the cluster of the execution. `kube` acts as the controller. */
-export function createPriorStore(vault: Vault): PriorStore {
+/** Creates a store in the execution's cluster. `kube` must use the controller's identity. */
+export function createPriorStore(deps: StoreDeps): PriorStore {
   return {
-    record: (owner, documents, { isRepeated }) => record(vault, owner, documents, isRepeated),
+    record: (owner, documents, { isRepeated }) => record(deps, owner, documents, isRepeated),
     find: (owner, ref, options) =>
-      ref === undefined ? search(vault, owner, options.keyId) : find(vault, owner, ref, options.byDigest),
-    addAfter: (owner, ref, after) => addAfter(vault, owner, ref, after),
+      ref === undefined ? search(deps, owner, options.keyId) : find(deps, owner, ref, options.byDigest),
+    addAfter: (owner, ref, after) => addAfter(deps, owner, ref, after),
   };
 }
 
@@ -48,47 +48,58 @@ const keyOf = ({ namespace }: PriorOwner, name: string): ObjectKey => ({
   name,
 });
 
-const read = ({ kube }: Vault, owner: PriorOwner, name: string): Promise<PriorSecret | undefined> =>
+const read = ({ kube }: StoreDeps, owner: PriorOwner, name: string): Promise<PriorSecret | undefined> =>
   kube.get<PriorSecret>(keyOf(owner, name));
 
-/** Names by each key, newest first. */
-function namesOf({ sealer }: Vault, owner: PriorOwner): [string, ...string[]] {
+/** The Secret name derived from each key in the keyring, newest first. */
+function candidateNames({ sealer }: StoreDeps, owner: PriorOwner): [string, ...string[]] {
   const { execution, at } = owner;
-  const base = earlierName(owner);
+  const base = legacyName(owner);
   const [newest, ...older] = sealer.digits({ uid: execution.uid, at });
   return [`${base}-${newest}`, ...older.map((digits) => `${base}-${digits}`)];
 }
 
-/** What a worker has recorded under a name, why it cannot be trusted, or undefined. */
-async function recorded(
-  vault: Vault,
+/**
+ * Reads what a worker recorded under a name. Returns a problem if it cannot be trusted, or undefined if there is no
+ * such Secret.
+ */
+async function readRecorded(
+  deps: StoreDeps,
   owner: PriorOwner,
   name: string,
-): Promise<Kept | PriorProblem | undefined> {
-  const found = await read(vault, owner, name);
+): Promise<StoredPriorPart | PriorProblem | undefined> {
+  const found = await read(deps, owner, name);
   if (found === undefined) return undefined;
-  const kept = isOwnedBy(found, owner) ? await unpack(owner, found, 'prior', vault.sealer) : undefined;
-  return kept?.sealState.kind === 'sealed' ? kept : forged(keyOf(owner, name));
+  const stored = isPriorSecretOwnedBy(found, owner)
+    ? await unpackPriorPart(owner, found, 'prior', deps.sealer)
+    : undefined;
+  return stored?.sealState.kind === 'sealed' ? stored : forged(keyOf(owner, name));
 }
 
-/** How objects were after the action, as far as that is kept. */
-async function afterOf(vault: Vault, owner: PriorOwner, found: PriorSecret): Promise<Kept | undefined> {
-  const { sealer } = vault;
-  const { name } = found.metadata;
-  if (found.data?.['after.elsewhere'] === undefined) return unpack(owner, found, 'after', sealer);
-  const more = await read(vault, owner, name + AFTER_SUFFIX);
-  return more === undefined || !isOwnedBy(more, owner) ? undefined : unpack(owner, more, 'after', sealer);
-}
-
-async function stateOf(
-  vault: Vault,
+/** Reads the state after the action, if it was stored. */
+async function readAfterState(
+  deps: StoreDeps,
   owner: PriorOwner,
   found: PriorSecret,
-  prior: Kept,
+): Promise<StoredPriorPart | undefined> {
+  const { sealer } = deps;
+  const { name } = found.metadata;
+  if (found.data?.['after.elsewhere'] === undefined) return unpackPriorPart(owner, found, 'after', sealer);
+  const more = await read(deps, owner, name + AFTER_SUFFIX);
+  return more === undefined || !isPriorSecretOwnedBy(more, owner)
+    ? undefined
+    : unpackPriorPart(owner, more, 'after', sealer);
+}
+
+async function loadState(
+  deps: StoreDeps,
+  owner: PriorOwner,
+  found: PriorSecret,
+  prior: StoredPriorPart,
 ): Promise<{ ok: true; state: PriorState } | PriorProblem> {
-  const after = await afterOf(vault, owner, found);
-  // Of an earlier release, which kept none, or under a key that is gone: it says at most which fields go back to what is
-  // recorded, and that is vouched for.
+  const after = await readAfterState(deps, owner, found);
+  // An after state may lack a seal (older releases stored none) or use a key that is gone. That is tolerated for an old
+  // record, because it only determines which fields are reset to the prior state, which is authenticated.
   const isUnknown = after !== undefined && (after.sealState.kind === 'unknownKey' || !after.hasSeal);
   const isOld = prior.sealState.kind !== 'sealed';
   if (after?.sealState.kind !== 'sealed' && after !== undefined && !(isUnknown && isOld))
@@ -102,108 +113,110 @@ async function stateOf(
   };
 }
 
-/** Looks for what a run that ended without a word has recorded. */
+/** Searches for the state recorded by a run that ended without a result. */
 async function search(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   keyId: string | undefined,
 ): ReturnType<PriorStore['find']> {
-  const { sealer } = vault;
-  for (const name of namesOf(vault, owner)) {
-    const found = await read(vault, owner, name);
+  const { sealer } = deps;
+  for (const name of candidateNames(deps, owner)) {
+    const found = await read(deps, owner, name);
     if (found === undefined) continue;
-    const prior = isOwnedBy(found, owner) ? await unpack(owner, found, 'prior', sealer) : undefined;
+    const prior = isPriorSecretOwnedBy(found, owner)
+      ? await unpackPriorPart(owner, found, 'prior', sealer)
+      : undefined;
     return prior?.sealState.kind === 'sealed'
-      ? stateOf(vault, owner, found, prior)
+      ? loadState(deps, owner, found, prior)
       : forged(keyOf(owner, name));
   }
-  if (keyId !== undefined && !sealer.knows(keyId)) {
+  if (keyId !== undefined && !sealer.hasKey(keyId)) {
     return missing(
-      keyOf(owner, `${earlierName(owner)}-…`),
-      `is named by key "${keyId}", which is not in the ring`,
+      keyOf(owner, `${legacyName(owner)}-…`),
+      `has a name derived from key "${keyId}", which is not in the keyring`,
     );
   }
-  // An earlier release has kept it under a name that anybody can work out.
-  const earlier = await read(vault, owner, earlierName(owner));
-  return earlier === undefined || !isOwnedBy(earlier, owner)
+  // Older releases stored it under a predictable name.
+  const earlier = await read(deps, owner, legacyName(owner));
+  return earlier === undefined || !isPriorSecretOwnedBy(earlier, owner)
     ? { ok: true, state: undefined }
-    : forged(keyOf(owner, earlierName(owner)));
+    : forged(keyOf(owner, legacyName(owner)));
 }
 
-/** Records documents, unless an attempt before has done so: then what it has recorded counts. */
+/** Records the documents. If an earlier attempt has already done so, its record is used instead. */
 async function record(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   documents: PriorDocument[],
   isRepeated: boolean,
 ): ReturnType<PriorStore['record']> {
-  const { kube, sealer } = vault;
+  const { kube, sealer } = deps;
   const json = canonicalJson(documents);
-  const packed = pack('prior', json);
+  const packed = packPriorPart('prior', json);
   if (packed.bytes > MAX_PRIOR_BYTES) return tooLarge(packed.bytes);
-  const [name, ...older] = namesOf(vault, owner);
+  const [name, ...older] = candidateNames(deps, owner);
   for (const earlier of isRepeated ? older : []) {
-    const known = await recorded(vault, owner, earlier);
+    const known = await readRecorded(deps, owner, earlier);
     if (known !== undefined) return 'ok' in known ? known : { ok: true, prior: refTo(earlier, known) };
   }
   const data = sealedEntries(owner, 'prior', { ...packed, json }, sealer);
   try {
-    await kube.create(priorSecret(owner, name, data));
-    return { ok: true, prior: { name, key: packed.field, digest: digestOf(json) } };
+    await kube.create(buildPriorSecret(owner, name, data));
+    return { ok: true, prior: { name, key: packed.field, digest: priorStateDigest(json) } };
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
-  const known = await recorded(vault, owner, name);
-  if (known === undefined) return missing(keyOf(owner, name), 'is gone already');
+  const known = await readRecorded(deps, owner, name);
+  if (known === undefined) return missing(keyOf(owner, name), 'is already gone');
   return 'ok' in known ? known : { ok: true, prior: refTo(name, known) };
 }
 
-/** Finds what a run says that it has recorded. */
+/** Loads the state that a run reports having recorded. */
 async function find(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   ref: PriorRef,
   byDigest: boolean,
 ): ReturnType<PriorStore['find']> {
   const key = keyOf(owner, ref.name);
-  const base = earlierName(owner);
-  if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, "is another action's");
-  const found = await read(vault, owner, ref.name);
+  const base = legacyName(owner);
+  if (ref.name !== base && !ref.name.startsWith(`${base}-`)) return missing(key, 'belongs to another action');
+  const found = await read(deps, owner, ref.name);
   if (found === undefined) return missing(key, 'is gone');
-  if (!isOwnedBy(found, owner)) return missing(key, 'belongs to something else');
-  const prior = await unpack(owner, found, 'prior', vault.sealer);
+  if (!isPriorSecretOwnedBy(found, owner)) return missing(key, 'belongs to something else');
+  const prior = await unpackPriorPart(owner, found, 'prior', deps.sealer);
   if (prior === undefined) return missing(key, 'holds no state');
   const isSame = prior.digest === ref.digest;
   if (prior.sealState.kind === 'sealed')
-    return isSame ? stateOf(vault, owner, found, prior) : missing(key, 'was changed since');
-  if (byDigest && isSame) return stateOf(vault, owner, found, prior);
+    return isSame ? loadState(deps, owner, found, prior) : missing(key, 'has since been modified');
+  if (byDigest && isSame) return loadState(deps, owner, found, prior);
   if (prior.sealState.kind === 'unknownKey' && isSame) {
     const { keyId: id } = prior.sealState;
-    const message = `Secret ${owner.namespace}/${ref.name} is sealed under key "${id}", which is not in the ring of this worker; put the key back`;
-    throw new NotYetVouched('SealKeyUnknown', message);
+    const message = `Secret ${owner.namespace}/${ref.name} is sealed with key "${id}", which is not in this worker's keyring; restore the key`;
+    throw new SealNotYetVerified('SealKeyUnknown', message);
   }
   return forged(key);
 }
 
-/** Adds how objects are after the action to what is known of others; where it finds no room, in a Secret of its own. */
+/** Merges the after state of these objects into the stored one. Uses a separate Secret if it does not fit. */
 async function addAfter(
-  vault: Vault,
+  deps: StoreDeps,
   owner: PriorOwner,
   ref: PriorRef,
   after: AfterDocument[],
 ): Promise<void> {
-  const { kube, sealer } = vault;
+  const { kube, sealer } = deps;
   const key = keyOf(owner, ref.name);
-  const found = await read(vault, owner, ref.name);
-  if (found === undefined || !isOwnedBy(found, owner)) return;
-  const before = await afterOf(vault, owner, found);
+  const found = await read(deps, owner, ref.name);
+  if (found === undefined || !isPriorSecretOwnedBy(found, owner)) return;
+  const before = await readAfterState(deps, owner, found);
   const known = before?.sealState.kind === 'sealed' ? (JSON.parse(before.json) as AfterDocument[]) : [];
   const others = known.filter((one) => !after.some((other) => isSameKey(one.key, other.key)));
   const json = canonicalJson([...others, ...after]);
-  const packed = pack('after', json);
+  const packed = packPriorPart('after', json);
   const entries = sealedEntries(owner, 'after', { ...packed, json }, sealer);
   const cleared = { 'after.json': null, 'after.json.gz': null, 'after.seal': null };
-  if (bytesOf(found, 'prior') + packed.bytes <= MAX_PRIOR_BYTES) {
+  if (priorPartBytes(found, 'prior') + packed.bytes <= MAX_PRIOR_BYTES) {
     const data = { ...cleared, 'after.elsewhere': null, ...entries };
     await kube.patch(key, { data }, { kind: 'merge' });
     return;
@@ -211,11 +224,11 @@ async function addAfter(
   if (packed.bytes > MAX_PRIOR_BYTES) return;
   const more = keyOf(owner, ref.name + AFTER_SUFFIX);
   try {
-    await kube.create(priorSecret(owner, more.name, entries));
+    await kube.create(buildPriorSecret(owner, more.name, entries));
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const other = await kube.get<PriorSecret>(more);
-    if (other === undefined || !isOwnedBy(other, owner)) return;
+    if (other === undefined || !isPriorSecretOwnedBy(other, owner)) return;
     await kube.patch(more, { data: { ...cleared, ...entries } }, { kind: 'merge' });
   }
   await kube.patch(key, { data: { ...cleared, 'after.elsewhere': 'MQ==' } }, { kind: 'merge' });
@@ -223,40 +236,40 @@ async function addAfter(
 
 const AFTER_SUFFIX = '-after';
 
-const kept = (): Promise<never> => Promise.reject(new Error('nothing is recorded in a trial'));
+const notRecorded = (): Promise<never> => Promise.reject(new Error('nothing is recorded during preflight'));
 
-/** For preflight, which only tries what an action would do: nothing is recorded. */
-export const NO_PRIOR_STORE: PriorStore = { record: kept, find: kept, addAfter: kept };
+/** The store for preflight, which never records anything. */
+export const NO_PRIOR_STORE: PriorStore = { record: notRecorded, find: notRecorded, addAfter: notRecorded };
 
-/** The name without the digits that nobody can guess: what an earlier release has kept is there. */
-const earlierName = ({ execution, at }: PriorOwner): string =>
+/** The name without the unguessable suffix. Older releases stored the state under this name. */
+const legacyName = ({ execution, at }: PriorOwner): string =>
   priorSecretName({ executionName: execution.name, uid: execution.uid, at });
 
-const refTo = (name: string, { field, digest }: Kept): PriorRef => ({ name, key: field, digest });
+const refTo = (name: string, { field, digest }: StoredPriorPart): PriorRef => ({ name, key: field, digest });
 
-/** Why the state before an action could not be recorded; undefined when it could. */
-export function refuseSize(documents: PriorDocument[]): PriorProblem | undefined {
-  const { bytes } = pack('prior', canonicalJson(documents));
+/** Returns a problem if the prior state is too large to record. */
+export function checkPriorStateSize(documents: PriorDocument[]): PriorProblem | undefined {
+  const { bytes } = packPriorPart('prior', canonicalJson(documents));
   return bytes > MAX_PRIOR_BYTES ? tooLarge(bytes) : undefined;
 }
 
 const tooLarge = (bytes: number): PriorProblem => ({
   ok: false,
   reason: 'PriorStateTooLarge',
-  message: `the state before the action takes ${kib(bytes)} KiB compressed; at most ${kib(MAX_PRIOR_BYTES)} KiB can be kept in one Secret: split the manifest over several actions`,
+  message: `the state before the action is ${kib(bytes)} KiB compressed; at most ${kib(MAX_PRIOR_BYTES)} KiB fit in one Secret: split the manifest into several actions`,
 });
 
 const forged = ({ namespace, name }: ObjectKey): PriorProblem => ({
   ok: false,
   reason: 'PriorStateForged',
-  message: `what Secret ${namespace}/${name} says of the state before the action was not written by a worker, or was changed since, so it is not used; look who may write Secrets in this namespace, and undo the action by hand if need be`,
+  message: `the prior state in Secret ${namespace}/${name} was not written by a worker or has been modified, so it is not used; check who can write Secrets in this namespace, and undo the action manually if necessary`,
 });
 
 function missing(key: ObjectKey, what: string): PriorProblem {
   return {
     ok: false,
     reason: 'PriorStateMissing',
-    message: `the state before the action cannot be restored: Secret ${key.namespace}/${key.name}, where it was kept, ${what}; restore it from a backup, or undo the action by hand`,
+    message: `the state before the action cannot be restored: Secret ${key.namespace}/${key.name}, which stored it, ${what}; restore it from a backup, or undo the action manually`,
   };
 }
 

@@ -1,28 +1,28 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { KubeClient } from '../../../kube/client.js';
-import { startTimer } from '../../../kube/long-timer.js';
+import { startLongTimer } from '../../../kube/long-timer.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { feed, observe } from './observe.js';
+import { streamObjects, watchObjectsUntil } from './observe.js';
 
-/** Whose watch it is: two that may see different things never share one. */
+/** The identity behind a watch. Owners that may see different objects never share a watch. */
 export interface WatchOwner {
   kube: KubeClient;
-  /** Tells identity and cluster apart, such as the user name and the server's address. */
+  /** Identifies the identity and the cluster, for example by user name and server address. */
   id: string;
 }
 
-/** Watches that are shared by many waits for single objects. */
+/** Shares watches among many waits for single objects. */
 export interface WatchPool {
   /**
-   * Waits until `check` finds what it looks for in one object; it is called with the first state and after every change,
-   * with undefined while there is no such object.
+   * Waits until `check` returns a value for one object. `check` is called with the initial state and after every
+   * change, and receives undefined while the object does not exist.
    *
-   * A few waits have a watch each, which sees nothing but their object. Where one owner waits for more objects of a
-   * kind in a namespace, one watch of all of them serves these waits; an owner that may not watch them all keeps one
-   * each.
+   * The first few waits each get a watch on only their object. If one owner waits for more objects of a kind in a
+   * namespace, the additional waits share one watch on all of them. An owner that may not watch all of them keeps one
+   * watch per wait.
    *
-   * @returns what `check` gave, or undefined when the time was up
-   * @throws the reason of the signal, and KubeError for an object that cannot be read at all
+   * @returns the value from `check`, or undefined on timeout
+   * @throws the signal's reason if it is aborted, and KubeError if the object cannot be read at all
    */
   until<T>(
     owner: WatchOwner,
@@ -32,37 +32,36 @@ export interface WatchPool {
   ): Promise<T | undefined>;
 }
 
-/** This many waits for objects of a kind in a namespace have a watch each. */
+/** Number of waits per kind and namespace that get their own watch. */
 const SINGLE_WATCHES = 4;
 
 interface Group {
   waits: number;
-  shared?: Shared;
+  shared?: SharedWatch;
 }
 
-interface Shared {
+interface SharedWatch {
   users: number;
   stop: AbortController;
   /** Undefined until the first list. */
   objects: ReadonlyMap<string, KubeObject> | undefined;
   isBroken: boolean;
-  /** Called with the name of what changed; undefined: anything may have. */
+  /** Called with the name of the changed object, or undefined if any may have changed. */
   listeners: Set<(name: string | undefined) => void>;
 }
 
-/** Watches of one process. */
 export function createWatchPool(): WatchPool {
   const groups = new Map<string, Group>();
-  // A shared watch outlives the wait that began it, and is no part of its trace.
-  const apart = AsyncLocalStorage.snapshot();
+  // A shared watch outlives the wait that started it, so it is not part of that wait's trace.
+  const runOutsideTrace = AsyncLocalStorage.snapshot();
 
-  function join(group: Group, owner: WatchOwner, key: ObjectKey): Shared {
+  function join(group: Group, owner: WatchOwner, key: ObjectKey): SharedWatch {
     const known = group.shared;
     if (known !== undefined && !known.isBroken) {
       known.users += 1;
       return known;
     }
-    const shared: Shared = {
+    const shared: SharedWatch = {
       users: 1,
       stop: new AbortController(),
       objects: undefined,
@@ -71,18 +70,24 @@ export function createWatchPool(): WatchPool {
     };
     group.shared = shared;
     const { apiVersion, kind, namespace } = key;
-    apart(feed, owner.kube, { apiVersion, kind, namespace }, shared.stop.signal, (objects, changed) => {
-      shared.objects = objects;
-      for (const listener of [...shared.listeners]) listener(changed?.metadata.name);
-    }).catch(() => {
-      // Its users go on with watches of their own.
+    runOutsideTrace(
+      streamObjects,
+      owner.kube,
+      { apiVersion, kind, namespace },
+      shared.stop.signal,
+      (objects, changed) => {
+        shared.objects = objects;
+        for (const listener of [...shared.listeners]) listener(changed?.metadata.name);
+      },
+    ).catch(() => {
+      // Its users fall back to their own watches.
       shared.isBroken = true;
       for (const listener of [...shared.listeners]) listener(undefined);
     });
     return shared;
   }
 
-  function leave(group: Group, shared: Shared): void {
+  function leave(group: Group, shared: SharedWatch): void {
     shared.users -= 1;
     if (shared.users > 0) return;
     shared.stop.abort();
@@ -100,13 +105,13 @@ export function createWatchPool(): WatchPool {
         if (group.waits > SINGLE_WATCHES) {
           const shared = join(group, owner, key);
           try {
-            const found = await follow(shared, key.name, check, options);
+            const found = await waitOnSharedWatch(shared, key.name, check, options);
             if (found !== BROKEN) return found;
           } finally {
             leave(group, shared);
           }
         }
-        return await observe(owner.kube, { object: key }, ({ object: [found] }) => check(found), {
+        return await watchObjectsUntil(owner.kube, { object: key }, ({ object: [found] }) => check(found), {
           signal: options.signal,
           timeoutMs: until - Date.now(),
         });
@@ -120,9 +125,9 @@ export function createWatchPool(): WatchPool {
 
 const BROKEN = Symbol('the shared watch has ended');
 
-/** One object of a shared watch. */
-function follow<T>(
-  shared: Shared,
+/** Waits for one object using a shared watch. */
+function waitOnSharedWatch<T>(
+  shared: SharedWatch,
   name: string,
   check: (object: KubeObject | undefined) => T | undefined,
   { signal, timeoutMs }: { signal: AbortSignal; timeoutMs: number },
@@ -130,7 +135,7 @@ function follow<T>(
   return new Promise((resolve, reject) => {
     const end = (finish: () => void): void => {
       endTimer();
-      shared.listeners.delete(look);
+      shared.listeners.delete(onChange);
       signal.removeEventListener('abort', onAbort);
       finish();
     };
@@ -139,7 +144,7 @@ function follow<T>(
         reject(signal.reason as Error);
       });
     };
-    const look = (changed: string | undefined): void => {
+    const onChange = (changed: string | undefined): void => {
       if (changed !== undefined && changed !== name) return;
       if (shared.isBroken) {
         end(() => {
@@ -149,7 +154,7 @@ function follow<T>(
       }
       if (shared.objects === undefined) return;
       try {
-        const found = check(nameIn(shared.objects, name));
+        const found = check(findByName(shared.objects, name));
         if (found !== undefined)
           end(() => {
             resolve(found);
@@ -160,19 +165,19 @@ function follow<T>(
         });
       }
     };
-    const endTimer = startTimer(timeoutMs, () => {
+    const endTimer = startLongTimer(timeoutMs, () => {
       end(() => {
         resolve(undefined);
       });
     });
     signal.addEventListener('abort', onAbort, { once: true });
-    shared.listeners.add(look);
+    shared.listeners.add(onChange);
     if (signal.aborted) onAbort();
-    else look(undefined);
+    else onChange(undefined);
   });
 }
 
-function nameIn(objects: ReadonlyMap<string, KubeObject>, name: string): KubeObject | undefined {
+function findByName(objects: ReadonlyMap<string, KubeObject>, name: string): KubeObject | undefined {
   for (const object of objects.values()) if (object.metadata.name === name) return object;
   return undefined;
 }

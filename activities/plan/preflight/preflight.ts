@@ -1,13 +1,13 @@
 /**
- * What every action of a plan would write, tried by server-side dry run as the account that will act. Renders by the
- * very code that carries the actions out. Nothing is stored, sent or started.
+ * Tests what every action of a plan would write, using server-side dry runs as the account that will run the plan.
+ * Rendering uses the same code that executes the actions. Nothing is stored, sent or started.
  */
 import { randomUUID } from 'node:crypto';
 import { pino } from 'pino';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
 import { isStepType } from '../../../api/plan/actions/traits.js';
 import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
-import { describeLiteral, placeholderIn } from '../../../api/plan/template/parameters.js';
+import { describeLiteralPlaceholder, placeholderIn } from '../../../api/plan/template/parameters.js';
 import type { Policy } from '../../../api/plan/policy.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
@@ -22,63 +22,62 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
-import { problem, untried } from '../../core/finding.js';
-import type { Finding } from '../../core/finding.js';
+import { problemFinding, untriedFinding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { Attempt, Handler } from '../attempt/handler.js';
 import { fromKubeError } from '../../core/kube-errors.js';
-import { lookAtWorkspace } from './look-at-workspace.js';
-import { createForesight, tryWrites, warnUnchecked } from './preflight-writes.js';
-import type { Foresight } from './preflight-writes.js';
-import { createTargets } from '../attempt/target.js';
+import { preflightWorkspace } from './preflight-workspace.js';
+import { createPredictedEffects, dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
+import type { PredictedEffects } from './preflight-writes.js';
+import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 
-export type { Finding } from '../../core/finding.js';
-export { ownPlaces } from '../../core/own-places.js';
-export { readPlace } from '../../core/places.js';
-export { createPolicies } from '../attempt/policies.js';
+export type { PreflightFinding } from '../../core/finding.js';
+export { listOwnEndpoints } from '../../core/own-endpoints.js';
+export { parseEndpoint } from '../../core/endpoints.js';
+export { createPolicyCache } from '../attempt/policies.js';
 
-/** What is tried, and as whom. */
 export interface PreflightOptions {
   snapshot: Snapshot;
-  /** Namespace of the executions. */
+  /** The namespace of the executions. */
   namespace: string;
-  /** The cluster, as the account that the actions act as. */
+  /** Kubernetes client with the identity that the actions will use. */
   kube: KubeClient;
-  /** That account, for messages. */
+  /** That identity, for messages. */
   identity: string;
-  /** What plans of that namespace may do. */
+  /** The policy for plans in that namespace. */
   policy: Policy;
-  /** Where actions may go. */
+  /** Restricts the hosts that actions may reach. */
   egress: EgressPolicy;
   /**
-   * Whether the workers' own lists may differ from that policy: then what it refuses, and a list could allow, only warns.
-   * Default false.
+   * Whether the workers' egress lists may differ from `egress`. If so, a rejection that an allow list could override is
+   * only a warning. Defaults to false.
    */
   listsUnknown?: boolean;
   signal: AbortSignal;
 }
 
-/** What was found about one action. */
+/** The preflight results for one action. */
 export interface ActionPreflight {
   stage: string;
   workflow: string;
   action: string;
   type: ActionType;
-  findings: Finding[];
-  /** What would be written, without marks. */
+  findings: PreflightFinding[];
+  /** The writes that the action would perform, without marks. */
   writes: { operation: string; object: KubeObject }[];
 }
 
-/** Time for one action. */
+/** Timeout for checking one action. */
 const ACTION_MS = 30_000;
 
-/** Tries all actions of a plan, in the order in which they are written. */
+/** Checks all actions of a plan in the order they are defined. */
 export async function preflight(options: PreflightOptions): Promise<ActionPreflight[]> {
   const { snapshot } = options;
   const results: ActionPreflight[] = [];
-  const foresight = createForesight();
-  const targets = createTargets(options.egress);
+  const predicted = createPredictedEffects();
+  const targets = createTargetConnector(options.egress);
   const run: RunIdentity = {
     cluster: 'preflight',
     namespace: options.namespace,
@@ -106,7 +105,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
           writes: [],
         };
         await withBoundedSignal(options.signal, ACTION_MS, (signal) =>
-          tryAction(attemptOf(run, at, body, { ...options, signal }), result, foresight, {
+          tryAction(buildPreflightAttempt(run, at, body, { ...options, signal }), result, predicted, {
             ...options,
             targets,
           }),
@@ -118,17 +117,23 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
   return results;
 }
 
-/** Values that an action uses and that hold a placeholder: it stays literal, which is hardly what was meant. */
-function warnOfLiterals({ params }: ActionBody): Finding[] {
-  return Object.entries(params).flatMap(([name, value]): Finding[] => {
+/** Warns about parameter values that contain a placeholder. It is not expanded, which is rarely what was intended. */
+function warnOfLiterals({ params }: ActionBody): PreflightFinding[] {
+  return Object.entries(params).flatMap(([name, value]): PreflightFinding[] => {
     const found = placeholderIn(value);
     return found === undefined
       ? []
-      : [{ level: 'warning', reason: 'LiteralPlaceholder', message: describeLiteral(name, found) }];
+      : [
+          {
+            level: 'warning',
+            reason: 'LiteralPlaceholder',
+            message: describeLiteralPlaceholder(name, found),
+          },
+        ];
   });
 }
 
-function attemptOf(
+function buildPreflightAttempt(
   run: RunIdentity,
   at: ActionTask['at'],
   { action, params, manager = '' }: ActionBody,
@@ -164,14 +169,14 @@ function attemptOf(
     kube,
     identity,
     policy,
-    home: kube,
+    management: kube,
     priors: NO_PRIOR_STORE,
     isRepeated: false,
     log: pino({ level: 'silent' }),
     beforeEffect() {
-      throw new Error('a preflight has no effect');
+      throw new Error('a preflight must not have side effects');
     },
-    say: () => undefined,
+    reportProgress: () => undefined,
     remember: () => undefined,
     remembered: undefined,
   };
@@ -180,13 +185,15 @@ function attemptOf(
 async function tryAction(
   attempt: Attempt,
   result: ActionPreflight,
-  foresight: Foresight,
-  reach: Pick<PreflightOptions, 'egress' | 'listsUnknown'> & { targets: ReturnType<typeof createTargets> },
+  predicted: PredictedEffects,
+  reach: Pick<PreflightOptions, 'egress' | 'listsUnknown'> & {
+    targets: ReturnType<typeof createTargetConnector>;
+  },
 ): Promise<void> {
   const { findings } = result;
   try {
     if (isSkipped(attempt)) {
-      findings.push(untried('its condition (when) is false with these parameters'));
+      findings.push(untriedFinding('its condition (when) is false with these parameters'));
       return;
     }
     const { action, kube, signal } = attempt;
@@ -195,7 +202,7 @@ async function tryAction(
       const reader = { kube, namespace: attempt.task.run.plan.namespace, signal };
       const target = await reach.targets.open(action.target, attempt.scope, reader);
       if ('kind' in target) {
-        findings.push(problem(target));
+        findings.push(problemFinding(target));
         return;
       }
       const { hostname, port } = target.server;
@@ -206,52 +213,52 @@ async function tryAction(
       }
       acting = { ...attempt, kube: target.kube, identity: target.identity };
     }
-    await tryHandler(acting, result, foresight, reach);
+    await tryHandler(acting, result, predicted, reach);
   } catch (error) {
-    findings.push(explain(error, attempt));
+    findings.push(errorToFinding(error, attempt));
   }
 }
 
-/** Does what the type says of preflights. */
+/** Runs the kind of preflight that the action type declares. */
 async function tryHandler(
   attempt: Attempt,
   result: ActionPreflight,
-  foresight: Foresight,
+  predicted: PredictedEffects,
   { egress, listsUnknown = false }: Pick<PreflightOptions, 'egress' | 'listsUnknown'>,
 ): Promise<void> {
   const { findings, type } = result;
-  const way = findDescriptor(type)?.preflight ?? 'nothing';
+  const mode = findDescriptor(type)?.preflight ?? 'nothing';
   if (type === 'Terraform') {
-    findings.push(await lookAtWorkspace(attempt));
+    findings.push(await preflightWorkspace(attempt));
     return;
   }
-  if (way === 'nothing' || isStepType(type)) {
-    findings.push(untried(`${type} changes nothing in a cluster`));
+  if (mode === 'nothing' || isStepType(type)) {
+    findings.push(untriedFinding(`${type} changes nothing in a cluster`));
     return;
   }
   const handler: Handler = HANDLERS[type]({ egress });
-  if (way === 'look' && handler.look !== undefined) {
-    findings.push(await handler.look(attempt, { listsUnknown }));
+  if (mode === 'inspect' && handler.inspect !== undefined) {
+    findings.push(await handler.inspect(attempt, { listsUnknown }));
     return;
   }
-  if (handler.writes === undefined) throw new Error(`nothing says what an action of type ${type} would do`);
-  // Another cluster has other objects of the same names.
-  const known = attempt.action.target === undefined ? foresight : createForesight();
+  if (handler.writes === undefined) throw new Error(`action type ${type} has no preflight implementation`);
+  // Objects on a target cluster are unrelated to those with the same names here.
+  const known = attempt.action.target === undefined ? predicted : createPredictedEffects();
   const writes = await handler.writes({ ...attempt, defined: known.defined.map(({ object }) => object) });
   if (!writes.ok) {
-    findings.push(problem(writes));
+    findings.push(problemFinding(writes));
     return;
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));
   if (writes.warning !== undefined) {
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }
-  await tryWrites(writes.tasks, attempt, findings, known);
-  const unchecked = await warnUnchecked(writes.tasks, attempt, foresight.servers);
+  await dryRunActionWrites(writes.tasks, attempt, findings, known);
+  const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, predicted.servers);
   if (unchecked !== undefined) findings.push(unchecked);
 }
 
-/** Conditions on what is not known before the run do not count. */
+/** A condition that depends on values known only at run time does not skip the action. */
 function isSkipped({ action, scope, task }: Attempt): boolean {
   if (action.when === undefined) return false;
   const result = evaluateWhen(action.when, {
@@ -265,13 +272,13 @@ function isSkipped({ action, scope, task }: Attempt): boolean {
   return 'value' in result && !result.value;
 }
 
-function explain(error: unknown, attempt: Attempt): Finding {
+function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
   if (error instanceof RenderError) {
     switch (error.reason) {
       case 'UndefinedParameter':
-        return untried(`${error.message}; or give it with -p`);
+        return untriedFinding(`${error.message}; or pass it with -p`);
       case 'UndefinedOutput':
-        return untried('it uses outputs of earlier actions, which exist only in a run');
+        return untriedFinding('it uses outputs of earlier actions, which exist only in a run');
       default:
         return { level: 'problem', reason: error.reason, message: error.message };
     }
@@ -281,7 +288,7 @@ function explain(error: unknown, attempt: Attempt): Finding {
     return { level: 'problem', reason, message };
   }
   if (attempt.signal.aborted) {
-    return { level: 'problem', reason: 'Timeout', message: `no answer within ${ACTION_MS / 1000} s` };
+    return { level: 'problem', reason: 'Timeout', message: `no response within ${ACTION_MS / 1000} s` };
   }
   throw error;
 }

@@ -1,6 +1,7 @@
 /**
- * Reads what a run works from: its configuration, the outputs of others that it sees, and its variables with their values
- * (T5.1). It may be repeated: what is stored first counts, and without a snapshot nothing of it does.
+ * Fetches the inputs of a run: its configuration, the outputs that other workspaces share with it, and its resolved
+ * variables (T5.1). It is safe to repeat: the first stored copy wins, and nothing takes effect until the snapshot
+ * exists.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,139 +10,146 @@ import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
 import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
-import { makePrivate } from '../../../components/terraform/shared/durable-files.js';
+import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
 import { unpackArchive } from '../../../components/terraform/runner/archive-files.js';
-import { Refused, orRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../components/terraform/runner/refused.js';
 import type { FetchAnswer } from '../../../workflows/terraform/contract-activities.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { IacServer } from '../iac-server.js';
-import { askServer, refused } from '../refusals.js';
-import { readAs, type AccountReader, type ClusterReader } from './account.js';
-import { download, unzipped } from './download.js';
+import { awaitServerResponse, refusedAnswer } from '../refusals.js';
+import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
+import { downloadArchive, decompressArchive } from './download.js';
 import { fetchCommit } from './git.js';
-import { insistent } from './not-fetched.js';
+import { withFetchRetries } from './not-fetched.js';
 import { packArchive } from './pack.js';
-import { remoteDataFiles } from './remote-data.js';
-import { fileOf, filesIn, type SourceEntry } from './source.js';
-import { variablesOf } from './variables.js';
+import { buildRemoteDataFiles } from './remote-data.js';
+import { createInMemoryFile, listSourceEntries, type SourceEntry } from './source.js';
+import { resolveRunVariables } from './variables.js';
 
-/** What is fetched with. */
 export interface FetchDeps {
   server: IacServer;
   cluster: ClusterReader;
   egress: EgressPolicy;
-  /** The worker's own variables: of them PATH and certificates are passed on to git. */
+  /** The worker's environment. Only PATH and the certificate variables are passed on to git. */
   env: NodeJS.ProcessEnv;
-  /** Before the second try to reach something; default a second. */
+  /** Delay before the first retry of a download. Default: one second. */
   pauseMs?: number;
 }
 
-/** What one fetching works with. */
-interface Fetching extends FetchDeps {
+/** The context of a single fetch. */
+interface FetchContext extends FetchDeps {
   pin: RunPin;
   specs: PinnedSpecs;
   reader: AccountReader;
-  /** For what is only needed meanwhile. */
+  /** Temporary directory, removed after the fetch. */
   folder: string;
   signal: AbortSignal;
 }
 
 const PAUSE_MS = 1000;
 
-/** Fetches for a run, once. Refusals are answers. */
-export async function fetchRun(deps: FetchDeps, run: string, signal: AbortSignal): Promise<FetchAnswer> {
+/** Fetches the inputs of a run, unless it already has a snapshot. Rejections are returned, not thrown. */
+export async function fetchRunInputs(
+  deps: FetchDeps,
+  run: string,
+  signal: AbortSignal,
+): Promise<FetchAnswer> {
   const { server } = deps;
-  const pin = await askServer(server.pin(run));
+  const pin = await awaitServerResponse(server.pin(run));
   const known = await server.snapshot(run);
-  if (known !== undefined) return fetched(known);
+  if (known !== undefined) return toFetchAnswer(known);
   const folder = await mkdtemp(join(tmpdir(), 'drover-fetch-'));
   try {
     const { specs } = pin;
-    if (specs === undefined) return refused('InvalidConfiguration', `run ${run} is pinned without its specs`);
-    const reader = readAs(deps.cluster, pin, signal);
-    return fetched(await fetchAll({ ...deps, pin, specs, reader, folder, signal }));
+    if (specs === undefined)
+      return refusedAnswer('InvalidConfiguration', `run ${run} is pinned without its specs`);
+    const reader = createAccountReader(deps.cluster, pin, signal);
+    return toFetchAnswer(await fetchAll({ ...deps, pin, specs, reader, folder, signal }));
   } catch (error) {
-    if (error instanceof Refused) return refused(error.reason, error.message);
+    if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
     throw error;
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
 }
 
-const fetched = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
+const toFetchAnswer = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
   kind: 'fetched',
   lineage,
   serial,
   ...(commit !== undefined && { commit }),
 });
 
-async function fetchAll(fetching: Fetching): Promise<RunSnapshot> {
-  const { server, pin, specs, reader, folder } = fetching;
+async function fetchAll(context: FetchContext): Promise<RunSnapshot> {
+  const { server, pin, specs, reader, folder } = context;
   const { run, workdir } = pin;
-  const source = sourceOf(pin, specs);
-  const { entries, commit } = await bring(source, fetching);
-  const remote = await remoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
+  const source = selectSource(pin, specs);
+  const { entries, commit } = await fetchConfiguration(source, context);
+  const remote = await buildRemoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
   const archive = join(folder, 'archive.tar');
   await packArchive([...entries, ...remote], { workdir, file: archive });
-  // Never on a disk here: they are secrets.
-  const variables = await variablesOf(specs.workspace.variables ?? [], specs.run.variables ?? [], reader);
+  // Variables are never written to disk here, because they may be secrets.
+  const variables = await resolveRunVariables(
+    specs.workspace.variables ?? [],
+    specs.run.variables ?? [],
+    reader,
+  );
   const { digest, isOurs } = await server.storeArchive(run, archive);
   return server.makeSnapshot(run, {
     archive: digest,
     variables: await server.storeVariables(run, variables),
-    // An earlier try may have stored another archive: then its commit is not this one.
+    // An earlier attempt may have stored a different archive, which this commit would not describe.
     ...(commit !== undefined && isOurs && { commit }),
   });
 }
 
 type Source = NonNullable<WorkspaceSpec['configuration']>;
 
-/** A run that changes nothing may bring a configuration of its own (T1.3). */
-function sourceOf({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
+/** Only a plan-only run may supply its own configuration (T1.3). */
+function selectSource({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
   if (run.configuration === undefined) return workspace.configuration;
   if (type === 'plan_only') return run.configuration;
-  throw new Refused({
+  throw new OperationRefused({
     reason: 'InvalidConfiguration',
-    message: `a ${type} uses the configuration of its workspace; only plan_only may bring its own`,
+    message: `a ${type} run uses its workspace's configuration; only a plan_only run may supply its own`,
   });
 }
 
-/** Brings the files of a configuration. */
-async function bring(
+async function fetchConfiguration(
   { files, configMapRef, git, archive }: Source,
-  fetching: Fetching,
+  context: FetchContext,
 ): Promise<{ entries: SourceEntry[]; commit?: string }> {
-  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = fetching;
+  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = context;
   if (files !== undefined)
-    return { entries: Object.entries(files).map(([path, text]) => fileOf(path, text)) };
+    return { entries: Object.entries(files).map(([path, text]) => createInMemoryFile(path, text)) };
   if (configMapRef !== undefined) {
-    const found = await reader.configMap(configMapRef.name, 'which the configuration comes from');
-    return { entries: [...found].map(([path, bytes]) => fileOf(path, bytes)) };
+    const found = await reader.configMap(configMapRef.name, 'which holds the configuration');
+    return { entries: [...found].map(([path, bytes]) => createInMemoryFile(path, bytes)) };
   }
   if (archive !== undefined) {
     const file = join(folder, 'download');
-    await insistent(() => download(archive, { egress, file, signal }), { pauseMs, signal });
-    return { entries: await unpacked(await unzipped(file), folder) };
+    await withFetchRetries(() => downloadArchive(archive, { egress, file, signal }), { pauseMs, signal });
+    return { entries: await unpackEntries(await decompressArchive(file), folder) };
   }
   if (git === undefined)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'InvalidConfiguration',
-      message: 'configuration has none of files, configMapRef, git and archive',
+      message: 'configuration must set one of files, configMapRef, git or archive',
     });
-  const credentials = await credentialsOf(git, reader);
-  const { commit, tar } = await insistent(
+  const credentials = await readGitCredentials(git, reader);
+  const { commit, tar } = await withFetchRetries(
     async (attempt) => {
       const own = join(folder, `git-${attempt}`);
-      await makePrivate(own);
+      await createPrivateFolder(own);
       const source = { url: git.url, ref: git.ref, ...(credentials !== undefined && { credentials }) };
       return fetchCommit(source, { egress, folder: own, env, signal });
     },
     { pauseMs, signal },
   );
-  return { entries: await unpacked(tar, folder), commit };
+  return { entries: await unpackEntries(tar, folder), commit };
 }
 
-async function credentialsOf(
+async function readGitCredentials(
   { url, credentialsSecretRef }: NonNullable<Source['git']>,
   reader: AccountReader,
 ): Promise<{ username: string; password: string } | undefined> {
@@ -149,21 +157,21 @@ async function credentialsOf(
   const { hostname } = new URL(url);
   const { name } = credentialsSecretRef;
   const read = (key: string): Promise<string> =>
-    reader.secretKey({ name, key }, 'which git is authenticated with', hostname);
+    reader.secretKey({ name, key }, 'which holds the git credentials', hostname);
   return { username: await read('username'), password: await read('password') };
 }
 
 /** @throws Refused `InvalidArchive` */
-async function unpacked(tar: string, folder: string): Promise<SourceEntry[]> {
+async function unpackEntries(tar: string, folder: string): Promise<SourceEntry[]> {
   const tree = join(folder, 'tree');
-  await makePrivate(tree);
-  orRefused(await unpackArchive(tar, tree));
-  const entries = await filesIn(tree);
+  await createPrivateFolder(tree);
+  throwIfRefusal(await unpackArchive(tar, tree));
+  const entries = await listSourceEntries(tree);
   const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.size : 0), 0);
   if (bytes > MAX_ARCHIVE_BYTES)
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'TooLarge',
-      message: `the configuration has ${bytes} bytes; allowed are ${MAX_ARCHIVE_BYTES}`,
+      message: `the configuration is ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`,
     });
   return entries;
 }

@@ -1,46 +1,43 @@
-/** Files of a configuration, wherever they come from, until they are packed. */
+/** The files of a configuration before they are packed, independent of their source. */
 import { createReadStream } from 'node:fs';
 import { readFile, readdir, readlink, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 
-/** One of them. */
 export type SourceEntry =
   | { path: string; kind: 'symlink'; target: string }
-  | { path: string; kind: 'file'; size: number; isProgram: boolean; content: Content };
+  | { path: string; kind: 'file'; size: number; isExecutable: boolean; content: SourceContent };
 
-/** What is in a file. */
-export interface Content {
+export interface SourceContent {
   stream(): Readable | Buffer;
   text(): Promise<string>;
 }
 
-/** A file that is in memory. */
-export function fileOf(path: string, bytes: string | Buffer): SourceEntry {
+export function createInMemoryFile(path: string, bytes: string | Buffer): SourceEntry {
   const buffer = Buffer.from(bytes);
-  const content: Content = {
+  const content: SourceContent = {
     stream: () => buffer,
     text: () => Promise.resolve(buffer.toString('utf8')),
   };
-  return { path, kind: 'file', size: buffer.length, isProgram: false, content };
+  return { path, kind: 'file', size: buffer.length, isExecutable: false, content };
 }
 
-/** All that is in a folder, but for what belongs to git. */
-export async function filesIn(root: string, folder = ''): Promise<SourceEntry[]> {
+/** Lists a directory recursively, skipping `.git`. */
+export async function listSourceEntries(root: string, folder = ''): Promise<SourceEntry[]> {
   const found: SourceEntry[] = [];
   for (const entry of await readdir(join(root, folder), { withFileTypes: true })) {
     const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
     const file = join(root, path);
     if (entry.name === '.git') continue;
-    if (entry.isDirectory()) found.push(...(await filesIn(root, path)));
+    if (entry.isDirectory()) found.push(...(await listSourceEntries(root, path)));
     else if (entry.isSymbolicLink()) found.push({ path, kind: 'symlink', target: await readlink(file) });
     else {
       const { size, mode } = await stat(file);
-      const content: Content = {
+      const content: SourceContent = {
         stream: () => createReadStream(file),
         text: () => readFile(file, 'utf8'),
       };
-      found.push({ path, kind: 'file', size, isProgram: (mode & 0o100) !== 0, content });
+      found.push({ path, kind: 'file', size, isExecutable: (mode & 0o100) !== 0, content });
     }
   }
   return found;

@@ -1,70 +1,87 @@
-/** The fields of a DRPlacementControl (P1.2). */
+/** Schema of a DRPlacementControl (P1.2). */
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
 import { DRPC_PHASES } from '../names.js';
-import { immutable, reference, selector, text, texts } from './common.js';
-import { kubeObjectProtection, lastGroupSync, pvcgroups } from './replication-group.js';
+import {
+  immutableFieldRule,
+  objectReferenceField,
+  labelSelectorField,
+  optionalStringField,
+  optionalStringListField,
+} from './common.js';
+import { kubeObjectProtectionSchema, lastGroupSyncFields, pvcGroupsSchema } from './replication-group.js';
 
-export const controlSpecSchema = z
+export const drpcSpecSchema = z
   .object({
-    placementRef: reference('The Placement of the application, in the same namespace. Immutable.').meta(
-      immutable('placementRef'),
+    placementRef: objectReferenceField(
+      'The Placement of the application, in the same namespace. Immutable.',
+    ).meta(immutableFieldRule('placementRef')),
+    drPolicyRef: objectReferenceField('The DRPolicy that names both clusters. Immutable.').meta(
+      immutableFieldRule('drPolicyRef'),
     ),
-    drPolicyRef: reference('The DRPolicy that names both clusters. Immutable.').meta(
-      immutable('drPolicyRef'),
+    pvcSelector: labelSelectorField('The PersistentVolumeClaims to protect. Immutable.').meta(
+      immutableFieldRule('pvcSelector'),
     ),
-    pvcSelector: selector('The PersistentVolumeClaims to protect. Immutable.').meta(immutable('pvcSelector')),
-    preferredCluster: text('Where the application is deployed first, and where Relocate moves it.'),
-    failoverCluster: text('Where Failover moves the application.'),
+    preferredCluster: optionalStringField(
+      'Where the application is deployed first, and where Relocate moves it.',
+    ),
+    failoverCluster: optionalStringField('Where Failover moves the application.'),
     action: z
       .enum(['Failover', 'Relocate'])
       .optional()
       .describe(
-        'Failover starts the application from the last synced copy. Relocate stops it, syncs, and loses nothing. Absent: deploy.',
+        'Failover starts the application from the last synced copy. Relocate stops it and syncs first, so no data is lost. If unset, the application is deployed.',
       ),
     dryRun: z
       .boolean()
       .optional()
-      .describe('With Failover: start a test copy while the application keeps running at home.'),
-    protectedNamespaces: texts('Namespaces of a discovered application. Only in ramenOpsNamespace.'),
-    kubeObjectProtection: kubeObjectProtection.optional(),
-    volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Not read: VolSync is not supported.'),
-    retainNamespaceSCCAcrossPeers: z.boolean().optional().describe('Not read.'),
+      .describe(
+        'With Failover: start a test copy while the application keeps running on the primary cluster.',
+      ),
+    protectedNamespaces: optionalStringListField(
+      'Namespaces of a discovered application. Only allowed in ramenOpsNamespace.',
+    ),
+    kubeObjectProtection: kubeObjectProtectionSchema.optional(),
+    volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Ignored: VolSync is not supported.'),
+    retainNamespaceSCCAcrossPeers: z.boolean().optional().describe('Ignored.'),
   })
-  .describe('What is protected, and where it is to run.');
+  .describe('The application to protect, and where it should run.');
 
 const resourceMeta = z
   .object({
     kind: z.string().describe('VolumeReplicationGroup.'),
-    name: z.string().describe('Its name.'),
-    namespace: z.string().describe('Its namespace on the managed cluster.'),
-    generation: z.int().describe('Its generation.'),
-    resourceVersion: text('Not written.'),
-    protectedpvcs: texts('The claims that it protects.'),
-    pvcgroups,
+    name: z.string().describe('Name of the object.'),
+    namespace: z.string().describe('Namespace of the object on the managed cluster.'),
+    generation: z.int().describe('Generation of the object.'),
+    resourceVersion: optionalStringField('Never set.'),
+    protectedpvcs: optionalStringListField('The protected PersistentVolumeClaims.'),
+    pvcgroups: pvcGroupsSchema,
   })
-  .describe('Which object the conditions are of.');
+  .describe('The object that the conditions belong to.');
 
-export const controlStatusSchema = z
+export const drpcStatusSchema = z
   .object({
-    phase: text(`${DRPC_PHASES.join(', ')}.`),
-    progression: text('The step within the phase; Completed at rest.'),
-    observedGeneration: z.int().optional().describe('The newest generation that was accepted or refused.'),
-    actionStartTime: time('When the last action began.'),
-    actionDuration: text('How long it took, once it is over.'),
+    phase: optionalStringField(`${DRPC_PHASES.join(', ')}.`),
+    progression: optionalStringField('The step within the phase; Completed when idle.'),
+    observedGeneration: z.int().optional().describe('The latest generation that was accepted or rejected.'),
+    actionStartTime: time('When the last action started.'),
+    actionDuration: optionalStringField('Duration of the last action, set when it finishes.'),
     preferredDecision: z
-      .object({ clusterName: text('The cluster.'), clusterNamespace: text('Its namespace on the hub.') })
+      .object({
+        clusterName: optionalStringField('Name of the cluster.'),
+        clusterNamespace: optionalStringField('Namespace of the cluster on the hub.'),
+      })
       .optional()
-      .describe('Where the application was first deployed. It does not follow the application.'),
+      .describe('Where the application was first deployed. It is not updated when the application moves.'),
     conditions: conditionsSchema
       .optional()
       .describe('Available, PeerReady, Protected, Stuck and Progressing, in this order.'),
     resourceConditions: z
       .object({ resourceMeta: resourceMeta.optional(), conditions: conditionsSchema.optional() })
       .optional()
-      .describe('What the VolumeReplicationGroup of the home cluster reports.'),
+      .describe('Status of the VolumeReplicationGroup on the primary cluster.'),
     lastUpdateTime: time('When the workflow last reported.'),
-    ...lastGroupSync,
+    ...lastGroupSyncFields,
     lastKubeObjectProtectionTime: time('When Kubernetes objects were last captured.'),
   })
   .describe('Where the application runs, and how well it is protected.');

@@ -1,138 +1,165 @@
-/** The fields of a VolumeReplicationGroup (P1.1), and those that a DRPlacementControl passes to it or shows of it. */
+/** Schema of a VolumeReplicationGroup (P1.1), including the fields that it shares with a DRPlacementControl. */
 import { z } from 'zod';
 import { conditionsSchema, PRESERVE, time } from '../../core/schema.js';
-import { MAX_ITEMS, selector, text, texts } from './common.js';
-import { modes } from './maintenance-mode.js';
-import { peerClasses } from './policy.js';
+import {
+  RAMEN_MAX_ITEMS,
+  labelSelectorField,
+  optionalStringField,
+  optionalStringListField,
+} from './common.js';
+import { maintenanceModesField } from './maintenance-mode.js';
+import { peerClassesField } from './policy.js';
 
-const flag = (meaning: string) => z.boolean().optional().describe(meaning);
-const ofVolSync = (meaning: string) =>
+const flag = (description: string) => z.boolean().optional().describe(description);
+const volSyncListField = (description: string) =>
   z
-    .array(z.looseObject({}).meta(PRESERVE).describe('As VolSync needs it.'))
-    .max(MAX_ITEMS)
+    .array(z.looseObject({}).meta(PRESERVE).describe('A VolSync-specific entry.'))
+    .max(RAMEN_MAX_ITEMS)
     .optional()
-    .describe(`${meaning} Not read: VolSync is not supported.`);
+    .describe(`${description} Ignored: VolSync is not supported.`);
 
-export const kubeObjectProtection = z
+export const kubeObjectProtectionSchema = z
   .object({
-    captureInterval: text('Time between two captures, such as 5m.'),
+    captureInterval: optionalStringField('Interval between captures, such as 5m.'),
     recipeRef: z
-      .object({ name: text('Name of the Recipe.'), namespace: text('Its namespace.') })
+      .object({
+        name: optionalStringField('Name of the Recipe.'),
+        namespace: optionalStringField('Namespace of the Recipe.'),
+      })
       .optional()
-      .describe('The Recipe that orders capture and recovery. It must exist on both clusters.'),
+      .describe('The Recipe that defines the order of capture and recovery. It must exist on both clusters.'),
     recipeParameters: z
-      .record(z.string(), z.array(z.string()).max(MAX_ITEMS))
+      .record(z.string(), z.array(z.string()).max(RAMEN_MAX_ITEMS))
       .optional()
       .describe('Parameters of the Recipe.'),
-    kubeObjectSelector: selector('The objects to protect.').optional(),
+    kubeObjectSelector: labelSelectorField('The objects to protect.').optional(),
   })
   .describe('How Kubernetes objects are protected. Passed to the managed clusters unchanged.');
 
-export const pvcgroups = z
-  .array(z.object({ grouped: texts('Claims that are synced together.') }).describe('A consistency group.'))
-  .max(MAX_ITEMS)
+export const pvcGroupsSchema = z
+  .array(
+    z
+      .object({ grouped: optionalStringListField('PersistentVolumeClaims that are synced together.') })
+      .describe('A consistency group.'),
+  )
+  .max(RAMEN_MAX_ITEMS)
   .optional()
-  .describe('Its consistency groups.');
+  .describe('The consistency groups.');
 
-export const lastGroupSync = {
+export const lastGroupSyncFields = {
   lastGroupSyncTime: time('The peer has all data that was written before this time.'),
-  lastGroupSyncDuration: text('How long the last sync took.'),
-  lastGroupSyncBytes: z.int().optional().describe('How many bytes it moved.'),
+  lastGroupSyncDuration: optionalStringField('How long the last sync took.'),
+  lastGroupSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
 };
 
-const shared = peerClasses('Metro: storage that both clusters share.');
+const shared = peerClassesField('Metro: storage that both clusters share.');
 
 const replicated = shared
   .unwrap()
   .extend({
     schedulingInterval: z
       .string()
-      .regex(/^\d+[mhd]$/, 'must be a number with m, h or d')
-      .describe('Time between two syncs.'),
-    replicationClassSelector: selector('Selects VolumeReplicationClasses.').optional(),
-    volumeSnapshotClassSelector: selector('Selects VolumeSnapshotClasses.').optional(),
-    volumeGroupSnapshotClassSelector: selector('Selects VolumeGroupSnapshotClasses.').optional(),
+      .regex(/^\d+[mhd]$/, 'must be a number followed by m, h or d')
+      .describe('Interval between syncs.'),
+    replicationClassSelector: labelSelectorField('Selects VolumeReplicationClasses.').optional(),
+    volumeSnapshotClassSelector: labelSelectorField('Selects VolumeSnapshotClasses.').optional(),
+    volumeGroupSnapshotClassSelector: labelSelectorField('Selects VolumeGroupSnapshotClasses.').optional(),
   })
-  .describe('Regional: storage that is replicated at an interval, as the DRPolicy says.');
+  .describe('Regional: storage that is replicated on the schedule of the DRPolicy.');
 
-export const groupSpecSchema = z
+export const vrgSpecSchema = z
   .object({
-    pvcSelector: selector('The PersistentVolumeClaims to protect.'),
-    replicationState: z.string().describe('primary: this cluster writes. secondary: it receives.'),
-    s3Profiles: z.array(z.string()).max(MAX_ITEMS).describe('The stores of both clusters.'),
+    pvcSelector: labelSelectorField('The PersistentVolumeClaims to protect.'),
+    replicationState: z
+      .string()
+      .describe('primary: this cluster accepts writes. secondary: it receives replicated data.'),
+    s3Profiles: z.array(z.string()).max(RAMEN_MAX_ITEMS).describe('The S3 profiles of both clusters.'),
     async: replicated.optional(),
     sync: shared,
     volSync: z
       .object({
-        disabled: flag('Always true in what Drover writes.'),
-        rdSpec: ofVolSync('Destinations.'),
-        rsSpec: ofVolSync('Sources.'),
+        disabled: flag('Drover always sets this to true.'),
+        rdSpec: volSyncListField('Destinations.'),
+        rsSpec: volSyncListField('Sources.'),
       })
       .optional()
       .describe('Replication by VolSync.'),
-    prepareForFinalSync: flag('Relocate: keep the volumes when the workload goes.'),
-    runFinalSync: flag('Relocate: sync once more, after the workload has gone.'),
+    prepareForFinalSync: flag('Relocate: keep the volumes when the workload is removed.'),
+    runFinalSync: flag('Relocate: run a final sync after the workload has been removed.'),
     action: z
       .enum(['Failover', 'Relocate'])
       .optional()
-      .describe('Why the state changes. A secondary with Failover gives its data up and resyncs.'),
+      .describe('The reason for the state change. With Failover, a secondary discards its data and resyncs.'),
     dryRun: flag('This primary is a test copy.'),
-    kubeObjectProtection: kubeObjectProtection.optional(),
-    protectedNamespaces: texts('Namespaces of a discovered application.'),
+    kubeObjectProtection: kubeObjectProtectionSchema.optional(),
+    protectedNamespaces: optionalStringListField('Namespaces of a discovered application.'),
   })
-  .describe('What the hub wants of the volumes of an application on one cluster.');
+  .describe("The desired state of an application's volumes on one cluster.");
 
-const identifier = (meaning: string) =>
+const identifier = (description: string) =>
   z
-    .object({ id: text('Its id.'), modes: modes('The MaintenanceModes that it needs.') })
+    .object({
+      id: optionalStringField('The ID.'),
+      modes: maintenanceModesField('The required MaintenanceModes.'),
+    })
     .optional()
-    .describe(meaning);
+    .describe(description);
 
 const protectedPvc = z
   .looseObject({
-    name: text('Name of the claim.'),
-    namespace: text('Its namespace.'),
-    protectedByVolSync: flag('If true, Drover does not take the application over.'),
-    storageClassName: text('Its StorageClass.'),
-    csiProvisioner: text('The storage driver.'),
-    storageID: identifier('The storage that holds it.'),
-    replicationID: identifier('The replication that copies it.'),
-    conditions: conditionsSchema.optional().describe('Those of the group, for this claim.'),
-    lastSyncTime: time('When it was last synced.'),
-    lastSyncDuration: text('How long that took.'),
-    lastSyncBytes: z.int().optional().describe('How many bytes it moved.'),
+    name: optionalStringField('Name of the PersistentVolumeClaim.'),
+    namespace: optionalStringField('Namespace of the PersistentVolumeClaim.'),
+    protectedByVolSync: flag('If true, Drover does not manage the application.'),
+    storageClassName: optionalStringField('Name of the StorageClass.'),
+    csiProvisioner: optionalStringField('The storage driver.'),
+    storageID: identifier('The storage system that holds the volume.'),
+    replicationID: identifier('The replication that copies the volume.'),
+    conditions: conditionsSchema
+      .optional()
+      .describe('The conditions of the group, evaluated for this claim.'),
+    lastSyncTime: time('When the volume was last synced.'),
+    lastSyncDuration: optionalStringField('How long the last sync took.'),
+    lastSyncBytes: z.int().optional().describe('Bytes transferred by the last sync.'),
   })
   .meta(PRESERVE)
-  .describe('A claim that is protected.');
+  .describe('A protected PersistentVolumeClaim.');
 
 const capture = z
   .object({
-    number: z.int().optional().describe('Its number.'),
-    startTime: time('When it began.'),
-    endTime: time('When it ended.'),
+    number: z.int().optional().describe('Number of the capture.'),
+    startTime: time('When the capture started.'),
+    endTime: time('When the capture ended.'),
   })
-  .describe('The newest complete capture.');
+  .describe('The latest complete capture.');
 
-export const groupStatusSchema = z
+export const vrgStatusSchema = z
   .object({
-    state: text('Primary, Secondary or Unknown.'),
+    state: optionalStringField('Primary, Secondary or Unknown.'),
     observedGeneration: z
       .int()
       .optional()
-      .describe('The generation that the status speaks of. An older one proves nothing.'),
+      .describe(
+        'The generation that this status describes. The status of an older generation is not trusted.',
+      ),
     conditions: conditionsSchema
       .optional()
       .describe('Steps wait for DataReady, DataProtected, ClusterDataReady and ClusterDataProtected.'),
-    protectedPVCs: z.array(protectedPvc).max(MAX_ITEMS).optional().describe('The claims that it protects.'),
-    pvcgroups,
-    rdInfo: ofVolSync('Where destinations listen.'),
-    prepareForFinalSyncComplete: flag('The workload may go.'),
-    finalSyncComplete: flag('The final sync has ended.'),
+    protectedPVCs: z
+      .array(protectedPvc)
+      .max(RAMEN_MAX_ITEMS)
+      .optional()
+      .describe('The protected PersistentVolumeClaims.'),
+    pvcgroups: pvcGroupsSchema,
+    rdInfo: volSyncListField('Endpoints of the replication destinations.'),
+    prepareForFinalSyncComplete: flag('The workload can be removed.'),
+    finalSyncComplete: flag('The final sync has completed.'),
     kubeObjectProtection: z
       .object({ captureToRecoverFrom: capture.optional() })
       .optional()
       .describe('Captures of Kubernetes objects.'),
-    lastUpdateTime: time('When the status was written. Of two copies in the stores the newer counts.'),
-    ...lastGroupSync,
+    lastUpdateTime: time(
+      'When the status was written. If the S3 stores hold two copies, the newer one is used.',
+    ),
+    ...lastGroupSyncFields,
   })
-  .describe('What the cluster reports.');
+  .describe('The state reported by the managed cluster.');

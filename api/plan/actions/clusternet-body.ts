@@ -1,4 +1,4 @@
-/** Bodies of Clusternet's objects, from the flat form of an action or from its nested `spec`. */
+/** Builds the specs of Clusternet objects from an action's flat fields or from its nested `spec`. */
 import { isObject } from '../../core/json.js';
 import { renderBody, renderValue } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
@@ -9,46 +9,48 @@ import type {
   SubscriptionAction,
 } from '../types.js';
 
-/** A rendered spec, or what is wrong with the form it is written in. */
-export type Body =
+/** A rendered spec, or the reason why the action's form is invalid. */
+export type ClusternetSpecResult =
   | { ok: true; spec: Record<string, unknown> }
   | { ok: false; reason: string; message: string };
 
 const LOCALIZATION_FIELDS = ['overridePolicy', 'priority', 'feed', 'overrides'] as const;
 const SUBSCRIPTION_FIELDS = ['feeds', 'subscribers', 'schedulingStrategy'] as const;
 
-/** The spec of a Localization; values of overrides are filled in by their own structure. */
-export function localizationSpec(block: LocalizationAction, scope: RenderScope): Body {
-  return overrideSpec(choose(block, LOCALIZATION_FIELDS), scope);
+/** Renders a Localization's spec. Each override value is rendered as structured YAML, not as text. */
+export function renderLocalizationSpec(block: LocalizationAction, scope: RenderScope): ClusternetSpecResult {
+  return renderOverrideSpec(selectSpecForm(block, LOCALIZATION_FIELDS), scope);
 }
 
-/** The spec of a Globalization, which is written nested only. */
-export function globalizationSpec(block: GlobalizationAction, scope: RenderScope): Body {
-  return overrideSpec(choose(block, []), scope);
+/** Renders a Globalization's spec, which has only the nested form. */
+export function renderGlobalizationSpec(
+  block: GlobalizationAction,
+  scope: RenderScope,
+): ClusternetSpecResult {
+  return renderOverrideSpec(selectSpecForm(block, []), scope);
 }
 
-/** The spec of a HelmChart, which is written nested only. */
-export function helmChartSpec(block: HelmChartAction, scope: RenderScope): Body {
-  const written = choose(block, []);
-  return written.ok
-    ? { ok: true, spec: renderValue(written.spec, scope) as Record<string, unknown> }
-    : written;
+/** Renders a HelmChart's spec, which has only the nested form. */
+export function renderHelmChartSpec(block: HelmChartAction, scope: RenderScope): ClusternetSpecResult {
+  const unrendered = selectSpecForm(block, []);
+  return unrendered.ok
+    ? { ok: true, spec: renderValue(unrendered.spec, scope) as Record<string, unknown> }
+    : unrendered;
 }
 
-function overrideSpec(written: Body, scope: RenderScope): Body {
-  if (!written.ok) return written;
-  const { overrides, ...rest } = written.spec;
+function renderOverrideSpec(unrendered: ClusternetSpecResult, scope: RenderScope): ClusternetSpecResult {
+  if (!unrendered.ok) return unrendered;
+  const { overrides, ...rest } = unrendered.spec;
   const spec = renderValue(rest, scope) as Record<string, unknown>;
   if (overrides === undefined) return { ok: true, spec };
   return { ok: true, spec: { ...spec, overrides: renderOverrides(overrides, scope) } };
 }
 
-/** The spec of a Subscription. */
-export function subscriptionSpec(block: SubscriptionAction, scope: RenderScope): Body {
-  const written = choose(block, SUBSCRIPTION_FIELDS);
-  return written.ok
-    ? { ok: true, spec: renderValue(written.spec, scope) as Record<string, unknown> }
-    : written;
+export function renderSubscriptionSpec(block: SubscriptionAction, scope: RenderScope): ClusternetSpecResult {
+  const unrendered = selectSpecForm(block, SUBSCRIPTION_FIELDS);
+  return unrendered.ok
+    ? { ok: true, spec: renderValue(unrendered.spec, scope) as Record<string, unknown> }
+    : unrendered;
 }
 
 function renderOverrides(overrides: unknown, scope: RenderScope): unknown {
@@ -61,7 +63,7 @@ function renderOverrides(overrides: unknown, scope: RenderScope): unknown {
   });
 }
 
-function choose(block: Record<string, unknown>, fields: readonly string[]): Body {
+function selectSpecForm(block: Record<string, unknown>, fields: readonly string[]): ClusternetSpecResult {
   const flat = fields.filter((field) => block[field] !== undefined);
   if (block.spec === undefined || block.spec === null) {
     return { ok: true, spec: Object.fromEntries(flat.map((field) => [field, block[field]])) };
@@ -71,7 +73,7 @@ function choose(block: Record<string, unknown>, fields: readonly string[]): Body
     return {
       ok: false,
       reason: 'InvalidSpec',
-      message: `both spec and ${flat.join(', ')} are written; write everything into spec, or leave spec out`,
+      message: `both spec and ${flat.join(', ')} are set; move all fields into spec, or remove spec`,
     };
   }
   return { ok: true, spec: block.spec };

@@ -1,33 +1,36 @@
 /**
- * Mode Delete: what a workflow does that does not define its own deletion (S1.20). Derived when the
- * snapshot is taken, so that status, retries and a revert follow what was run.
+ * Derives the Delete mode behavior of a workflow that does not define its own deletion (S1.20). This happens when the
+ * snapshot is taken, so that status, retries and a revert all follow what actually ran.
  */
-import { blockOf, operationOf, perClusterOf } from './action-defaults.js';
+import { blockOf, operationOf, resolvePerClusterOptions } from './action-defaults.js';
 import { findDescriptor } from './table.js';
 import { hookOf, topologicalOrder } from '../order/hooks.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Action, DRWorkflowSpec } from '../types.js';
 import { readsMode } from '../when/when.js';
 
-/** A workflow as mode Delete runs it. */
+/** A workflow as it runs in Delete mode. */
 export interface DeletingWorkflow {
   spec: DRWorkflowSpec;
-  /** Names of actions in `spec` that are left out, as nothing says how they are taken back. */
+  /** Names of the actions in `spec` that are skipped because no deletion can be derived for them. */
   skipped: string[];
 }
 
-/** Whether a workflow says itself what is deleted: an action of a type whose deletion is derived deletes, or may. */
+/**
+ * Whether a workflow defines its own deletion: an action of a type with derived deletion has, or may render to,
+ * operation Delete.
+ */
 export const definesDelete = (spec: Pick<DRWorkflowSpec, 'actions'>): boolean =>
-  spec.actions.some((action) => derivable(action) !== undefined && mayDelete(action));
+  spec.actions.some((action) => findDerivableBlock(action) !== undefined && mayDelete(action));
 
 /**
- * Derives the deletion from a workflow that does not define it. In this order: approvals, hooks before a Delete, the
- * deletions in reverse order, hooks after a Delete. What an action creates or applies whose type says so (the Clusternet
- * types) is deleted by an action `delete-<name>`. Actions that are written for a mode, and deletions, stay as
- * they are. The rest (HTTP, Job, a patch, …) is listed in `skipped`: running it forward would build up again what is to
- * be taken down.
+ * Derives the deletion for a workflow that does not define one. The order is: approvals, pre-delete hooks, the
+ * deletions in reverse order, post-delete hooks. For types with derived deletion (the Clusternet types), an action
+ * `delete-<name>` deletes the object that the action creates or applies. Mode-specific actions and existing deletions
+ * are unchanged. All others (HTTP, Job, a patch, …) are listed in `skipped`, because running them would recreate what
+ * is being deleted.
  *
- * @returns undefined when the workflow defines its deletion: it runs as it is written
+ * @returns undefined if the workflow defines its own deletion and therefore runs unchanged
  */
 export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefined {
   if (definesDelete(spec)) return undefined;
@@ -43,31 +46,31 @@ export function deriveDeletion(spec: DRWorkflowSpec): DeletingWorkflow | undefin
   for (const action of ordered) {
     const hook = hookOf(action);
     if (hook?.mode === 'Delete' || hook?.mode === 'Rollback') {
-      hooks.push(alone(action));
+      hooks.push(withoutDependencies(action));
     } else if (findDescriptor(action.type)?.deletion === 'first') {
-      first.push(alone({ ...action, hookType: undefined }));
+      first.push(withoutDependencies({ ...action, hookType: undefined }));
     } else {
-      const deletion = deletionOf(action, names);
-      if (deletion === undefined && !isKept(action)) skipped.push(action.name);
-      deletions.unshift(deletion ?? alone(action));
+      const deletion = buildDeleteAction(action, names);
+      if (deletion === undefined && !runsUnchanged(action)) skipped.push(action.name);
+      deletions.unshift(deletion ?? withoutDependencies(action));
     }
   }
-  // The type of a hook decides its place, not the list.
+  // A hook's type determines when it runs, regardless of its position in the list.
   return { spec: { ...spec, actions: [...first, ...deletions, ...hooks] }, skipped };
 }
 
-/** Derived actions run in the order of the list. */
-function alone({ dependsOn: _, ...action }: Action): Action {
+/** Drops `dependsOn`, because derived actions run in list order. */
+function withoutDependencies({ dependsOn: _, ...action }: Action): Action {
   return action;
 }
 
-const isKept = (action: Action): boolean =>
+const runsUnchanged = (action: Action): boolean =>
   findDescriptor(action.type)?.deletion === 'kept' ||
   operationOf(action) === 'Delete' ||
   (action.when !== undefined && readsMode(action.when));
 
-function deletionOf(action: Action, names: Set<string>): Action | undefined {
-  const found = derivable(action);
+function buildDeleteAction(action: Action, names: Set<string>): Action | undefined {
+  const found = findDerivableBlock(action);
   if (found === undefined || found.block.operation === 'Patch') return undefined;
   const { field, block } = found;
   const { type, timeout, totalTimeout, retryPolicy, interruptible, target, site, waitReady } = action;
@@ -89,8 +92,12 @@ function deletionOf(action: Action, names: Set<string>): Action | undefined {
     ...(interruptible !== undefined && { interruptible }),
     ...(target !== undefined && { target }),
     ...(site !== undefined && { site }),
-    // What was written for each cluster by itself is found and deleted in the same way.
-    ...(perClusterOf(action) !== undefined && { waitReady, clusterExecutionMode, maxConcurrentClusters }),
+    // Objects that were written per cluster are also found and deleted per cluster.
+    ...(resolvePerClusterOptions(action) !== undefined && {
+      waitReady,
+      clusterExecutionMode,
+      maxConcurrentClusters,
+    }),
   };
 }
 
@@ -106,16 +113,16 @@ interface Block {
   namespace?: unknown;
 }
 
-/** The block of an action whose deletion is derived from it, and its field. */
-function derivable(action: Action): { field: string; block: Block } | undefined {
+/** Returns the action's block and its field name if a deletion can be derived from the action. */
+function findDerivableBlock(action: Action): { field: string; block: Block } | undefined {
   const descriptor = findDescriptor(action.type);
   const block = blockOf(action) as Block | undefined;
   if (descriptor?.deletion !== 'derived' || block === undefined) return undefined;
   return { field: descriptor.field, block };
 }
 
-/** A templated operation may become Delete: its author has provided for that. */
+/** A templated operation may render to Delete, so the author is assumed to have handled deletion. */
 function mayDelete(action: Action): boolean {
-  const operation = derivable(action)?.block.operation ?? '';
+  const operation = findDerivableBlock(action)?.block.operation ?? '';
   return operation === 'Delete' || findPlaceholders(operation).placeholders.length > 0;
 }

@@ -3,7 +3,7 @@ import { objectReferenceSchema, PRESERVE } from '../../core/schema.js';
 import { operationField } from '../schema/common.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
-import { error, show } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
@@ -19,15 +19,13 @@ const helmChartActionSchema = z
       .looseObject({})
       .optional()
       .meta(PRESERVE)
-      .describe(
-        "The HelmChart's spec as Clusternet knows it; Create and Apply need repo, chart and targetNamespace.",
-      ),
+      .describe('Clusternet HelmChart spec. Create and Apply require repo, chart and targetNamespace.'),
   })
   .describe('A Clusternet HelmChart: a chart that Subscriptions can deploy.');
-/** HelmChart action (the original's later releases). */
+/** HelmChart action (from later releases of bcs-drplan-controller). */
 export type HelmChartAction = z.infer<typeof helmChartActionSchema>;
 
-/** HelmChart: a chart that Subscriptions of Clusternet can deploy. */
+/** HelmChart: a chart that Clusternet Subscriptions can deploy. */
 export const helmChart = {
   field: 'helmChart',
   schema: helmChartActionSchema,
@@ -45,7 +43,6 @@ export const helmChart = {
   check: checkHelmChart,
 } as const satisfies ActionDescriptor<HelmChartAction>;
 
-/** Checks a HelmChart action. */
 function checkHelmChart(chart: HelmChartAction, _: StepFields, path: string): Problem[] {
   const { operation = 'Create', spec = {} } = chart;
   const problems = [
@@ -57,12 +54,12 @@ function checkHelmChart(chart: HelmChartAction, _: StepFields, path: string): Pr
   for (const field of ['repo', 'chart', 'targetNamespace']) {
     const value = spec[field];
     if (typeof value === 'string' && value !== '') continue;
-    const message = `is ${show(value)}; operation ${operation || 'Create'} needs repo, chart and targetNamespace`;
+    const message = `is ${formatFieldValue(value)}; operation ${operation || 'Create'} needs repo, chart and targetNamespace`;
     problems.push(error(`${path}.spec.${field}`, 'InvalidField', message));
   }
   const { repo } = spec;
   if (typeof repo === 'string' && repo !== '' && !isTemplated(repo) && !/^(https?|oci):\/\//.test(repo)) {
-    const message = `is ${show(repo)}; must begin with http://, https:// or oci://`;
+    const message = `is ${formatFieldValue(repo)}; must begin with http://, https:// or oci://`;
     problems.push(error(`${path}.spec.repo`, 'InvalidField', message));
   }
   return problems;

@@ -6,14 +6,14 @@ import type { Problem } from '../../core/problem.js';
 import type { Scalar } from '../schema/common.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
-import { renderKnown } from '../template/render-known.js';
-import { error, show, warning } from '../../core/fields.js';
+import { tryRenderWithParams } from '../template/render-known.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 import type { StepInput } from './step-input.js';
 
-/** Longest wait: 30 days, as for a timeout. */
+/** 30 days, the same limit as for an action's timeout. */
 const MAX_WAIT_MS = 30 * 24 * 3_600_000;
 
 const waitActionSchema = z
@@ -23,7 +23,7 @@ const waitActionSchema = z
       .min(1)
       .max(256)
       .optional()
-      .describe('Time to wait, such as 30s or 5m. May be a placeholder of a parameter. Excludes `for`.'),
+      .describe('Time to wait, such as 30s or 5m. May be a placeholder. Mutually exclusive with `for`.'),
     for: z
       .object({
         apiVersion: z.string().min(1).max(253).describe('API version of the object.'),
@@ -36,59 +36,59 @@ const waitActionSchema = z
         name: z.string().min(1).max(253).describe('Name of the object.'),
       })
       .optional()
-      .describe('The object to watch. It need not exist yet. Placeholders are filled in.'),
+      .describe('The object to watch. It need not exist yet. May contain placeholders.'),
     condition: z
       .string()
       .min(1)
       .max(4096)
       .optional()
       .describe(
-        'CEL condition over `object`, which is null while there is none, such as object.status.readyReplicas >= 2.',
+        'CEL condition on `object` (null while it does not exist), such as object.status.readyReplicas >= 2.',
       ),
     jsonPath: z
       .string()
       .min(1)
       .max(1024)
       .optional()
-      .describe('Instead of condition: a path as kubectl knows it, such as {.status.phase}.'),
+      .describe('Alternative to condition: a kubectl JSONPath, such as {.status.phase}.'),
     failWhen: z
       .string()
       .min(1)
       .max(4096)
       .optional()
       .describe(
-        'CEL condition over `object` as for condition: when it holds, the wait ends as Failed at once, such as object.status.phase == "Lost".',
+        'CEL condition on `object` that fails the wait immediately when true, such as object.status.phase == "Lost".',
       ),
     value: z
       .string()
       .max(1024)
       .optional()
-      .describe('Value that jsonPath must find; absent: any value. Placeholders are filled in.'),
+      .describe('Value that jsonPath must match (default any). May contain placeholders.'),
   })
-  .describe('A wait: for a time, or until an object is as it should be. Changes nothing.');
-/** Wait action (added). */
+  .describe('Waits for a duration or until an object meets a condition. Changes nothing.');
+/** Wait action (not in bcs-drplan-controller). */
 export type WaitAction = z.infer<typeof waitActionSchema>;
 
-/** Wait: for a time, which is a timer of the workflow, or for an object, which an activity watches. */
+/** Wait: waits for a duration, using a workflow timer, or for an object, which an activity watches. */
 export const wait = {
   field: 'wait',
   schema: waitActionSchema,
-  title: 'What is waited for (type Wait).',
+  title: 'What to wait for (type Wait).',
   preflight: 'nothing',
   traits: { isWait: true },
   targetable: true,
   check: checkWait,
   changesNothing: () => true,
-  step: timerOf,
+  step: buildTimerInput,
   checkFilledIn: checkDuration,
-  summary: summaryOf,
+  summary: summarizeWait,
 } as const satisfies ActionDescriptor<WaitAction>;
 
-/** Checks a Wait: exactly one thing to wait for, and a condition that can be evaluated. */
+/** Validates a Wait action: exactly one of `duration` and `for` is set, and the condition can be evaluated. */
 function checkWait(block: WaitAction, step: StepFields, path: string): Problem[] {
   if ((block.duration === undefined) === (block.for === undefined)) {
     const found = block.duration === undefined ? 'neither' : 'both';
-    return [error(path, 'InvalidField', `has ${found} of duration and for; write one of them`)];
+    return [error(path, 'InvalidField', `has ${found} of duration and for; set exactly one`)];
   }
   return block.duration !== undefined ? checkTimer(block, step, path) : checkObject(block, path);
 }
@@ -103,12 +103,12 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
         error(
           `${path}.duration`,
           'InvalidField',
-          `is ${show(duration)}; only a parameter or an output can give a duration`,
+          `is ${formatFieldValue(duration)}; a duration can only come from a parameter or an output`,
         ),
       );
     }
   } else if (ms === undefined || ms <= 0 || ms > MAX_WAIT_MS) {
-    const message = `is ${show(duration)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m`;
+    const message = `is ${formatFieldValue(duration)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m`;
     problems.push(error(`${path}.duration`, 'InvalidField', message));
   }
   for (const field of ['condition', 'jsonPath', 'value', 'failWhen'] as const) {
@@ -117,23 +117,19 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
       error(
         `${path}.${field}`,
         'InvalidField',
-        'belongs to a wait for an object; remove it, or write for instead of duration',
+        'applies only when waiting for an object; remove it, or use for instead of duration',
       ),
     );
   }
   const outer = path.replace(/\.wait$/, '');
   if (step.target !== undefined) {
     problems.push(
-      error(
-        `${outer}.target`,
-        'UnsupportedField',
-        'is set, but a wait for a time needs no cluster; remove it',
-      ),
+      error(`${outer}.target`, 'UnsupportedField', 'is set, but a timed wait needs no cluster; remove it'),
     );
   }
   for (const field of ['timeout', 'totalTimeout', 'retryPolicy'] as const) {
     if (step[field] === undefined) continue;
-    problems.push(warning(`${outer}.${field}`, 'IgnoredField', 'has no effect on a wait for a time'));
+    problems.push(warning(`${outer}.${field}`, 'IgnoredField', 'has no effect on a timed wait'));
   }
   return problems;
 }
@@ -146,53 +142,54 @@ function checkObject(block: WaitAction, path: string): Problem[] {
   ];
   if ((condition === undefined) === (jsonPath === undefined)) {
     const found = condition === undefined ? 'neither' : 'both';
-    problems.push(error(path, 'InvalidField', `has ${found} of condition and jsonPath; write one of them`));
+    problems.push(error(path, 'InvalidField', `has ${found} of condition and jsonPath; set exactly one`));
   }
   for (const field of ['condition', 'failWhen'] as const) {
     const written = block[field];
     if (written === undefined) continue;
     const fault = isTemplated(written)
-      ? 'holds a placeholder; a condition is over object only: compare with jsonPath and value instead'
+      ? 'contains a placeholder, but a condition can only refer to object; use jsonPath and value instead'
       : checkObjectCondition(written);
     if (fault !== undefined) problems.push(error(`${path}.${field}`, 'InvalidCondition', fault));
   }
   if (jsonPath !== undefined) {
     const read = readJsonPath(jsonPath);
     if (!read.ok)
-      problems.push(error(`${path}.jsonPath`, 'InvalidField', `is ${show(jsonPath)}; it ${read.problem}`));
+      problems.push(
+        error(`${path}.jsonPath`, 'InvalidField', `is ${formatFieldValue(jsonPath)}; it ${read.problem}`),
+      );
   } else if (value !== undefined) {
     problems.push(
       error(
         `${path}.value`,
         'InvalidField',
-        'belongs to jsonPath; add jsonPath, or write the value into the condition',
+        'requires jsonPath; add jsonPath, or move the value into the condition',
       ),
     );
   }
   return problems;
 }
 
-/** The timer's length is known unless outputs or a condition decide. */
-function timerOf(
+/** The timer's duration is known at compile time unless it uses outputs or the action has a `when`. */
+function buildTimerInput(
   { duration }: WaitAction,
   { when }: StepFields,
   params: Record<string, Scalar>,
 ): StepInput | undefined {
   if (duration === undefined) return undefined;
-  const ms = when === undefined ? parseDuration(renderKnown(duration, params) ?? '') : undefined;
+  const ms = when === undefined ? parseDuration(tryRenderWithParams(duration, params) ?? '') : undefined;
   return { kind: 'timer', ...(ms !== undefined && { ms }) };
 }
 
-/** A duration that parameters give must be one now. */
+/** A duration that comes from parameters must be valid once they are known. */
 function checkDuration({ duration }: WaitAction, params: Record<string, Scalar>, path: string): Problem[] {
-  const text = duration === undefined ? undefined : renderKnown(duration, params);
+  const text = duration === undefined ? undefined : tryRenderWithParams(duration, params);
   if (text === undefined || (parseDuration(text) ?? 0) > 0) return [];
   const message = `becomes "${text}" with these parameters; must be a duration above 0, such as 30s, 5m or 1h30m`;
   return [error(`${path}.duration`, 'InvalidField', message)];
 }
 
-/** What a Wait waits for. */
-function summaryOf({ duration, for: object, condition, jsonPath, value }: WaitAction): string {
+function summarizeWait({ duration, for: object, condition, jsonPath, value }: WaitAction): string {
   if (object === undefined) return `for ${duration ?? 'nothing'}`;
   const what = condition ?? `${jsonPath ?? ''}${value === undefined ? '' : ` is ${value}`}`;
   return `until ${object.kind} ${object.name}: ${what}`;

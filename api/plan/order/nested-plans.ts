@@ -1,4 +1,4 @@
-/** Which plans a plan runs as a part of itself, by the actions of type Plan in its workflows. */
+/** Finds the plans that a plan runs through the Plan actions in its workflows. */
 import { rollbackOf } from '../actions/action-defaults.js';
 import { mergeParameters } from '../template/parameters.js';
 import { findPlaceholders } from '../template/placeholders.js';
@@ -7,16 +7,16 @@ import { planSpecSchema } from '../schema/plan.js';
 import type { Action, DRPlan, DRPlanSpec, DRWorkflowSpec, Scalar } from '../types.js';
 
 /** An action that runs another plan. */
-export interface NestedUse {
-  /** Name of the plan, in the namespace of the one that runs it. */
+export interface NestedPlanUse {
+  /** Name of the nested plan, in the parent plan's namespace. */
   name: string;
-  /** Whether no execution can change the name. */
+  /** True if the name is the same for every execution. */
   fixed: boolean;
-  /** Where the name is written. */
+  /** Field path of the name. */
   path: string;
 }
 
-/** Finds the spec of a workflow that can be used; undefined where there is none. */
+/** Returns the spec of a usable workflow, or undefined if there is none. */
 export type WorkflowSpecLookup = (namespace: string, name: string) => DRWorkflowSpec | undefined;
 
 /** Whether a workflow has an action, or a rollback, that runs another plan. */
@@ -24,22 +24,22 @@ export const nestsPlans = (actions: readonly Action[]): boolean =>
   actions.some((action) => planStepsOf(action, '').length > 0);
 
 /**
- * The plans that a plan runs, as far as that can be told before an execution exists: names that hold outputs, or
- * parameters without a value, are left out. A plan whose spec cannot be read runs nothing.
+ * Finds the nested plans that can be determined before an execution exists. Names that use outputs or parameters
+ * without a value are omitted. Returns nothing for a plan whose spec does not parse.
  */
-export function nestedPlans(plan: DRPlan, lookup: WorkflowSpecLookup): NestedUse[] {
+export function findNestedPlans(plan: DRPlan, lookup: WorkflowSpecLookup): NestedPlanUse[] {
   const { name, namespace = 'default' } = plan.metadata;
   const read = planSpecSchema.safeParse(plan.spec);
-  return read.success ? nestedPlansOf({ name, namespace, spec: read.data }, lookup) : [];
+  return read.success ? findNestedPlansInSpec({ name, namespace, spec: read.data }, lookup) : [];
 }
 
-/** The same for a plan whose spec was read already. */
-export function nestedPlansOf(
+/** Like {@link findNestedPlans}, for a spec that is already parsed. */
+export function findNestedPlansInSpec(
   { name: planName, namespace, spec }: { name: string; namespace: string; spec: DRPlanSpec },
   lookup: WorkflowSpecLookup,
-): NestedUse[] {
+): NestedPlanUse[] {
   return spec.stages.flatMap(({ workflows }, stage) =>
-    workflows.flatMap(({ workflowRef, params }, use): NestedUse[] => {
+    workflows.flatMap(({ workflowRef, params }, use): NestedPlanUse[] => {
       const at = workflowRef.namespace || namespace;
       const workflow = lookup(at, workflowRef.name);
       if (workflow === undefined || !nestsPlans(workflow.actions)) return [];
@@ -55,7 +55,7 @@ export function nestedPlansOf(
       return workflow.actions
         .flatMap((action, index) => planStepsOf(action, `${inside}[${index}]`))
         .flatMap(({ name: text, path }) => {
-          const name = rendered(text, planName, values);
+          const name = tryRenderPlanName(text, planName, values);
           return name === undefined || name === '' ? [] : [{ name, fixed: isFixed(text), path }];
         });
     }),
@@ -74,7 +74,11 @@ function planStepsOf(action: Action, path: string): { name: string; path: string
   );
 }
 
-function rendered(text: string, planName: string, params: Record<string, Scalar>): string | undefined {
+function tryRenderPlanName(
+  text: string,
+  planName: string,
+  params: Record<string, Scalar>,
+): string | undefined {
   const known = findPlaceholders(text).placeholders.every(
     ({ reference }) =>
       reference.kind === 'param' || (reference.kind === 'builtIn' && reference.name === 'planName'),

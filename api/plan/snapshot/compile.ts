@@ -1,19 +1,19 @@
 /**
- * Turns a snapshot into what workflow code runs: parameters merged, every default filled in, every placeholder known to
- * have a value. What can fail here fails before any action runs (S2.10).
+ * Compiles a snapshot into the input of workflow code: merges parameters, applies all defaults and checks that every
+ * placeholder has a value. Anything that fails here fails before any action runs (S2.10).
  */
 import {
   blockOf,
   needsCapture,
   operationOf,
-  perClusterOf,
-  retryOf,
+  resolvePerClusterOptions,
+  resolveRetryPolicy,
   rollbackOf,
   timeoutOf,
 } from '../actions/action-defaults.js';
 import { descriptorOf, isActionType } from '../actions/table.js';
 import { parseDuration } from '../../core/duration.js';
-import { hookOf, modeText, runsIn } from '../order/hooks.js';
+import { hookOf, modeText, hookRunsInMode } from '../order/hooks.js';
 import type { MergedParameters } from '../template/parameters.js';
 import { MAX_INLINE_BYTES, limitBodies } from './inline-bodies.js';
 import { MAX_ACTIONS } from './parts.js';
@@ -21,24 +21,24 @@ import { dedupeProblems, errorsOf } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import {
   checkOutputs,
-  mentionsOf,
-  outputsUsed,
-  readsOf,
+  collectActionReferences,
+  listLegacyUses,
+  computeActionReads,
   rollbackTypeOf,
-  valuesUsed,
-  whenMention,
+  pickUsedParameters,
+  collectWhenReferences,
 } from '../template/references.js';
-import type { Mention } from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import { RenderError, renderString } from '../template/render.js';
 import type { ActionBody, ActionInput, StageInput, WorkflowInput } from './run.js';
-import { bodyOf, parametersAt, stageParameters, workflowAt, workflowKey } from './snapshot.js';
+import { buildActionBody, parametersAt, mergeStageParameters, workflowAt, workflowKey } from './snapshot.js';
 import type { Snapshot } from './snapshot.js';
 import type { Action, ActionType, Scalar, Stage } from '../types.js';
 
-/** Most stages of a run (S6.9). */
+/** Maximum number of stages in a run (S6.9). */
 export const MAX_STAGES = 200;
 
-/** A compiled plan, or what keeps it from running. */
+/** A compiled plan, or the problems that prevent it from running. */
 export type CompileResult =
   | {
       ok: true;
@@ -50,11 +50,10 @@ export type CompileResult =
     }
   | { ok: false; problems: Problem[] };
 
-/** What {@link compileRun} needs. */
 export interface CompileRequest {
-  /** Of a plan and workflows that were validated. */
+  /** A snapshot of a validated plan and its validated workflows. */
   snapshot: Snapshot;
-  /** Largest sum of the bodies that travel inside the run (default {@link MAX_INLINE_BYTES}). */
+  /** Maximum total size of the action bodies inlined in the run's input (default {@link MAX_INLINE_BYTES}). */
   maxInlineBytes?: number;
 }
 
@@ -102,7 +101,7 @@ function compileWhen(
   path: string,
   problems: Problem[],
 ): Pick<StageInput, 'when' | 'whenParams' | 'whenReads'> {
-  const mention = whenMention(when, path);
+  const mention = collectWhenReferences(when, path);
   const { phases, dynamic } = mention;
   return {
     when,
@@ -114,10 +113,14 @@ function compileWhen(
   };
 }
 
-function whenParams(snapshot: Snapshot, mention: Mention, problems: Problem[]): Record<string, Scalar> {
-  const merged = stageParameters(snapshot);
-  problems.push(...merged.problems, ...undefinedParams(mention, merged, new Set()));
-  return valuesUsed([mention], merged.values);
+function whenParams(
+  snapshot: Snapshot,
+  mention: FieldReferences,
+  problems: Problem[],
+): Record<string, Scalar> {
+  const merged = mergeStageParameters(snapshot);
+  problems.push(...merged.problems, ...checkParamsDefined(mention, merged, new Set()));
+  return pickUsedParameters([mention], merged.values);
 }
 
 function compileUse(
@@ -141,15 +144,15 @@ function compileUse(
   const merged = parametersAt(snapshot, { stage, workflow });
   const { actions, parameters = [] } = found.spec;
   const where = `${path}.workflowRef(${workflowKey(ref)}).spec.actions`;
-  const mentions = actions.map((action, index) => mentionsOf(action, `${where}[${index}]`));
+  const mentions = actions.map((action, index) => collectActionReferences(action, `${where}[${index}]`));
   const declared = new Set(parameters.map((parameter) => parameter.name));
-  const skips = actions.map((action) => skipOf(action, snapshot, found.skipped ?? []));
-  // Of what mode Delete leaves out, nothing has to be there.
+  const skips = actions.map((action) => findSkipReason(action, snapshot, found.skipped ?? []));
+  // Actions that Delete mode skips do not need their parameters or outputs to exist.
   const isLeftOut = (index: number): boolean => skips[index]?.reason === 'NoDelete';
   const needed = mentions.map((places, index) => (isLeftOut(index) ? [] : places));
   problems.push(...merged.problems, ...checkOutputs(actions, needed));
   for (const mention of needed.flat()) {
-    problems.push(...mention.problems, ...undefinedParams(mention, merged, declared));
+    problems.push(...mention.problems, ...checkParamsDefined(mention, merged, declared));
   }
   return [
     {
@@ -157,7 +160,7 @@ function compileUse(
       failurePolicy: found.spec.failurePolicy ?? 'FailFast',
       actions: actions.flatMap((action, index): ActionInput[] => {
         if (!isActionType(action.type)) {
-          problems.push(unknownType(action, `${where}[${index}].type`));
+          problems.push(unknownTypeProblem(action, `${where}[${index}].type`));
           return [];
         }
         const own = mentions[index] ?? [];
@@ -165,13 +168,13 @@ function compileUse(
           const at = `${where}[${index}]`;
           problems.push(
             ...checkOperation(action, action.type, snapshot, merged.values, at),
-            ...checkFilledIn(action, action.type, merged.values, at),
+            ...checkBlockWithParams(action, action.type, merged.values, at),
           );
         }
-        const reads = readsOf(own, action);
-        const uses = outputsUsed(reads, action, actions);
+        const reads = computeActionReads(own, action);
+        const uses = listLegacyUses(reads, action, actions);
         const used = { ...(uses !== undefined && { uses }), ...reads };
-        const body = bodyOf(snapshot, { stage, workflow }, action, merged.values, own);
+        const body = buildActionBody(snapshot, { stage, workflow }, action, merged.values, own);
         const compiled = compileAction(action, action.type, used, body);
         const skip = skips[index];
         return [{ ...compiled, ...(skip !== undefined && { skip }) }];
@@ -180,22 +183,22 @@ function compileUse(
   ];
 }
 
-/** Why an action is not carried out in the mode of the run; undefined when it is. */
-function skipOf(action: Action, { mode }: Snapshot, leftOut: readonly string[]): ActionInput['skip'] {
+/** Returns the reason why an action is skipped in the run's mode, or undefined if it runs. */
+function findSkipReason(action: Action, { mode }: Snapshot, leftOut: readonly string[]): ActionInput['skip'] {
   const hook = hookOf(action);
-  if (hook !== undefined && !runsIn(hook, mode)) {
+  if (hook !== undefined && !hookRunsInMode(hook, mode)) {
     const now = mode === undefined ? 'the execution sets no mode' : `the mode is ${mode}`;
-    return { reason: 'OtherMode', message: `a ${action.hookType} hook, and ${now}` };
+    return { reason: 'OtherMode', message: `this is a ${action.hookType} hook, but ${now}` };
   }
   if (!leftOut.includes(action.name)) return undefined;
   return {
     reason: 'NoDelete',
-    message: `mode Delete does not tell how an action of type ${action.type} is taken back; give the workflow an action for it with when: mode == "delete"`,
+    message: `mode Delete cannot derive a deletion for an action of type ${action.type}; add an action to the workflow with when: mode == "delete"`,
   };
 }
 
-function undefinedParams(
-  mention: Mention,
+function checkParamsDefined(
+  mention: FieldReferences,
   { values, pending }: MergedParameters,
   declared: ReadonlySet<string>,
 ): Problem[] {
@@ -206,12 +209,12 @@ function undefinedParams(
       path: mention.path,
       reason: 'UndefinedParameter',
       message: declared.has(name)
-        ? `uses parameter "${name}", which has no value; give it one in the plan, in the stage or in spec.params of the execution, or give it a default`
-        : `uses parameter "${name}", which is neither declared nor given by the plan or the execution; check the spelling, or declare it`,
+        ? `uses parameter "${name}", which has no value; set it in the plan, the stage or spec.params of the execution, or give it a default`
+        : `uses parameter "${name}", which is neither declared nor set by the plan or the execution; check the spelling, or declare it`,
     }));
 }
 
-function unknownType(action: Action, path: string): Problem {
+function unknownTypeProblem(action: Action, path: string): Problem {
   return {
     severity: 'error',
     path,
@@ -220,7 +223,9 @@ function unknownType(action: Action, path: string): Problem {
   };
 }
 
-/** A templated operation whose parameters are known now must be one that the type has, and Patch needs a rollback. */
+/**
+ * Validates a templated operation once its parameters are known: the type must support it, and Patch needs a rollback.
+ */
 function checkOperation(
   action: Action,
   type: ActionType,
@@ -235,7 +240,7 @@ function checkOperation(
   if (operation === undefined) return [];
   const where = `${path}.${field}.operation`;
   if (!allowed.includes(operation)) {
-    const message = `becomes "${operation}" with these parameters; allowed are ${allowed.join(', ')}`;
+    const message = `becomes "${operation}" with these parameters; must be one of ${allowed.join(', ')}`;
     return [{ severity: 'error', path: where, reason: 'InvalidField', message }];
   }
   if (operation !== 'Patch' || action.rollback !== undefined) return [];
@@ -243,8 +248,8 @@ function checkOperation(
   return [{ severity: 'error', path: where, reason: 'MissingRollback', message }];
 }
 
-/** What a type says of the values that parameters have given it. */
-function checkFilledIn(
+/** Runs the type's own validation of the block with the run's parameter values. */
+function checkBlockWithParams(
   action: Action,
   type: ActionType,
   values: Record<string, Scalar>,
@@ -256,7 +261,7 @@ function checkFilledIn(
   return descriptor.checkFilledIn?.(block, values, `${path}.${descriptor.field}`) ?? [];
 }
 
-/** Undefined while it depends on outputs, or on a parameter whose absence is reported elsewhere. */
+/** Returns undefined if the operation depends on outputs, or on a missing parameter (which is reported elsewhere). */
 function renderOperation(
   operation: string,
   snapshot: Snapshot,
@@ -293,7 +298,7 @@ function compileAction(
     dependsOn: action.dependsOn ?? [],
     timeoutMs: timeoutOf(action),
     ...(totalTimeoutMs !== undefined && { totalTimeoutMs }),
-    retry: retryOf(action, type),
+    retry: resolveRetryPolicy(action, type),
     capture: needsCapture(action),
     interruptible: action.interruptible ?? true,
     ...compileSite(action),
@@ -322,7 +327,7 @@ function compileRollback(action: Action, params: Record<string, Scalar>): Pick<A
       type,
       timeoutMs: timeoutOf(rollback),
       ...(totalTimeoutMs !== undefined && { totalTimeoutMs }),
-      retry: retryOf(rollback, type),
+      retry: resolveRetryPolicy(rollback, type),
       ...compileSite(rollback),
       ...compileStep(rollback, type, params),
     },
@@ -339,7 +344,7 @@ function compileCleanup({ hookCleanup = {} }: Action, type: ActionType): Pick<Ac
   return descriptorOf(type).creates === true && Object.keys(cleanup).length > 0 ? { cleanup } : {};
 }
 
-/** How an action, or a custom rollback, is carried out other than by one activity whose failure counts. */
+/** Compiles the ways in which an action or custom rollback differs from a single required activity. */
 function compileStep(
   action: Action,
   type: ActionType,
@@ -348,7 +353,7 @@ function compileStep(
   const descriptor = descriptorOf(type);
   const block = blockOf(action);
   const step = block === undefined ? undefined : descriptor.step?.(block, action, params);
-  const perCluster = perClusterOf(action);
+  const perCluster = resolvePerClusterOptions(action);
   return {
     ...(step !== undefined && { step }),
     ...(perCluster !== undefined && { perCluster }),
@@ -369,7 +374,7 @@ function checkSize(stages: number, actions: number): Problem[] {
       severity: 'error',
       path: 'spec.stages',
       reason: 'PlanTooLarge',
-      message: `the plan has ${count} ${what}; a run may have ${allowed}: split the plan`,
+      message: `the plan has ${count} ${what}, but the limit for a run is ${allowed}: split the plan`,
     });
   };
   tooMany(stages, 'stages', MAX_STAGES);

@@ -3,8 +3,8 @@ import type { ActionAddress, OutputViews } from './run.js';
 import { workflowAt, workflowKey } from './snapshot.js';
 import type { Snapshot } from './snapshot.js';
 
-/** What a task shows of other actions, as it is carried. */
-interface Carried {
+/** The fields of a task that describe other actions, as they are sent. */
+interface TaskWithPhases {
   at: ActionAddress;
   outputs: OutputViews;
   phases: Record<string, string>;
@@ -12,12 +12,12 @@ interface Carried {
 }
 
 /**
- * A task with the phases of all other actions by name, where it carries them by position: a condition goes through them.
- * The outputs of each show its phase too.
+ * Expands a task's packed, positional phases into the phases of all other actions by name, for a condition that
+ * iterates over them. Each action's outputs also include its phase.
  *
- * @throws Error when the snapshot is not that of the task's run
+ * @throws Error if the snapshot does not belong to the task's run
  */
-export function withNamedPhases<T extends Carried>(task: T, snapshot: Snapshot): T {
+export function withNamedPhases<T extends TaskWithPhases>(task: T, snapshot: Snapshot): T {
   const { at, packedPhases } = task;
   if (packedPhases === undefined) return task;
   const ref = workflowAt(snapshot, at);

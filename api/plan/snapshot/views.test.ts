@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withNamedPhases } from './named-phases.js';
-import { mentionsOf, outputsUsed, readsOf } from '../template/references.js';
+import { collectActionReferences, listLegacyUses, computeActionReads } from '../template/references.js';
 import { RenderError, renderString } from '../template/render.js';
 import type { ActionInput } from './run.js';
 import type { Snapshot } from './snapshot.js';
 import type { Action, ActionStatus } from '../types.js';
-import { readsAny, stageViewsOf, undoViewsOf, viewsOf } from './views.js';
+import { readsAnyAction, buildStageViews, buildUndoViews, buildForwardViews } from './views.js';
 import { evaluateWhen } from '../when/when.js';
 
 const ref = (name: string) => ({
@@ -18,18 +18,18 @@ const ref = (name: string) => ({
 });
 const refs = Array.from({ length: 250 }, (_, index) => ref(`made-${index}`));
 
-const many: ActionStatus = {
+const manyObjectsStatus: ActionStatus = {
   name: 'many',
   phase: 'Succeeded',
   outputs: { resourceRefs: refs, created: refs },
 };
-const asked: ActionStatus = {
+const httpStatus: ActionStatus = {
   name: 'asked',
   phase: 'Succeeded',
   outputs: { httpResponse: { statusCode: 200, body: 'yes' } },
 };
-const later: ActionStatus = { name: 'later', phase: 'Pending' };
-const STATUSES = [many, asked, later];
+const pendingStatus: ActionStatus = { name: 'later', phase: 'Pending' };
+const STATUSES = [manyObjectsStatus, httpStatus, pendingStatus];
 
 const http = (name: string, more: Partial<Action> = {}): Action => ({
   name,
@@ -37,37 +37,37 @@ const http = (name: string, more: Partial<Action> = {}): Action => ({
   http: { url: 'https://x' },
   ...more,
 });
-/** What an action reads, as it is compiled. */
+/** Returns the outputs and phases that an action reads, as the compiler computes them. */
 const readsIn = (action: Action): Pick<ActionInput, 'reads' | 'undoReads' | 'rollback'> =>
-  readsOf(mentionsOf(action, ''), action);
-const seen = (action: Action, statuses: readonly ActionStatus[] = STATUSES, self = -1) =>
-  viewsOf(readsIn(action), statuses, self);
+  computeActionReads(collectActionReferences(action, ''), action);
+const viewsFor = (action: Action, statuses: readonly ActionStatus[] = STATUSES, self = -1) =>
+  buildForwardViews(readsIn(action), statuses, self);
 
-describe('[F3] a task shows [S6.10]', () => {
+describe('a task carries [S6.10]', () => {
   it.each<[string, Partial<Action>, object]>([
-    ['nothing where nothing is read', {}, { outputs: {}, phases: {} }],
+    ['nothing if nothing is read', {}, { outputs: {}, phases: {} }],
     [
-      'the phase where the phase is read',
+      'the phase if the phase is read',
       { when: 'outputs["many"].phase == "Succeeded"' },
       { outputs: { many: { phase: 'Succeeded' } }, phases: {} },
     ],
     [
-      'the phase where it is asked whether an action is there',
+      'the phase if the condition tests whether an action exists',
       { when: 'has(outputs.many) && "asked" in outputs' },
       { outputs: { many: { phase: 'Succeeded' }, asked: { phase: 'Succeeded' } }, phases: {} },
     ],
     [
-      'phases that are named',
+      'the phases that are referenced by name',
       { when: 'phases.many == "Succeeded"' },
       { outputs: {}, phases: { many: 'Succeeded' } },
     ],
     [
-      'the field that a placeholder names',
+      'the field that a placeholder references',
       { http: { url: 'https://x/{{ .outputs.asked.httpResponse.statusCode }}' } },
       { outputs: { asked: { phase: 'Succeeded', httpResponse: { statusCode: 200 } } }, phases: {} },
     ],
     [
-      'one item of a list, in its place',
+      'a single list item, at its original index',
       { when: 'outputs.many.resourceRefs[2].name == "made-2"' },
       {
         outputs: { many: { phase: 'Succeeded', resourceRefs: [null, null, { name: 'made-2' }] } },
@@ -75,12 +75,12 @@ describe('[F3] a task shows [S6.10]', () => {
       },
     ],
     [
-      'a list that is gone through, and no other',
+      'the list that is iterated, and no other',
       { when: 'outputs.many.created.exists(r, r.name == "made-9")' },
       { outputs: { many: { phase: 'Succeeded', created: refs } }, phases: {} },
     ],
     [
-      'phases of all where a condition goes through them',
+      'all phases if a condition iterates over them',
       { when: "!phases.exists(n, phases[n] == 'Failed')" },
       {
         outputs: { many: { phase: 'Succeeded' }, asked: { phase: 'Succeeded' }, later: { phase: 'Pending' } },
@@ -88,7 +88,7 @@ describe('[F3] a task shows [S6.10]', () => {
       },
     ],
     [
-      'what a condition reads of each',
+      'the fields that a condition reads from every action',
       { when: 'outputs.exists(n, outputs[n].httpResponse.statusCode == 200)' },
       {
         outputs: {
@@ -100,22 +100,22 @@ describe('[F3] a task shows [S6.10]', () => {
       },
     ],
   ])('%s', (_, more, views) => {
-    expect(seen(http('reader', more))).toEqual(views);
+    expect(viewsFor(http('reader', more))).toEqual(views);
   });
 
-  it('not the action itself, except to its own rollback', () => {
+  it("the action's own status only for its rollback", () => {
     const action = http('asked', {
       when: 'phases.all(n, phases[n] == "Succeeded")',
       rollback: { type: 'HTTP', http: { url: 'https://x/{{ .outputs.asked.httpResponse.body }}' } },
     });
-    expect(Object.keys(seen(action, STATUSES, 1).phases)).toEqual(['many', 'later']);
-    expect(undoViewsOf(readsIn(action), STATUSES, 1)).toEqual({
+    expect(Object.keys(viewsFor(action, STATUSES, 1).phases)).toEqual(['many', 'later']);
+    expect(buildUndoViews(readsIn(action), STATUSES, 1)).toEqual({
       outputs: { asked: { phase: 'Succeeded', httpResponse: { body: 'yes' } } },
       phases: {},
     });
   });
 
-  it('to an undo what the action itself goes by, and not what its condition asked for', () => {
+  it('for an undo, the outputs that the action uses, but not those that its condition reads', () => {
     const action: Action = {
       name: 'x',
       type: 'KubernetesResource',
@@ -125,34 +125,34 @@ describe('[F3] a task shows [S6.10]', () => {
         manifest: 'metadata: {name: "{{ .outputs.asked.httpResponse.body }}"}',
       },
     };
-    expect(undoViewsOf(readsIn(action), STATUSES, 2).outputs).toEqual({
+    expect(buildUndoViews(readsIn(action), STATUSES, 2).outputs).toEqual({
       asked: { phase: 'Succeeded', httpResponse: { body: 'yes' } },
     });
   });
 
-  it('to what an earlier release has begun all that it names', () => {
-    expect(viewsOf({ uses: ['asked'] }, STATUSES, 0)).toEqual({
-      outputs: { asked: { phase: 'Succeeded', ...asked.outputs } },
+  it('for a run started by an earlier release, all outputs of the referenced actions', () => {
+    expect(buildForwardViews({ uses: ['asked'] }, STATUSES, 0)).toEqual({
+      outputs: { asked: { phase: 'Succeeded', ...httpStatus.outputs } },
       phases: { asked: 'Succeeded' },
     });
     const rollback = { type: 'HTTP' as const, timeoutMs: 1, retry: {} as never };
-    expect(Object.keys(undoViewsOf({ uses: ['asked'], rollback }, STATUSES, 0).outputs)).toEqual([
+    expect(Object.keys(buildUndoViews({ uses: ['asked'], rollback }, STATUSES, 0).outputs)).toEqual([
       'many',
       'asked',
     ]);
   });
 
-  it('names of what is there where a placeholder names what is not', () => {
+  it('the names of existing outputs if a placeholder references a missing one', () => {
     const action = http('reader', { http: { url: '{{ .outputs.asked.httpResponse.stat }}' } });
     const scope = { params: {}, planName: '', executionName: '', operation: '' };
     const render = (): string =>
-      renderString(action.http?.url ?? '', { ...scope, outputs: seen(action).outputs });
+      renderString(action.http?.url ?? '', { ...scope, outputs: viewsFor(action).outputs });
     expect(render).toThrow(RenderError);
     expect(render).toThrow('has no output "httpResponse.stat"; it has phase, httpResponse');
   });
 });
 
-describe('[F3] many actions', () => {
+describe('with many actions or stages', () => {
   const count = 2000;
   const names = Array.from({ length: count }, (_, index) => `action-${String(index).padStart(4, '0')}`);
   const action = (name: string): Action => http(name, { when: "!phases.exists(n, phases[n] == 'Failed')" });
@@ -161,12 +161,12 @@ describe('[F3] many actions', () => {
     workflows: { 'ns/w': { spec: { actions: names.map(action) } } },
   } as unknown as Snapshot;
 
-  it('send their phases by position, in hardly more than a task without', () => {
+  it('action phases are sent by position, which adds almost nothing to the task', () => {
     const statuses = names.map((name, index): ActionStatus => ({
       name,
       phase: index < 1200 ? 'Succeeded' : index === 1200 ? 'Running' : 'Pending',
     }));
-    const carried = seen(action('action-1200'), statuses, 1200);
+    const carried = viewsFor(action('action-1200'), statuses, 1200);
     expect(carried).toEqual({ outputs: {}, phases: {}, packedPhases: 'S1200RP799' });
     const at = { stage: 0, workflow: 0, action: 1200 };
     const { phases, outputs } = withNamedPhases({ at, ...carried }, snapshot);
@@ -176,41 +176,41 @@ describe('[F3] many actions', () => {
     expect(outputs['action-0003']).toEqual({ phase: 'Succeeded' });
   });
 
-  it('are not listed in each, so that a worker of an earlier release leaves them to one of this', () => {
+  it('actions do not list each other, so workers of an earlier release leave the task to a current worker', () => {
     const actions = names.map(action);
-    expect(outputsUsed(readsIn(actions[3]!), actions[3]!, actions)).toBeUndefined();
-    expect(outputsUsed(readsIn(actions[3]!), actions[3]!, actions.slice(0, 4))).toEqual(names.slice(0, 3));
+    expect(listLegacyUses(readsIn(actions[3]!), actions[3]!, actions)).toBeUndefined();
+    expect(listLegacyUses(readsIn(actions[3]!), actions[3]!, actions.slice(0, 4))).toEqual(names.slice(0, 3));
   });
 
-  it('of a plan send the phases of stages likewise', () => {
+  it('stage phases are also sent by position', () => {
     const stages = Array.from({ length: 200 }, (_, index) => ({
       name: `stage-${index}`,
       phase: 'Succeeded',
     }));
     const when = 'phases.all(n, phases[n] == "Succeeded")';
-    expect(stageViewsOf({ when, whenReads: { every: [] } }, stages)).toEqual({
+    expect(buildStageViews({ when, whenReads: { every: [] } }, stages)).toEqual({
       phases: {},
       packedPhases: 'S200',
     });
-    expect(stageViewsOf({ when, whenReads: { phases: ['stage-7'] } }, stages)).toEqual({
+    expect(buildStageViews({ when, whenReads: { phases: ['stage-7'] } }, stages)).toEqual({
       phases: { 'stage-7': 'Succeeded' },
     });
-    expect(stageViewsOf({}, stages)).toEqual({ phases: {} });
-    expect(Object.keys(stageViewsOf({ when }, stages).phases)).toHaveLength(200);
+    expect(buildStageViews({}, stages)).toEqual({ phases: {} });
+    expect(Object.keys(buildStageViews({ when }, stages).phases)).toHaveLength(200);
   });
 });
 
-it('[F3] tells which actions of a batch another one reads', () => {
+it('readsAnyAction detects whether an action reads any action in a batch', () => {
   const reader = readsIn(http('r', { when: 'phases.a == "Succeeded" && outputs.b.phase == "Failed"' }));
-  expect(readsAny(reader, new Set(['a']))).toBe(true);
-  expect(readsAny(reader, new Set(['b']))).toBe(true);
-  expect(readsAny(reader, new Set(['c']))).toBe(false);
+  expect(readsAnyAction(reader, new Set(['a']))).toBe(true);
+  expect(readsAnyAction(reader, new Set(['b']))).toBe(true);
+  expect(readsAnyAction(reader, new Set(['c']))).toBe(false);
   const every = readsIn(http('r', { when: 'phases.exists(n, phases[n] == "Failed")' }));
-  expect([readsAny(every, new Set(['c'])), readsAny(every, new Set())]).toEqual([true, false]);
-  expect(readsAny({ uses: ['c'] }, new Set(['c']))).toBe(true);
+  expect([readsAnyAction(every, new Set(['c'])), readsAnyAction(every, new Set())]).toEqual([true, false]);
+  expect(readsAnyAction({ uses: ['c'] }, new Set(['c']))).toBe(true);
 });
 
-describe('[F3] a condition says the same', () => {
+describe('a condition', () => {
   const field = fc.constantFrom('httpResponse', 'resourceRefs', 'resourceRef', 'created', 'nothing');
   const leaf = fc.constantFrom(
     '.statusCode == 200',
@@ -262,17 +262,17 @@ describe('[F3] a condition says the same', () => {
   });
   const scope = { params: {}, runMode: 'Planned', operation: 'Execute' };
 
-  it('over what it reads as over everything', () => {
+  it('evaluates the same on the reduced views as on all outputs', () => {
     fc.assert(
       fc.property(condition, fc.array(status, { minLength: 3, maxLength: 3 }), (when, found) => {
         const statuses = found.map((one, index): ActionStatus => {
           const { phase, outputs: put } = one;
           return { name: 'abc'[index] ?? '', phase, ...(put && { outputs: put }) };
         });
-        const carried = JSON.parse(JSON.stringify(seen(http('r', { when }), statuses))) as ReturnType<
-          typeof seen
+        const carried = JSON.parse(JSON.stringify(viewsFor(http('r', { when }), statuses))) as ReturnType<
+          typeof viewsFor
         >;
-        const all = viewsOf({ uses: ['a', 'b', 'c'] }, statuses, -1);
+        const all = buildForwardViews({ uses: ['a', 'b', 'c'] }, statuses, -1);
         const [part, whole] = [carried, all].map((views) => evaluateWhen(when, { ...scope, ...views }));
         if ('value' in whole!) expect(part, when).toEqual(whole);
         else expect(part, when).toHaveProperty('error');

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findPlaceholders, referencesOf } from './placeholders.js';
+import { findPlaceholders, collectReferences } from './placeholders.js';
 
 const found = (text: string) =>
   findPlaceholders(text).placeholders.map(({ reference, fallback }) =>
@@ -31,7 +31,7 @@ describe('findPlaceholders', () => {
     expect(findPlaceholders(text).problems).toEqual([]);
   });
 
-  test('offsets cut the text exactly', () => {
+  test('offsets delimit each placeholder exactly', () => {
     const text = 'a{{ .params.x }}$(params.y){{{ .planName }}}';
     expect(findPlaceholders(text).placeholders.map(({ start, end }) => text.slice(start, end))).toEqual([
       '{{ .params.x }}',
@@ -76,7 +76,7 @@ describe('findPlaceholders', () => {
     expect(problems[0]?.message).toMatch(/^line 2: /);
   });
 
-  test('what only looks like $(params.x) is literal, with a warning', () => {
+  test('text that only resembles $(params.x) stays literal, with a warning', () => {
     const { placeholders, problems } = findPlaceholders('$(params.a b)');
     expect(placeholders).toEqual([]);
     expect(problems).toMatchObject([{ severity: 'warning', reason: 'SuspectPlaceholder' }]);
@@ -85,11 +85,11 @@ describe('findPlaceholders', () => {
   test.each([
     ['openers', '{{ '.repeat(100_000)],
     ['braces', '{'.repeat(300_000)],
-    ['beginnings', '{{ .params.'.repeat(30_000)],
+    ['prefixes', '{{ .params.'.repeat(30_000)],
     ['closed late', `${'{{ a '.repeat(100_000)}}}`],
     ['shell', '$(params.'.repeat(30_000)],
     ['defaults', `{{ .params.x | default "${'\\"'.repeat(100_000)}`],
-  ])('hostile text is read in linear time: %s', (_case, text) => {
+  ])('malicious text is parsed in linear time: %s', (_case, text) => {
     const start = performance.now();
     findPlaceholders(text);
     expect(performance.now() - start).toBeLessThan(1000);
@@ -97,7 +97,7 @@ describe('findPlaceholders', () => {
 });
 
 test('referencesOf walks strings in arrays, objects and keys', () => {
-  const references = referencesOf(
+  const references = collectReferences(
     {
       list: ['{{ .params.a }}', { deep: 'x $(outputs.one.phase)' }],
       '{{ .params.key }}': 1,

@@ -1,52 +1,55 @@
-/** What actions refer to, and whether it can be there when they run (S2.10). */
+/** Finds what actions refer to, and checks that it will be available when they run (S2.10). */
 import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor, isActionType } from '../actions/table.js';
-import { hookOf, rankOf, sequenceOf, waitsOf } from '../order/hooks.js';
-import { arePacked } from '../snapshot/packed-phases.js';
-import { referencesOf } from './placeholders.js';
+import { hookOf, hookRankOf, sequentialOrder, resolveActionDependencies } from '../order/hooks.js';
+import { shouldPackPhases } from '../snapshot/packed-phases.js';
+import { collectReferences } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { ActionInput, Reads } from '../snapshot/run.js';
 import type { Action, ActionType, Scalar } from '../types.js';
 import { whenReferences } from '../when/when.js';
 import type { OutputReads } from '../when/when-outputs.js';
 
-/** A place that names parameters and outputs. */
-export interface Mention {
+/** The parameters, outputs and phases that one field refers to. */
+export interface FieldReferences {
   path: string;
   params: ReadonlySet<string>;
-  /** Those that must have a value: named at least once without a default. */
+  /** The parameters that must have a value, because they are referenced at least once without a default. */
   requiredParams: ReadonlySet<string>;
   outputs: ReadonlySet<string>;
-  /** What of them. */
+  /** The paths read within those outputs. */
   outputReads: OutputReads;
   /** Actions (in an action) or stages (in a stage) whose phase is read. */
   phases: ReadonlySet<string>;
-  /** Roots that are read as a whole. */
+  /** The roots that are read as a whole instead of by a fixed key. */
   dynamic: ReadonlySet<'params' | 'outputs' | 'phases'>;
   problems: Problem[];
-  /** A rollback runs after everything, so it may read what comes later, and the action itself. */
+  /** A rollback runs after all actions, so it may read later actions and its own action. */
   isRollback: boolean;
-  /** Asked before the action, and not when it is undone. */
+  /** A condition is evaluated before the action runs, but not when it is undone. */
   isCondition?: true;
 }
 
-/** The places of an action that may hold placeholders: the block of its type, `target`, `when`, and its custom rollback. */
-export function mentionsOf(action: Action, path: string): Mention[] {
-  const mentions = blockMentions(action, path, false);
-  if (action.when !== undefined) mentions.push(whenMention(action.when, `${path}.when`));
+/**
+ * Collects the references in each part of an action that can have them: its block, `target`, `when` and its custom
+ * rollback.
+ */
+export function collectActionReferences(action: Action, path: string): FieldReferences[] {
+  const mentions = collectBlockReferences(action, path, false);
+  if (action.when !== undefined) mentions.push(collectWhenReferences(action.when, `${path}.when`));
   const rollback = rollbackOf(action);
-  if (rollback !== undefined) mentions.push(...blockMentions(rollback, `${path}.rollback`, true));
+  if (rollback !== undefined) mentions.push(...collectBlockReferences(rollback, `${path}.rollback`, true));
   return mentions;
 }
 
 const NONE: ReadonlySet<never> = new Set<never>();
 
-function blockMentions(action: Action, path: string, isRollback: boolean): Mention[] {
+function collectBlockReferences(action: Action, path: string, isRollback: boolean): FieldReferences[] {
   const field = findDescriptor(action.type)?.field;
   if (field === undefined) return [];
   const where = `${path}.${field}`;
-  const mention = (value: unknown, at: string): Mention => {
-    const { outputPaths, ...found } = referencesOf(value, at);
+  const mention = (value: unknown, at: string): FieldReferences => {
+    const { outputPaths, ...found } = collectReferences(value, at);
     const outputReads = { named: outputPaths, any: new Set<string>() };
     return { path: at, ...found, outputReads, phases: NONE, dynamic: NONE, isRollback };
   };
@@ -54,8 +57,8 @@ function blockMentions(action: Action, path: string, isRollback: boolean): Menti
   return action.target === undefined ? [own] : [own, mention(action.target, `${path}.target`)];
 }
 
-/** What the `when` of an action or a stage refers to. An expression that cannot be read refers to nothing. */
-export function whenMention(expression: string, path: string): Mention {
+/** Collects the references in the `when` of an action or stage. An expression that does not parse has none. */
+export function collectWhenReferences(expression: string, path: string): FieldReferences {
   const found = whenReferences(expression);
   const guarded = new Set([...expression.matchAll(/\bhas\(\s*params\.(\w+)\s*\)/g)].map((match) => match[1]));
   return {
@@ -68,9 +71,9 @@ export function whenMention(expression: string, path: string): Mention {
   };
 }
 
-/** Values of the parameters that are named, all of them when a place reads them as a whole. */
-export function valuesUsed(
-  mentions: readonly Mention[],
+/** Returns the values of the referenced parameters, or of all parameters if a field reads `params` as a whole. */
+export function pickUsedParameters(
+  mentions: readonly FieldReferences[],
   values: Readonly<Record<string, Scalar>>,
 ): Record<string, Scalar> {
   const used = Object.create(null) as Record<string, Scalar>;
@@ -85,11 +88,11 @@ export function valuesUsed(
 }
 
 /**
- * What an action reads of the others of its workflow when it is carried out, and when it is undone. An undo renders what it
- * goes by anew: the custom rollback where there is one, else the action itself, without its `when`.
+ * Computes what an action reads from the other actions of its workflow, both when it runs and when it is undone. An
+ * undo renders the custom rollback if there is one. Otherwise it renders the action again, without its `when`.
  */
-export function readsOf(
-  mentions: readonly Mention[],
+export function computeActionReads(
+  mentions: readonly FieldReferences[],
   action: Action,
 ): Pick<ActionInput, 'reads' | 'undoReads'> {
   const rollback = mentions.filter(({ isRollback }) => isRollback);
@@ -98,13 +101,16 @@ export function readsOf(
   const undone = !hasRollback ? own.filter(({ isCondition }) => !isCondition) : rollback;
   const reads = joinReads(own, action.name);
   const undoReads = joinReads(undone);
-  // Set even where it is empty: if it were absent, a rollback would get all outputs of the action.
+  // Set even if empty. If it were absent, the rollback would receive all of the action's outputs.
   if (hasRollback && reads === undefined && undoReads === undefined) return { undoReads: {} };
   return { ...(reads !== undefined && { reads }), ...(undoReads !== undefined && { undoReads }) };
 }
 
-/** @param self an action that has not ended puts nothing out, and does not go by its own phase */
-function joinReads(mentions: readonly Mention[], self?: string): Reads | undefined {
+/**
+ * @param self the reading action, which is excluded: it has no outputs until it finishes and does not read its own
+ *   phase
+ */
+function joinReads(mentions: readonly FieldReferences[], self?: string): Reads | undefined {
   const outputs = new Map<string, Set<string>>();
   const phases = new Set<string>();
   const every = new Set<string>();
@@ -134,18 +140,18 @@ function joinReads(mentions: readonly Mention[], self?: string): Reads | undefin
 }
 
 /**
- * Names of the other actions of the workflow that an action reads, for workers of an earlier release, which send all of
- * these actions' outputs. Undefined where that would be too many: such a worker fails its task until one of this
- * release takes it up.
+ * Lists the other actions that an action reads, for workers of an earlier release, which send all outputs of those
+ * actions. Returns undefined if the list would be too long. An older worker then fails the task until a current worker
+ * picks it up.
  */
-export function outputsUsed(
+export function listLegacyUses(
   { reads, undoReads }: Pick<ActionInput, 'reads' | 'undoReads'>,
   action: Action,
   actions: readonly Action[],
 ): string[] | undefined {
   const isAny = reads?.every !== undefined;
   const all = actions.map(({ name }) => name);
-  if (isAny && arePacked(all)) return undefined;
+  if (isAny && shouldPackPhases(all)) return undefined;
   const read = [reads, undoReads].flatMap((one) => [
     ...Object.keys(one?.outputs ?? {}),
     ...(one?.phases ?? []),
@@ -155,23 +161,23 @@ export function outputsUsed(
   return [...names];
 }
 
-/** Type of an action's custom rollback, when it has one of a type that can be executed. */
+/** The type of an action's custom rollback, if it has one with an executable type. */
 export function rollbackTypeOf(action: Action): ActionType | undefined {
   const type = rollbackOf(action)?.type;
   return isActionType(type) ? type : undefined;
 }
 
 /**
- * Outputs that cannot be there: of an action that the workflow does not have, or of one that need not have ended before
- * the reading action starts; and phases of actions that the workflow does not have. Reason `UndefinedOutput`.
+ * Reports `UndefinedOutput` for references that cannot be satisfied: outputs or phases of actions that are not in the
+ * workflow, and outputs of actions that are not guaranteed to finish before the reading action starts.
  *
- * @param mentions the mentions of each action, in the order of `actions`
+ * @param mentions the references of each action, in the order of `actions`
  */
-export function checkOutputs(actions: readonly Action[], mentions: readonly Mention[][]): Problem[] {
+export function checkOutputs(actions: readonly Action[], mentions: readonly FieldReferences[][]): Problem[] {
   const ranked = actions.map((action) => ({ ...action, hook: hookOf(action)?.position }));
-  const { graph, needs } = waitsOf(ranked);
-  const turn = new Map(sequenceOf(ranked).map((index, at) => [index, at]));
-  const ranks = ranked.map(rankOf);
+  const { graph, needs } = resolveActionDependencies(ranked);
+  const runOrder = new Map(sequentialOrder(ranked).map((index, at) => [index, at]));
+  const ranks = ranked.map(hookRankOf);
   const position = new Map(actions.map((action, index) => [action.name, index]));
   return actions.flatMap((action, index) => {
     const places = (mentions[index] ?? []).filter((place) => place.outputs.size > 0 || place.phases.size > 0);
@@ -181,20 +187,20 @@ export function checkOutputs(actions: readonly Action[], mentions: readonly Ment
     return places.flatMap((place) => {
       const outputs = [...place.outputs].flatMap((name): Problem[] => {
         const source = position.get(name);
-        if (source === undefined) return [unknownOutput(place, name, actions)];
+        if (source === undefined) return [unknownActionProblem(place, name, actions)];
         const ended =
           before === undefined
-            ? (turn.get(source) ?? 0) < (turn.get(index) ?? 0)
+            ? (runOrder.get(source) ?? 0) < (runOrder.get(index) ?? 0)
             : before.has(source) || (ranks[source] ?? 1) < rank;
-        return place.isRollback || ended ? [] : [lateOutput(place, name, action.name, graph)];
+        return place.isRollback || ended ? [] : [outputNotReadyProblem(place, name, action.name, graph)];
       });
       const phases = [...place.phases].filter((name) => !position.has(name));
-      return [...outputs, ...phases.map((name) => unknownOutput(place, name, actions))];
+      return [...outputs, ...phases.map((name) => unknownActionProblem(place, name, actions))];
     });
   });
 }
 
-function unknownOutput(mention: Mention, name: string, actions: readonly Action[]): Problem {
+function unknownActionProblem(mention: FieldReferences, name: string, actions: readonly Action[]): Problem {
   const names = actions.slice(0, 10).map((action) => action.name);
   return {
     severity: 'error',
@@ -204,7 +210,12 @@ function unknownOutput(mention: Mention, name: string, actions: readonly Action[
   };
 }
 
-function lateOutput(mention: Mention, name: string, reader: string, graph: boolean): Problem {
+function outputNotReadyProblem(
+  mention: FieldReferences,
+  name: string,
+  reader: string,
+  graph: boolean,
+): Problem {
   const advice = graph
     ? `add "${name}" to dependsOn of "${reader}"`
     : `move "${name}" before "${reader}" or give "${reader}" dependsOn: ["${name}"]`;
@@ -214,12 +225,12 @@ function lateOutput(mention: Mention, name: string, reader: string, graph: boole
     reason: 'UndefinedOutput',
     message:
       name === reader
-        ? `action "${reader}" reads its own outputs, which exist only once it has ended; only its rollback may`
-        : `reads outputs of action "${name}", which need not have ended by then; ${advice}`,
+        ? `action "${reader}" reads its own outputs, which exist only after it finishes; only its rollback can read them`
+        : `reads outputs of action "${name}", which may not have finished by then; ${advice}`,
   };
 }
 
-/** Everything that a node waits for, directly or not. */
+/** All direct and transitive dependencies of a node. */
 function ancestors(edges: readonly number[][], index: number): Set<number> {
   const found = new Set<number>();
   const queue = [...(edges[index] ?? [])];

@@ -4,7 +4,7 @@ import { parseAllDocuments } from 'yaml';
 import { renderBody, renderDocuments, RenderError, renderUrl, renderValue } from './render.js';
 import type { RenderScope } from './render.js';
 
-/** Texts that break programs which fill in templates as text. */
+/** Strings that break template engines based on text substitution. */
 const NASTY = [
   '',
   '"',
@@ -72,16 +72,16 @@ const scopeOf = (v: string): RenderScope => ({
   outputs: {},
 });
 
-/** Whether every surrogate has its other half. */
-const isText = (v: string): boolean => !/\p{Surrogate}/u.test(v);
+/** Whether the string has no unpaired surrogates. */
+const isWellFormed = (v: string): boolean => !/\p{Surrogate}/u.test(v);
 
-/** Runs a property over random values and over every nasty one. */
-function holds(check: (v: string) => void, runs = 150): void {
+/** Checks a property against random values and every value in `NASTY`. */
+function checkProperty(check: (v: string) => void, runs = 150): void {
   for (const v of NASTY) check(v);
   fc.assert(fc.property(value, check), { numRuns: runs });
 }
 
-describe('a value of any content lands as data', () => {
+describe('any value is rendered as data', () => {
   test('in a manifest [SEC8] [S2.11]', () => {
     const template = [
       'kind: ConfigMap',
@@ -100,7 +100,7 @@ describe('a value of any content lands as data', () => {
       '---',
       'kind: Second',
     ].join('\n');
-    holds((v) => {
+    checkProperty((v) => {
       expect(renderDocuments(template, scopeOf(v))).toEqual([
         {
           kind: 'ConfigMap',
@@ -121,8 +121,8 @@ describe('a value of any content lands as data', () => {
     });
   });
 
-  test('in a manifest without quotes: the same text, or the number or boolean that is written exactly so', () => {
-    holds((v) => {
+  test('in an unquoted manifest value, as the same string or as a number or boolean with the same spelling', () => {
+    checkProperty((v) => {
       const [document] = renderDocuments('a: {{ .params.v }}\nb: 1', scopeOf(v)) as [
         { a: unknown; b: unknown },
       ];
@@ -133,7 +133,7 @@ describe('a value of any content lands as data', () => {
   });
 
   test('in a JSON body [SEC8] [S2.11]', () => {
-    holds((v) => {
+    checkProperty((v) => {
       const body = renderBody(
         '{"a":"{{ .params.v }}","b":["<$(params.v)>",1],"k-{{ .params.v }}":null}',
         scopeOf(v),
@@ -150,7 +150,7 @@ describe('a value of any content lands as data', () => {
   test('in a YAML body [SEC8] [S2.11]', () => {
     const template =
       'a: {{ .params.v }} # c\nb: ["{{ .params.v }}", x]\nc: |\n  <{{ .params.v }}>\nd: >-\n  {{ .params.v }}\n\n# end\ne: 1\n';
-    holds((v) => {
+    checkProperty((v) => {
       const body = renderBody(template, scopeOf(v), 'application/yaml');
       const documents = parseAllDocuments(body);
       expect(documents).toHaveLength(1);
@@ -163,15 +163,15 @@ describe('a value of any content lands as data', () => {
     }, 60);
   });
 
-  test('in path and query of a URL [SEC8] [S2.13]', () => {
-    holds((v) => {
+  test('in the path and query of a URL [SEC8] [S2.13]', () => {
+    checkProperty((v) => {
       let url: string;
       try {
         url = renderUrl('https://h.example/a/{{ .params.v }}/b?q={{ .params.v }}&r=1#f', scopeOf(v));
       } catch (error) {
-        // What no URL can carry is refused: halves of surrogate pairs, and segments that would be dropped.
+        // Values that a URL cannot carry are rejected: unpaired surrogates and dot segments.
         expect(error).toBeInstanceOf(RenderError);
-        expect(isText(v) && !['.', '..'].includes(v)).toBe(false);
+        expect(isWellFormed(v) && !['.', '..'].includes(v)).toBe(false);
         return;
       }
       const parsed = new URL(url);
@@ -186,8 +186,8 @@ describe('a value of any content lands as data', () => {
   });
 
   test('in a form [SEC8]', () => {
-    holds((v) => {
-      if (!isText(v)) return;
+    checkProperty((v) => {
+      if (!isWellFormed(v)) return;
       const body = renderBody('a={{ .params.v }}&b=2', scopeOf(v), 'application/x-www-form-urlencoded');
       expect([...new URLSearchParams(body)]).toEqual([
         ['a', v],
@@ -197,7 +197,7 @@ describe('a value of any content lands as data', () => {
   });
 
   test('in a structured template [SEC8] [S2.11]', () => {
-    holds((v) => {
+    checkProperty((v) => {
       const rendered = renderValue(
         { a: ['{{ .params.v }}', { b: '<$(params.v)>' }], 'k-{{ .params.v }}': 1 },
         scopeOf(v),
@@ -211,7 +211,7 @@ describe('a value of any content lands as data', () => {
   });
 });
 
-test('a key called __proto__ is a key like any other', () => {
+test('a key named __proto__ is treated as an ordinary key', () => {
   const scope = scopeOf('__proto__');
   const text = JSON.stringify({ polluted: true });
   const results = [
@@ -226,7 +226,7 @@ test('a key called __proto__ is a key like any other', () => {
   expect(({} as { polluted?: unknown }).polluted).toBeUndefined();
 });
 
-test('a template without placeholders means what it meant before', () => {
+test('a template without placeholders is unchanged', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 3 }), (json) => {
       const written = JSON.stringify(json);

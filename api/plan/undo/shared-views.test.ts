@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { OutputViews, UndoStageInput, UndoStep } from '../snapshot/run.js';
-import { shareViews, viewsOfStep } from './shared-views.js';
+import { shareViews, resolveStepViews } from './shared-views.js';
 
 const body = 'b'.repeat(1000);
 const answered: OutputViews[string] = { phase: 'Succeeded', httpResponse: { statusCode: 200, body } };
@@ -25,8 +25,8 @@ const stageOf = (steps: UndoStep[]): UndoStageInput => ({
   steps,
 });
 
-describe('[F3] what the rollbacks of a stage read of outputs', () => {
-  it('is told once, however many read it, and is the same for each of them', () => {
+describe('outputs that the rollbacks of a stage read', () => {
+  it('are sent once, however many steps read them, and are the same for every step', () => {
     const steps = Array.from({ length: 500 }, (_, index) =>
       step(index, { ask: answered, brief: { phase: 'Skipped' } }),
     );
@@ -34,13 +34,13 @@ describe('[F3] what the rollbacks of a stage read of outputs', () => {
     expect(shared.views).toEqual([answered]);
     expect(JSON.stringify(shared).split(body)).toHaveLength(2);
     for (const one of shared.steps) {
-      expect(viewsOfStep(shared, one)).toEqual({ ask: answered, brief: { phase: 'Skipped' } });
+      expect(resolveStepViews(shared, one)).toEqual({ ask: answered, brief: { phase: 'Skipped' } });
     }
   });
 
-  it('stays with the steps where it is short', () => {
+  it('stay inline in the steps when they are small', () => {
     const stage = stageOf([step(0, { ask: { phase: 'Succeeded' } })]);
     expect(shareViews(stage)).toBe(stage);
-    expect(viewsOfStep(stage, stage.steps[0] as UndoStep)).toEqual({ ask: { phase: 'Succeeded' } });
+    expect(resolveStepViews(stage, stage.steps[0] as UndoStep)).toEqual({ ask: { phase: 'Succeeded' } });
   });
 });

@@ -4,7 +4,7 @@ import {
   MAX_RETRY_INTERVAL_MS,
   MAX_TIMEOUT_MS,
   operationOf,
-  perClusterOf,
+  resolvePerClusterOptions,
   rollbackOf,
   timeoutOf,
 } from '../actions/action-defaults.js';
@@ -15,7 +15,7 @@ import {
   descriptorOf,
   findDescriptor,
   isActionType,
-  typesWhere,
+  filterActionTypes,
 } from '../actions/table.js';
 import { isStepType, traitsOf } from '../actions/traits.js';
 import { formatDuration, parseDuration } from '../../core/duration.js';
@@ -25,13 +25,13 @@ import type { Problem } from '../../core/problem.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 import type { Action, ActionType, RetryPolicy } from '../types.js';
 import { checkWhen } from '../when/when.js';
-import { error, readField, show, warning } from '../../core/fields.js';
+import { error, readField, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName } from './names.js';
 import { isTemplated } from './sample.js';
 
 const MAX_MULTIPLIER = 100;
 
-/** Checks one action with its custom rollback; names, order and references are the workflow's. */
+/** Validates one action and its custom rollback. Names, order and references are validated with the workflow. */
 export function checkAction(action: Action, path: string): Problem[] {
   return [
     ...checkStep(action, path),
@@ -46,31 +46,39 @@ function checkHookType({ hookType, type }: Action, path: string): Problem[] {
   if (isUnset(hookType)) return [];
   const hook = hookOf({ hookType });
   if (hook === undefined) {
-    return [error(path, 'InvalidField', `is ${show(hookType)}; allowed are ${HOOK_TYPES.join(', ')}`)];
+    return [
+      error(
+        path,
+        'InvalidField',
+        `is ${formatFieldValue(hookType)}; must be one of ${HOOK_TYPES.join(', ')}`,
+      ),
+    ];
   }
   const descriptor = findDescriptor(type);
-  if (hook.mode !== 'Rollback' || descriptor?.asksPerson !== true) return [];
-  const message = `is ${hookType}, but a revert waits for nobody, as it must not stop half way: remove the ${descriptor.field}`;
+  if (hook.mode !== 'Rollback' || descriptor?.asksUser !== true) return [];
+  const message = `is ${hookType}, but a revert cannot wait for a user, because it must not stop halfway; remove the ${descriptor.field}`;
   return [error(path, 'UnsupportedField', message)];
 }
 
 function checkHookCleanup(action: Action, path: string): Problem[] {
   if (isUnset(action.hookCleanup) || !isActionType(action.type)) return [];
   if (descriptorOf(action.type).creates !== true) {
-    const message = `has no effect on an action of type ${action.type}, which makes no object`;
+    const message = `has no effect on an action of type ${action.type}, which creates no object`;
     return [warning(path, 'IgnoredField', message)];
   }
   const operation = operationOf(action);
   if (operation !== 'Patch' && operation !== 'Delete') return [];
-  return [warning(path, 'IgnoredField', `has no effect with operation ${operation}, which makes no object`)];
+  return [
+    warning(path, 'IgnoredField', `has no effect with operation ${operation}, which creates no object`),
+  ];
 }
 
-/** Checks a condition of an action or a stage. */
+/** Validates the `when` of an action or a stage. */
 export function checkCondition(when: string, path: string): Problem[] {
   return checkWhen(when).map((problem) => ({ ...problem, path }));
 }
 
-/** What an action and a custom rollback have in common. */
+/** The checks common to an action and a custom rollback. */
 function checkStep(action: Action, path: string): Problem[] {
   const { type } = action;
   const common = [
@@ -89,7 +97,7 @@ function checkSite({ site, type }: Action, path: string): Problem[] {
   const { fallbackAfter } = site;
   const ms = parseDuration(fallbackAfter ?? '') ?? 0;
   if (fallbackAfter !== undefined && (ms < 1000 || ms > MAX_TIMEOUT_MS)) {
-    const message = `is ${show(fallbackAfter)}; must be a duration from 1s to 720h, such as 30s`;
+    const message = `is ${formatFieldValue(fallbackAfter)}; must be a duration from 1s to 720h, such as 30s`;
     return [error(`${path}.fallbackAfter`, 'InvalidField', message)];
   }
   return isActionType(type) && isStepType(type)
@@ -97,49 +105,53 @@ function checkSite({ site, type }: Action, path: string): Problem[] {
         warning(
           path,
           'IgnoredField',
-          `has no effect on an action of type ${type}, which reaches nothing itself`,
+          `has no effect on an action of type ${type}, which connects to nothing itself`,
         ),
       ]
     : [];
 }
 
 function checkUnknownType(type: string, path: string): Problem[] {
-  const message = `is ${show(type)}; allowed are ${ACTION_TYPES.join(', ')}`;
+  const message = `is ${formatFieldValue(type)}; must be one of ${ACTION_TYPES.join(', ')}`;
   return [error(`${path}.type`, 'InvalidField', message)];
 }
 
-/** Where the mode has no effect, the original silently acts globally. */
+/** Warns if PerCluster has no effect. bcs-drplan-controller silently falls back to Global in these cases. */
 function checkPerCluster(action: Action, path: string): Problem[] {
   const { clusterExecutionMode: mode, maxConcurrentClusters, type, waitReady } = action;
   const problems: Problem[] = [];
   const where = `${path}.clusterExecutionMode`;
   if (!isUnset(mode) && !CLUSTER_EXECUTION_MODES.includes(mode ?? '')) {
-    const message = `is ${show(mode)}; allowed are ${CLUSTER_EXECUTION_MODES.join(', ')}`;
+    const message = `is ${formatFieldValue(mode)}; must be one of ${CLUSTER_EXECUTION_MODES.join(', ')}`;
     problems.push(error(where, 'InvalidField', message));
   } else if (mode === 'PerCluster' && findDescriptor(type)?.perCluster !== true) {
     problems.push(
-      warning(where, 'IgnoredField', hasEffectOn(typesWhere(({ perCluster }) => perCluster === true))),
+      warning(
+        where,
+        'IgnoredField',
+        appliesOnlyTo(filterActionTypes(({ perCluster }) => perCluster === true)),
+      ),
     );
   } else if (mode === 'PerCluster' && waitReady !== true) {
     const message =
-      'has an effect with waitReady: true only; without it one Subscription is written for all clusters';
+      'applies only with waitReady: true; without it, one Subscription is written for all clusters';
     problems.push(warning(where, 'IgnoredField', message));
   }
-  if (maxConcurrentClusters !== undefined && perClusterOf(action) === undefined) {
-    const message = 'has an effect with clusterExecutionMode: PerCluster only';
+  if (maxConcurrentClusters !== undefined && resolvePerClusterOptions(action) === undefined) {
+    const message = 'applies only with clusterExecutionMode: PerCluster';
     problems.push(warning(`${path}.maxConcurrentClusters`, 'IgnoredField', message));
   }
   return problems;
 }
 
-const hasEffectOn = (types: readonly string[]): string =>
-  `has an effect on type${types.length === 1 ? '' : 's'} ${types.join(' and ')} only`;
+const appliesOnlyTo = (types: readonly string[]): string =>
+  `applies only to type${types.length === 1 ? '' : 's'} ${types.join(' and ')}`;
 
 function checkTarget({ target, type }: Action, path: string): Problem[] {
   if (target === undefined) return [];
   if (isActionType(type) && descriptorOf(type).targetable !== true) {
-    const allowed = typesWhere(({ targetable }) => targetable === true);
-    const message = `is set, but an action of type ${type} acts on its own cluster only; allowed are ${allowed.join(', ')}: remove it`;
+    const allowed = filterActionTypes(({ targetable }) => targetable === true);
+    const message = `is set, but an action of type ${type} acts only on its own cluster; only ${allowed.join(', ')} support a target: remove it`;
     return [error(path, 'UnsupportedField', message)];
   }
   return checkName(target.kubeconfigSecretRef.name, `${path}.kubeconfigSecretRef.name`, 'subdomain');
@@ -153,10 +165,10 @@ function checkBlocks(action: Action, type: ActionType, path: string): Problem[] 
   const problems = [...new Set(Object.values<ActionDescriptor>(ACTIONS).map(({ field }) => field))]
     .filter((field) => field !== descriptor.field && (action as Record<string, unknown>)[field] !== undefined)
     .map((field) =>
-      warning(`${path}.${field}`, 'IgnoredField', `is ignored, as the action has type ${type}`),
+      warning(`${path}.${field}`, 'IgnoredField', `is ignored because the action has type ${type}`),
     );
   if (action.waitReady === true && descriptor.waitsReady !== true) {
-    const message = hasEffectOn(typesWhere(({ waitsReady }) => waitsReady === true).reverse());
+    const message = appliesOnlyTo(filterActionTypes(({ waitsReady }) => waitsReady === true).reverse());
     problems.push(warning(`${path}.waitReady`, 'IgnoredField', message));
   }
   const block = blockOf(action);
@@ -172,7 +184,7 @@ function checkOperation(action: Action, type: ActionType, path: string): Problem
   const operation = operationOf(action);
   if (allowed === undefined || operation === undefined || isTemplated(operation)) return [];
   if (allowed.includes(operation)) return [];
-  const message = `is ${show(operation)}; allowed are ${allowed.join(', ')}`;
+  const message = `is ${formatFieldValue(operation)}; must be one of ${allowed.join(', ')}`;
   return [error(`${path}.${field}.operation`, 'InvalidField', message)];
 }
 
@@ -185,7 +197,7 @@ function checkTimes(action: Action, path: string): Problem[] {
     const least = field === 'timeout' ? 0 : 1;
     if (ms === undefined || ms < least || ms > MAX_TIMEOUT_MS) {
       const none = field === 'timeout' ? ', or 0s for none' : '';
-      const message = `is ${show(text)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m${none}`;
+      const message = `is ${formatFieldValue(text)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m${none}`;
       problems.push(error(`${path}.${field}`, 'InvalidField', message));
     }
   }
@@ -208,13 +220,17 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
       error(
         `${path}.interval`,
         'InvalidField',
-        `is ${show(interval)}; must be a duration such as 500ms, 5s or 1m`,
+        `is ${formatFieldValue(interval)}; must be a duration such as 500ms, 5s or 1m`,
       ),
     );
   }
   if (ms !== undefined && ms > MAX_RETRY_INTERVAL_MS) {
     problems.push(
-      warning(`${path}.interval`, 'SuspectField', `is ${show(interval)}; no wait is longer than 5m`),
+      warning(
+        `${path}.interval`,
+        'SuspectField',
+        `is ${formatFieldValue(interval)}; retry delays are capped at 5m`,
+      ),
     );
   }
   if (backoffMultiplier !== undefined) {
@@ -223,24 +239,24 @@ function checkRetry(policy: RetryPolicy | undefined, path: string): Problem[] {
         ? NaN
         : Number(backoffMultiplier);
     if (!(number >= 1 && number <= MAX_MULTIPLIER)) {
-      const message = `is ${show(backoffMultiplier)}; must be a number from 1 to ${MAX_MULTIPLIER}`;
+      const message = `is ${formatFieldValue(backoffMultiplier)}; must be a number from 1 to ${MAX_MULTIPLIER}`;
       problems.push(error(`${path}.backoffMultiplier`, 'InvalidField', message));
     }
   }
   return problems;
 }
 
-/** Rules of the custom rollback (S5.47). */
+/** Validates the custom rollback (S5.47). */
 function checkRollback(action: Action, path: string): Problem[] {
   const where = `${path}.rollback`;
-  if (action.rollback === undefined) return missingRollback(action, path);
+  if (action.rollback === undefined) return checkMissingRollback(action, path);
   const read = readField(rollbackSchema, action.rollback, where);
   if (!read.ok) return read.problems;
   const rollback = rollbackOf({ ...action, rollback: read.value });
   if (rollback === undefined) return [];
   const problems = checkStep(rollback, where);
-  if (findDescriptor(rollback.type)?.asksPerson === true) {
-    const message = `is ${rollback.type}; a rollback waits for nobody, as a revert must not stop half way`;
+  if (findDescriptor(rollback.type)?.asksUser === true) {
+    const message = `is ${rollback.type}; a rollback cannot wait for a user, because a revert must not stop halfway`;
     problems.push(error(`${where}.type`, 'UnsupportedField', message));
   }
   for (const field of ['rollback', 'when', 'dependsOn', 'hookType', 'hookCleanup']) {
@@ -250,7 +266,7 @@ function checkRollback(action: Action, path: string): Problem[] {
   return problems;
 }
 
-function missingRollback(action: Action, path: string): Problem[] {
+function checkMissingRollback(action: Action, path: string): Problem[] {
   const { type } = action;
   if (!isActionType(type)) return [];
   const descriptor = descriptorOf(type);
@@ -262,7 +278,7 @@ function missingRollback(action: Action, path: string): Problem[] {
         error(
           where,
           'MissingRollback',
-          'is Patch, which needs a rollback in the action: say how the patch is undone',
+          'is Patch, which needs a rollback in the action: add one that undoes the patch',
         ),
       ];
     }
@@ -271,7 +287,7 @@ function missingRollback(action: Action, path: string): Problem[] {
         warning(
           where,
           'MissingRollback',
-          'may become Patch, which is refused at run time without a rollback; add one',
+          'may render to Patch, which is rejected at run time without a rollback; add one',
         ),
       ];
     }

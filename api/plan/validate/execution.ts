@@ -1,38 +1,36 @@
 import { isObject } from '../../core/json.js';
-import { literalPlaceholders, mergeParameters } from '../template/parameters.js';
+import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
 import { executionSpecSchema } from '../schema/execution.js';
 import type { DRPlanExecutionSpec } from '../types.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName, checkReferable } from './names.js';
-import { checkReadable } from './readable.js';
+import { validateSpecLeniently } from './lenient-spec.js';
 
 /**
- * The longest start deadline that a new execution may ask for: seven days. One that lies in Git with a longer one would
- * still start when its hub is rebuilt, long after anybody wanted it.
+ * The maximum start deadline of a new execution: seven days. With a longer one, an execution stored in Git could start
+ * when its hub is rebuilt, long after it was wanted.
  */
 export const MAX_START_DEADLINE_SECONDS = 604_800;
 
 /**
- * What {@link validateExecutionSpec} says, and what is asked only of an execution that is about to be created: one that is
- * stored already stays valid.
+ * Runs {@link validateExecutionSpec} plus the checks that apply only on creation, so that stored executions stay valid.
  */
 export function validateNewExecutionSpec(execution: unknown): Problem[] {
   const problems = validateExecutionSpec(execution);
   const spec = isObject(execution) && isObject(execution.spec) ? execution.spec : {};
   const { startDeadlineSeconds: seconds } = spec;
   if (typeof seconds !== 'number' || seconds <= MAX_START_DEADLINE_SECONDS) return problems;
-  const message = `is ${show(seconds)}; must be at most ${MAX_START_DEADLINE_SECONDS} (7 days), so that nothing starts long after it was asked for; to run the plan later, create the execution later`;
+  const message = `is ${formatFieldValue(seconds)}; must be at most ${MAX_START_DEADLINE_SECONDS} (7 days), so that a run cannot start long after it was requested; to run the plan later, create the execution later`;
   return [...problems, error('spec.startDeadlineSeconds', 'InvalidField', message)];
 }
 
 /**
- * Everything that can be said about a DRPlanExecution from its own text. Whether its plan exists, is free and in the
- * right phase is decided when it starts. Any value is taken; a value of the wrong shape gives problems, never an
- * exception.
+ * Validates a DRPlanExecution in isolation. Whether its plan exists, is not locked and is in the right phase is checked
+ * when it starts. Accepts any value: a malformed one yields problems, never an exception.
  */
 export function validateExecutionSpec(execution: unknown): Problem[] {
-  return checkReadable(
+  return validateSpecLeniently(
     { schema: executionSpecSchema, kind: 'DRPlanExecution' },
     execution,
     checkExecutionSpec,
@@ -45,7 +43,7 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...checkName(spec.planRef, 'spec.planRef', 'subdomain'),
     ...checkReferable(spec.params ?? [], 'spec.params', 'parameter'),
     ...problems,
-    ...literalPlaceholders(spec.params ?? [], 'spec.params'),
+    ...warnAboutLiteralPlaceholders(spec.params ?? [], 'spec.params'),
     ...checkRequestedAt(spec),
     ...checkMode(spec),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
@@ -58,7 +56,7 @@ const TIME = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(\.\d{1,9})?([Zz]|[+-]\d\d:\d\d)
 function checkRequestedAt({ requestedAt }: DRPlanExecutionSpec): Problem[] {
   if (requestedAt === undefined) return [];
   if (TIME.test(requestedAt) && !Number.isNaN(Date.parse(requestedAt))) return [];
-  const message = `is ${show(requestedAt)}; must be a time such as 2026-03-01T02:00:00Z`;
+  const message = `is ${formatFieldValue(requestedAt)}; must be a time such as 2026-03-01T02:00:00Z`;
   return [error('spec.requestedAt', 'InvalidField', message)];
 }
 
@@ -106,4 +104,4 @@ function checkExecute(spec: DRPlanExecutionSpec): Problem[] {
 }
 
 const ignored = (path: string, operation: string): Problem =>
-  warning(path, 'IgnoredField', `has an effect with operationType ${operation} only`);
+  warning(path, 'IgnoredField', `applies only to operationType ${operation}`);

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { Action, DRPlan, DRWorkflow } from '../types.js';
 import { validatePlan } from './plan.js';
 
-/** Plans by name, each with the names of the plans that its one workflow runs. */
-type World = Record<string, string[]>;
+/** Maps each plan name to the plans that its single workflow runs. */
+type PlanGraph = Record<string, string[]>;
 
 const nest = (name: string): Action => ({ name: `run-${name.length}`, type: 'Plan', plan: { name } });
 
@@ -14,12 +14,12 @@ function workflowOf(names: readonly string[], more: Partial<DRWorkflow['spec']> 
 }
 
 function check(
-  world: World,
+  graph: PlanGraph,
   name: string,
   more: { invalid?: string[]; spec?: object; workflow?: object } = {},
 ) {
   const plan = (of: string): DRPlan | undefined =>
-    world[of] === undefined
+    graph[of] === undefined
       ? undefined
       : {
           metadata: { name: of, namespace: 'dr' },
@@ -30,7 +30,7 @@ function check(
     plan(name),
     (namespace, of) => ({
       metadata: { name: of, namespace },
-      spec: workflowOf(world[of] ?? [], of === name ? more.workflow : {}),
+      spec: workflowOf(graph[of] ?? [], of === name ? more.workflow : {}),
     }),
     { plan: (_, of) => plan(of) },
   );
@@ -39,12 +39,12 @@ function check(
 
 const PATH = 'spec.stages[0].workflows[0].workflowRef(dr/a).spec.actions[0].plan.name';
 
-describe('plans that run plans', () => {
-  it('say nothing where all is well, and the same plan may stand twice', () => {
+describe('a plan with nested plans', () => {
+  it('is valid even if it runs the same plan twice', () => {
     expect(check({ a: ['b', 'c'], b: ['c'], c: [] }, 'a')).toEqual([]);
   });
 
-  it('need the plans that they run, and valid ones', () => {
+  it('requires the nested plans to exist and be valid', () => {
     expect(check({ a: ['b'] }, 'a')).toMatchObject([
       { severity: 'error', reason: 'NestedPlanNotFound', path: PATH },
     ]);
@@ -53,17 +53,17 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it.each<[string, World, string]>([
+  it.each<[string, PlanGraph, string]>([
     ['itself', { a: ['a'] }, 'a → a'],
-    ['itself through others', { a: ['b'], b: ['x', 'c'], c: ['a'], x: [] }, 'a → b → c → a'],
-    ['a cycle below it', { a: ['b'], b: ['c'], c: ['b'] }, 'a → b → c → b'],
-  ])('may not run %s [S3.58]', (_, world, chain) => {
-    const found = check(world, 'a');
+    ['itself indirectly', { a: ['b'], b: ['x', 'c'], c: ['a'], x: [] }, 'a → b → c → a'],
+    ['plans that form a cycle', { a: ['b'], b: ['c'], c: ['b'] }, 'a → b → c → b'],
+  ])('must not run %s [S3.58]', (_, graph, chain) => {
+    const found = check(graph, 'a');
     expect(found).toMatchObject([{ severity: 'error', reason: 'PlanCycle', path: PATH }]);
     expect(found[0]?.message).toContain(chain);
   });
 
-  it('nest five levels and no more', () => {
+  it('can nest at most five levels deep', () => {
     const chain = { b: ['c'], c: ['d'], d: ['e'], e: ['f'], f: [] };
     expect(check({ a: ['b'], ...chain }, 'a')).toEqual([]);
     expect(check({ a: ['b'], ...chain, f: ['g'], g: [] }, 'a')).toMatchObject([
@@ -71,7 +71,7 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it('warn only where an execution can still name another plan, and skip what only it can know', () => {
+  it('gets only a warning if an execution can override the name, and none if the name is known only at run time', () => {
     const workflow = { parameters: [{ name: 'next', default: 'a' }] };
     expect(check({ a: ['{{ .params.next }}'] }, 'a', { workflow })).toMatchObject([
       { severity: 'warning', reason: 'PlanCycle', path: PATH },
@@ -86,7 +86,7 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it('count what a rollback runs', () => {
+  it('is also checked for plans that a rollback runs', () => {
     const rollback = { ...nest('a'), name: 'back', type: 'Plan' };
     const actions = [{ name: 'x', type: 'Wait', wait: { duration: '1s' }, rollback }];
     expect(check({ a: [] }, 'a', { workflow: { actions } })).toMatchObject([
@@ -98,16 +98,16 @@ describe('plans that run plans', () => {
     ]);
   });
 
-  it('may cross in many ways without taking long', () => {
+  it('is validated quickly even if many paths lead to the same plan', () => {
     const names = ['a', 'b', 'c', 'd', 'e', 'f'];
-    const world = Object.fromEntries(
+    const graph = Object.fromEntries(
       names.map((name, level) => [
         name,
         Array.from({ length: 30 }, () => names[level + 1] ?? '').filter(Boolean),
       ]),
     );
-    const began = Date.now();
-    expect(check(world, 'a')).toEqual([]);
-    expect(Date.now() - began).toBeLessThan(3000);
+    const startedAt = Date.now();
+    expect(check(graph, 'a')).toEqual([]);
+    expect(Date.now() - startedAt).toBeLessThan(3000);
   });
 });

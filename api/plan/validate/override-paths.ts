@@ -1,7 +1,7 @@
-import { localizationSpec, globalizationSpec } from '../actions/clusternet-body.js';
+import { renderLocalizationSpec, renderGlobalizationSpec } from '../actions/clusternet-body.js';
 import { modeText } from '../order/hooks.js';
 import { isObject } from '../../core/json.js';
-import { judgeOverride } from '../actions/override-effect.js';
+import { evaluateOverride } from '../actions/override-effect.js';
 import type { OverrideFault, OverrideObject, OverrideSources } from '../actions/override-effect.js';
 import { mergeParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
@@ -11,12 +11,12 @@ import type { Action, DRPlan, DRPlanExecution, Scalar } from '../types.js';
 import { warning } from '../../core/fields.js';
 import type { WorkflowLookup } from './plan.js';
 
-/** A Localization or Globalization that an action writes, with its values. */
+/** A rendered Localization or Globalization that an action writes. */
 export interface WrittenOverride extends OverrideObject {
   operation: string;
-  /** Of the block in the action. */
+  /** Field path of the action's block. */
   path: string;
-  /** Of the body in the block: empty, or `.spec`. */
+  /** Path of the body within the block: empty or `.spec`. */
   body: string;
 }
 
@@ -24,23 +24,23 @@ export interface WrittenOverride extends OverrideObject {
 export type KnownScope = Pick<RenderScope, 'params' | 'planName'> & Partial<RenderScope>;
 
 /**
- * Overrides that the actions of a plan write, in the order of the plan. What is not known before an execution, or before
- * the run, is left out, and so is what is deleted.
+ * Lists the overrides that a plan's actions write, in plan order. Omits deletions and overrides that cannot be rendered
+ * before an execution exists or before the run.
  *
- * @param execution gives further values
+ * @param execution provides additional values
  */
-export function writtenOverrides(
+export function listPlanOverrides(
   plan: DRPlan,
   lookup: WorkflowLookup,
   execution?: DRPlanExecution,
 ): WrittenOverride[] {
-  const { name: planName, namespace: home = 'default' } = plan.metadata;
+  const { name: planName, namespace: planNamespace = 'default' } = plan.metadata;
   const { stages, globalParams = [] } = plan.spec;
   const { mode, params = [] } = execution?.spec ?? {};
   return stages.flatMap((stage, s) =>
     stage.workflows.flatMap((use, w) => {
       const { name, namespace = '' } = use.workflowRef;
-      const key = { namespace: namespace || home, name };
+      const key = { namespace: namespace || planNamespace, name };
       const workflow = lookup(key.namespace, key.name);
       if (workflow === undefined) return [];
       const levels = {
@@ -59,13 +59,13 @@ export function writtenOverrides(
         ...(mode !== undefined && { mode: modeText(mode) }),
       };
       const inside = `spec.stages[${s}].workflows[${w}].workflowRef(${key.namespace}/${key.name}).spec.actions`;
-      return overridesIn(workflow.spec.actions, scope, inside);
+      return listActionOverrides(workflow.spec.actions, scope, inside);
     }),
   );
 }
 
-/** Overrides that actions write with these values. */
-export function overridesIn(
+/** Lists the overrides that actions write, given these values. */
+export function listActionOverrides(
   actions: readonly Action[],
   known: KnownScope | { params: Record<string, Scalar> },
   path: string,
@@ -73,7 +73,7 @@ export function overridesIn(
   const scope = { planName: 'plan', executionName: 'execution', operation: 'Execute', ...known, outputs: {} };
   return actions.flatMap((action, index) => {
     try {
-      const written = read(action, scope, `${path}[${index}]`);
+      const written = renderOverride(action, scope, `${path}[${index}]`);
       return written === undefined || written.operation === 'Delete' ? [] : [written];
     } catch (error) {
       if (error instanceof RenderError) return [];
@@ -82,10 +82,10 @@ export function overridesIn(
   });
 }
 
-function read(action: Action, scope: RenderScope, path: string): WrittenOverride | undefined {
+function renderOverride(action: Action, scope: RenderScope, path: string): WrittenOverride | undefined {
   const { type, localization, globalization } = action;
   if (type === 'Localization' && localization !== undefined) {
-    const body = localizationSpec(localization, scope);
+    const body = renderLocalizationSpec(localization, scope);
     return body.ok
       ? {
           kind: 'Localization',
@@ -99,7 +99,7 @@ function read(action: Action, scope: RenderScope, path: string): WrittenOverride
       : undefined;
   }
   if (type === 'Globalization' && globalization !== undefined) {
-    const body = globalizationSpec(globalization, scope);
+    const body = renderGlobalizationSpec(globalization, scope);
     return body.ok
       ? {
           kind: 'Globalization',
@@ -115,11 +115,11 @@ function read(action: Action, scope: RenderScope, path: string): WrittenOverride
 }
 
 /**
- * Warns about overrides with a JSONPatch whose path does not exist: the action would be refused when it runs, as
- * Clusternet would pass over the patch without a word (S3.35). Each is judged after what the
- * ones before it in the list have written. An override without a target is passed over, as a plan may bring it.
+ * Warns about overrides with a JSONPatch whose path does not exist. The action would be rejected when it runs, because
+ * Clusternet would silently skip the patch (S3.35). Each override is evaluated on top of those before it in the list.
+ * One whose target does not exist is skipped, because the plan may create the target.
  *
- * @param sources what is there about a feed; undefined where that cannot be read
+ * @param sources returns the existing objects for an override's feed, or undefined if they cannot be read
  */
 export function checkOverridePaths(
   overrides: readonly WrittenOverride[],
@@ -129,7 +129,7 @@ export function checkOverridePaths(
   return overrides.flatMap((written) => {
     const found = sources(written);
     const known = found && withEarlier(written, found, earlier);
-    const own = known && currentOf(written, known);
+    const own = known && findLiveObject(written, known);
     const now = isObject(own?.spec) ? own.spec : {};
     const object = {
       ...written,
@@ -138,18 +138,18 @@ export function checkOverridePaths(
     earlier.push(object);
     if (known?.target === undefined) return [];
     const { target } = known;
-    const { fault, doubts } = judgeOverride(object, known);
+    const { fault, doubts } = evaluateOverride(object, known);
     return [...(fault === undefined ? [] : [fault]), ...doubts]
-      .filter(({ override }) => isOwn(written, override))
-      .map((one) => problemOf(written, one, one === fault, target.name));
+      .filter(({ override }) => isWrittenByAction(written, override))
+      .map((one) => buildPathWarning(written, one, one === fault, target.name));
   });
 }
 
-/** A Patch that leaves the list alone keeps what is there. */
-const isOwn = ({ spec }: WrittenOverride, index: number): boolean =>
+/** A Patch that does not set the list keeps the existing overrides. */
+const isWrittenByAction = ({ spec }: WrittenOverride, index: number): boolean =>
   Array.isArray(spec.overrides) && index < spec.overrides.length;
 
-function problemOf(
+function buildPathWarning(
   { path, body, spec }: WrittenOverride,
   { override, name, detail }: OverrideFault,
   isFault: boolean,
@@ -158,8 +158,8 @@ function problemOf(
   const which = name === '' ? '' : `"${name}": `;
   const feed = isObject(spec.feed) ? String(spec.feed.kind) : 'object';
   const effect = isFault
-    ? 'as things are now the action will be refused, because Clusternet would not carry the patch out: correct the path, or use op add'
-    : 'Clusternet v0.18 adds it, other versions may pass over the patch: use op add to be sure';
+    ? 'the action would currently be rejected, because Clusternet would not apply the patch: correct the path, or use op add'
+    : 'Clusternet v0.18 adds it, but other versions may skip the patch: use op add to be safe';
   return warning(
     `${path}${body}.overrides[${override}].value`,
     'PatchPathNotFound',
@@ -168,12 +168,12 @@ function problemOf(
 }
 
 /** The live object that a Patch changes. */
-function currentOf({ kind, name }: WrittenOverride, sources: OverrideSources) {
+function findLiveObject({ kind, name }: WrittenOverride, sources: OverrideSources) {
   const list = kind === 'Localization' ? sources.local : sources.global;
   return list.find(({ metadata }) => metadata.name === name);
 }
 
-/** What is there, and what the plan will have written by then. */
+/** Combines the live objects with those that the plan will have written by this point. */
 function withEarlier(
   written: WrittenOverride,
   sources: OverrideSources,

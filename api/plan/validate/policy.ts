@@ -1,5 +1,5 @@
 import { blockOf } from '../actions/action-defaults.js';
-import type { RefusedPlace } from '../actions/descriptor.js';
+import type { FieldPolicyResult } from '../actions/descriptor.js';
 import { findDescriptor } from '../actions/table.js';
 import { policyFor } from '../policy.js';
 import type { Policy } from '../policy.js';
@@ -10,14 +10,14 @@ import { error } from '../../core/fields.js';
 import { isSample } from './sample.js';
 
 /**
- * What the policies for a plan's namespace refuse of it, as far as it is written down: what placeholders stand for is
- * judged when an action runs. Reason `PolicyRefused`. Of a plan that was validated.
+ * Checks the statically known parts of a validated plan against the policies for its namespace, and reports
+ * `PolicyRefused`. Values that come from placeholders are checked when the action runs.
  */
 export function checkPolicy(
   plan: DRPlan,
   lookup: (namespace: string, name: string) => DRWorkflow | undefined,
   policies: readonly DRPolicySpec[],
-  /** Account that the plan acts as; undefined = the controller. */
+  /** The ServiceAccount that the plan acts as. Undefined means the controller's own identity. */
   account: string | undefined,
 ): Problem[] {
   const { namespace = 'default' } = plan.metadata;
@@ -37,11 +37,12 @@ export function checkPolicy(
       const inside = `spec.stages[${index}].workflows[${use}].workflowRef(${key}).spec.actions`;
       for (const [at, action] of workflow?.spec.actions.entries() ?? []) {
         const path = `${inside}[${at}]`;
-        for (const found of refusals(action, policy, namespace)) refuse(`${path}.${found.at}`, found.why);
+        for (const found of checkActionPolicy(action, policy, namespace))
+          refuse(`${path}.${found.at}`, found.why);
         const { rollback } = action;
         if (rollback === undefined) continue;
         const body = { ...rollback, type: rollback.type ?? action.type } as Action;
-        for (const found of refusals(body, policy, namespace)) {
+        for (const found of checkActionPolicy(body, policy, namespace)) {
           refuse(`${path}.rollback.${found.at}`, found.why);
         }
       }
@@ -50,8 +51,8 @@ export function checkPolicy(
   return problems;
 }
 
-/** What is refused of one action. A template that cannot be rendered is the matter of other checks. */
-function refusals(action: Action, policy: Policy, planNamespace: string): RefusedPlace[] {
+/** Checks one action against policy. Other checks report templates that cannot be rendered. */
+function checkActionPolicy(action: Action, policy: Policy, planNamespace: string): FieldPolicyResult[] {
   const block = blockOf(action);
   return block === undefined
     ? []

@@ -1,22 +1,22 @@
-import { dependencies, isGraph } from '../../core/graph.js';
+import { resolveDependencies, isGraph } from '../../core/graph.js';
 import type { Problem } from '../../core/problem.js';
 import type { DRPlanSpec, Stage } from '../types.js';
 import { evaluateWhen, whenReferences } from '../when/when.js';
 import { warning } from '../../core/fields.js';
 
-/** Evaluations for one plan: each takes a fraction of a millisecond, and admission must answer at once. */
+/** Limits the evaluations per plan. Each takes a fraction of a millisecond, but admission must respond quickly. */
 const MAX_EVALUATIONS = 300;
-const ENDED_WELL = ['Succeeded', 'Skipped'];
+const NON_FAILED_PHASES = ['Succeeded', 'Skipped'];
 
 /**
- * Stages whose `when` is false whatever happens before them, such as one that waits for the failure of a stage it
- * depends on: dependents of a failed stage are skipped (S4.8). Reason `UnreachableStage`.
+ * Reports `UnreachableStage` for stages whose `when` is false no matter what happens earlier. An example is a stage
+ * that waits for one of its dependencies to fail: the dependents of a failed stage are skipped (S4.8).
  *
- * Only conditions over phases, runMode and operation are judged; parameters may change with every execution.
+ * Only conditions on phases, runMode and operation are analyzed, because parameters can differ in every execution.
  */
 export function checkReachable(spec: DRPlanSpec): Problem[] {
   const { stages } = spec;
-  const order = orderOf(stages);
+  const order = computeStageOrder(stages);
   let left = MAX_EVALUATIONS;
   return stages.flatMap((stage, index): Problem[] => {
     if (stage.when === undefined) return [];
@@ -25,10 +25,10 @@ export function checkReachable(spec: DRPlanSpec): Problem[] {
     const names = [...phases];
     const positions = names.map((name) => stages.findIndex((other) => other.name === name));
     if (positions.some((position) => position === -1 || position === index)) return [];
-    const possible = positions.map((position) => phasesSeen(spec, order, index, position));
+    const possible = positions.map((position) => listPossiblePhases(spec, order, index, position));
     const runModes = /\brunMode\b/.test(stage.when) ? ['Planned', 'Emergency', 'Drill'] : ['Planned'];
     for (const runMode of runModes) {
-      for (const values of product(possible)) {
+      for (const values of cartesianProduct(possible)) {
         left -= 1;
         if (left < 0) return [];
         const seen = Object.fromEntries(names.map((name, at) => [name, values[at] ?? '']));
@@ -42,17 +42,21 @@ export function checkReachable(spec: DRPlanSpec): Problem[] {
         if ('error' in result || result.value) return [];
       }
     }
-    return [unreachable(index, names, possible)];
+    return [unreachableStageProblem(index, names, possible)];
   });
 }
 
-function unreachable(index: number, names: readonly string[], possible: readonly string[][]): Problem {
+function unreachableStageProblem(
+  index: number,
+  names: readonly string[],
+  possible: readonly string[][],
+): Problem {
   const path = `spec.stages[${index}].when`;
   const seen = names.map((name, at) => `phases["${name}"] can only be ${possible[at]?.join(' or ') ?? ''}`);
   const why =
     seen.length === 0
       ? ''
-      : ` when this stage's turn comes ${seen.join(', ')}, as a failure skips what follows;`;
+      : ` when this stage is due, ${seen.join(', ')}, because a failure skips later stages;`;
   return warning(
     path,
     'UnreachableStage',
@@ -60,10 +64,10 @@ function unreachable(index: number, names: readonly string[], possible: readonly
   );
 }
 
-/** Positions that have ended before each stage starts. */
-function orderOf(stages: readonly Stage[]): { graph: boolean; before: Set<number>[] } {
+/** For each stage, the indexes of the stages that finish before it starts. */
+function computeStageOrder(stages: readonly Stage[]): { graph: boolean; before: Set<number>[] } {
   const graph = isGraph(stages);
-  const edges = dependencies(stages);
+  const edges = resolveDependencies(stages);
   const before = stages.map((_, index) => {
     if (!graph) return new Set(Array.from({ length: index }, (_, position) => position));
     const found = new Set<number>();
@@ -78,29 +82,28 @@ function orderOf(stages: readonly Stage[]): { graph: boolean; before: Set<number
   return { graph, before };
 }
 
-/** Phases of another stage that a stage may see when its turn comes. */
-function phasesSeen(
+/** The phases that another stage can be in when this stage is due to start. */
+function listPossiblePhases(
   spec: DRPlanSpec,
   order: { graph: boolean; before: readonly Set<number>[] },
   index: number,
   other: number,
 ): string[] {
   const policy = spec.stages[other]?.failurePolicy ?? spec.failurePolicy ?? 'Stop';
-  // A person may let the run go on past a failure.
+  // With onFailure Pause, a user can continue the run after a failure.
   const survives = policy === 'Continue' || spec.onFailure === 'Pause';
   if (order.before[index]?.has(other) === true) {
-    return order.graph || !survives ? ENDED_WELL : [...ENDED_WELL, 'Failed'];
+    return order.graph || !survives ? NON_FAILED_PHASES : [...NON_FAILED_PHASES, 'Failed'];
   }
   if (!order.graph || order.before[other]?.has(index) === true) return ['Pending'];
-  return ['Pending', 'Running', ...ENDED_WELL, ...(survives ? ['Failed'] : [])];
+  return ['Pending', 'Running', ...NON_FAILED_PHASES, ...(survives ? ['Failed'] : [])];
 }
 
-/** All ways to take one value of each list. */
-function* product(lists: readonly string[][]): Generator<string[]> {
+function* cartesianProduct(lists: readonly string[][]): Generator<string[]> {
   const [first, ...rest] = lists;
   if (first === undefined) {
     yield [];
     return;
   }
-  for (const value of first) for (const others of product(rest)) yield [value, ...others];
+  for (const value of first) for (const others of cartesianProduct(rest)) yield [value, ...others];
 }

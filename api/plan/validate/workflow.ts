@@ -1,43 +1,41 @@
 import { blockOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
-import { hookOf, rankOf } from '../order/hooks.js';
-import { literalPlaceholders, mergeParameters } from '../template/parameters.js';
+import { hookOf, hookRankOf } from '../order/hooks.js';
+import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
 import { dedupeProblems } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
-import { checkOutputs, mentionsOf } from '../template/references.js';
-import type { Mention } from '../template/references.js';
+import { checkOutputs, collectActionReferences } from '../template/references.js';
+import type { FieldReferences } from '../template/references.js';
 import { workflowSpecSchema } from '../schema/workflow.js';
 import type { Action, DRWorkflowSpec, Parameter } from '../types.js';
 import { checkAction } from './action.js';
-import { error, show, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkDependencies } from './graph.js';
 import { checkReferable, checkUnique } from './names.js';
 import { checkOutputFields } from './outputs.js';
-import { checkReadable } from './readable.js';
-import type { ReadableSpec } from './readable.js';
+import { validateSpecLeniently } from './lenient-spec.js';
+import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkUnused } from './unused.js';
 
-/** Options of {@link validateWorkflow}. */
 export interface WorkflowCheckOptions {
   /**
-   * Parameters that plans give to the workflow. One that it uses, neither declared nor among these, is an error.
-   * Absent: nothing is known of plans, and it is a warning.
+   * The parameters that plans supply to the workflow. Using one that is neither declared nor in this set is an error.
+   * If the set is absent, the plans are unknown and it is only a warning.
    */
   supplied?: ReadonlySet<string>;
 }
 
 /**
- * Everything that can be said about a DRWorkflow from its own text. Any value is taken; a value of the
- * wrong shape gives problems, never an exception.
+ * Validates a DRWorkflow in isolation. Accepts any value: a malformed one yields problems, never an exception.
  *
- * Parameters that actions use but the workflow does not declare are errors unless a plan supplies them (S2.4). What a
- * plan itself must give is decided by the check of that plan.
+ * A parameter that actions use but the workflow does not declare is an error unless a plan supplies it (S2.4). What a
+ * particular plan must supply is checked when that plan is validated.
  */
 export function validateWorkflow(workflow: unknown, options: WorkflowCheckOptions = {}): Problem[] {
-  return checkReadable(READABLE, workflow, (spec) => checkWorkflowSpec(spec, options));
+  return validateSpecLeniently(READABLE, workflow, (spec) => checkWorkflowSpec(spec, options));
 }
 
-const READABLE: ReadableSpec<DRWorkflowSpec> = {
+const READABLE: LenientSpecSchema<DRWorkflowSpec> = {
   schema: workflowSpecSchema,
   kind: 'DRWorkflow',
   entries: { field: 'actions', standIn: (name) => ({ name, type: 'unreadable' }) },
@@ -46,7 +44,7 @@ const READABLE: ReadableSpec<DRWorkflowSpec> = {
 function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOptions): Problem[] {
   const { actions, parameters = [] } = spec;
   const path = 'spec.actions';
-  const mentions = actions.map((action, index) => mentionsOf(action, `${path}[${index}]`));
+  const mentions = actions.map((action, index) => collectActionReferences(action, `${path}[${index}]`));
   return dedupeProblems([
     ...checkExecutor(spec),
     ...checkDeclarations(parameters),
@@ -55,7 +53,7 @@ function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOpti
     ...checkDependencies(actions, path, 'action'),
     ...checkHookOrder(actions, path),
     ...actions.flatMap((action, index) => checkAction(action, `${path}[${index}]`)),
-    ...actions.flatMap((action, index) => advise(action, `${path}[${index}]`)),
+    ...actions.flatMap((action, index) => collectRecommendations(action, `${path}[${index}]`)),
     ...mentions.flat().flatMap((mention) => mention.problems),
     ...checkOutputs(actions, mentions),
     ...checkOutputFields(actions, path),
@@ -74,7 +72,7 @@ function checkExecutor(spec: DRWorkflowSpec): Problem[] {
   if (type === 'Argo') {
     return [warning(path, 'UnsupportedExecutor', 'is Argo, which is reserved; the workflow runs natively')];
   }
-  return [error(path, 'InvalidField', `is ${show(type)}; allowed are Native, Argo`)];
+  return [error(path, 'InvalidField', `is ${formatFieldValue(type)}; must be Native or Argo`)];
 }
 
 function checkDeclarations(parameters: readonly Parameter[]): Problem[] {
@@ -82,17 +80,17 @@ function checkDeclarations(parameters: readonly Parameter[]): Problem[] {
   const { problems } = mergeParameters({ workflow: parameters }, { at: 'plan' });
   return [
     ...checkReferable(parameters, path, 'parameter'),
-    // Whoever uses the workflow gives the value.
+    // The plan or execution that uses the workflow supplies the value.
     ...problems.filter((problem) => problem.reason !== 'MissingParameter'),
-    ...literalPlaceholders(parameters, path),
+    ...warnAboutLiteralPlaceholders(parameters, path),
   ];
 }
 
-/** A hook comes before or after the actions that are none, whatever it depends on. */
+/** A hook runs before or after the regular actions, regardless of its dependencies. */
 function checkHookOrder(actions: readonly Action[], path: string): Problem[] {
   const byName = new Map(actions.map((action) => [action.name, action]));
-  const rank = (action: Action): number => rankOf({ hook: hookOf(action)?.position });
-  const what = ({ hookType }: Action): string => (hookType ? `a ${hookType} hook` : 'no hook');
+  const rank = (action: Action): number => hookRankOf({ hook: hookOf(action)?.position });
+  const what = ({ hookType }: Action): string => (hookType ? `a ${hookType} hook` : 'not a hook');
   return actions.flatMap((action, index) =>
     (action.dependsOn ?? []).flatMap((name, dependency) => {
       const other = byName.get(name);
@@ -103,7 +101,7 @@ function checkHookOrder(actions: readonly Action[], path: string): Problem[] {
   );
 }
 
-function advise(action: Action, path: string): Problem[] {
+function collectRecommendations(action: Action, path: string): Problem[] {
   const descriptor = findDescriptor(action.type);
   const block = blockOf(action);
   if (descriptor === undefined || block === undefined) return [];
@@ -111,7 +109,7 @@ function advise(action: Action, path: string): Problem[] {
 }
 
 function checkUndeclared(
-  mentions: readonly Mention[],
+  mentions: readonly FieldReferences[],
   parameters: readonly Parameter[],
   supplied: ReadonlySet<string> | undefined,
 ): Problem[] {

@@ -1,4 +1,4 @@
-/** What the command line shows of kinds for which it has no words of its own: their printer columns, and their fields. */
+/** Generic output for kinds that have no dedicated renderer, based on their printer columns and fields. */
 import { isObject } from '../../../api/core/json.js';
 import { findByPath, readJsonPath } from '../../../api/core/json-path.js';
 import type { KindDescriptor, PrinterColumn } from '../../../api/core/kind-descriptor.js';
@@ -11,8 +11,8 @@ import type { Style } from './render/style.js';
 import { oneLine } from './render/text.js';
 import { age } from './render/time.js';
 
-/** All objects of a kind, in a namespace or (undefined) in all, in the order of their names. */
-export async function listAny(
+/** Lists all objects of a kind, sorted by namespace and name. An undefined namespace means all namespaces. */
+export async function listObjectsOfKind(
   kube: KubeClient,
   { group, version, kind, scope }: KindDescriptor,
   namespace: string | undefined,
@@ -22,19 +22,19 @@ export async function listAny(
     { apiVersion: `${group}/${version}`, kind },
     scope === 'Namespaced' ? namespace : undefined,
   );
-  const placeOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
-  return items.sort((a, b) => placeOf(a).localeCompare(placeOf(b)));
+  const sortKey = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name}`;
+  return items.sort((a, b) => sortKey(a).localeCompare(sortKey(b)));
 }
 
 /**
- * An object by name.
+ * Gets an object by name.
  *
- * @throws CliError when it is not there
+ * @throws CliError if the object does not exist
  */
-export async function getAny(
+export async function getObjectOfKind(
   kube: KubeClient,
   { group, version, kind, scope, word, words }: KindDescriptor,
-  at: { namespace: string; name: string; say: (command: string) => string },
+  at: { namespace: string; name: string; formatCommand: (command: string) => string },
 ): Promise<KubeObject> {
   const within = scope === 'Namespaced' ? { namespace: at.namespace } : {};
   const found = await kube.get<KubeObject>({
@@ -45,13 +45,13 @@ export async function getAny(
   });
   if (found !== undefined) return found;
   const where = scope === 'Namespaced' ? ` in namespace ${at.namespace}` : '';
-  throw new CliError(`there is no ${word} "${at.name}"${where}`, {
-    hints: [`see what is there: ${at.say(`get ${words}`)}`],
+  throw new CliError(`${word} "${at.name}" not found${where}`, {
+    hints: [`to list them, run: ${at.formatCommand(`get ${words}`)}`],
   });
 }
 
-/** Header and rows of objects, as `kubectl get` would show them. */
-export function rowsOfAny(
+/** Builds the table header and rows as `kubectl get` would show them. */
+export function buildObjectTable(
   { columns }: KindDescriptor,
   objects: readonly KubeObject[],
   { now, withNamespace }: { now: number; withNamespace: boolean },
@@ -62,13 +62,13 @@ export function rowsOfAny(
     rows: objects.map((object) => [
       ...(withNamespace ? [oneLine(object.metadata.namespace ?? '')] : []),
       oneLine(object.metadata.name),
-      ...shown.map((column) => cellOf(column, object, now)),
+      ...shown.map((column) => formatCell(column, object, now)),
     ]),
   };
 }
 
-/** An object: what it is, all its columns, and its conditions. */
-export function describeAny(
+/** Describes an object: its name, all printer columns, and its conditions. */
+export function describeGenericObject(
   { word, columns }: KindDescriptor,
   object: KubeObject,
   { style, now }: { style: Style; now: number },
@@ -81,7 +81,7 @@ export function describeAny(
       ['Namespace', metadata.namespace === undefined ? undefined : oneLine(metadata.namespace)],
       ...columns
         .filter(({ jsonPath }) => jsonPath !== '.metadata.creationTimestamp')
-        .map((column) => [column.name, cellOf(column, object, now)] as const),
+        .map((column) => [column.name, formatCell(column, object, now)] as const),
       ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
     ],
     style,
@@ -109,7 +109,7 @@ function conditionsOf({ status }: KubeObject & { status?: unknown }): Record<str
   }));
 }
 
-function cellOf({ type, jsonPath }: PrinterColumn, object: KubeObject, now: number): string {
+function formatCell({ type, jsonPath }: PrinterColumn, object: KubeObject, now: number): string {
   const path = readJsonPath(jsonPath);
   const [value] = path.ok ? findByPath(path.steps, object) : [];
   return type === 'date' ? age(textOf(value) || undefined, now) : oneLine(textOf(value));

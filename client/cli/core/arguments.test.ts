@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
-import { guardPassThrough } from './arguments.js';
+import { separateKubectlArguments } from './arguments.js';
 
 const program = new Command()
   .option('--data-dir <dir>')
@@ -9,8 +9,8 @@ const program = new Command()
   .option('--no-color');
 
 describe('arguments for kubectl', () => {
-  it('keeps options behind kubectl from this program', () => {
-    expect(guardPassThrough(program, ['kubectl', 'get', 'drpx', '-n', 'x', '--help'])).toEqual([
+  it('does not parse options that follow kubectl', () => {
+    expect(separateKubectlArguments(program, ['kubectl', 'get', 'drpx', '-n', 'x', '--help'])).toEqual([
       'kubectl',
       '--',
       'get',
@@ -21,19 +21,19 @@ describe('arguments for kubectl', () => {
     ]);
   });
 
-  it('finds the command behind options with and without a value', () => {
+  it('finds the command after options with and without a value', () => {
     expect(
-      guardPassThrough(program, ['--no-color', '--data-dir', 'kubectl', 'kubectl', '-o', 'yaml']),
+      separateKubectlArguments(program, ['--no-color', '--data-dir', 'kubectl', 'kubectl', '-o', 'yaml']),
     ).toEqual(['--no-color', '--data-dir', 'kubectl', 'kubectl', '--', '-o', 'yaml']);
   });
 
-  it('knows the values of all options, in both spellings', () => {
+  it('skips option values in both the separate and the = form', () => {
     const words = ['--encryption-keys', 'secret:ns/keys', '-n', 'kubectl', '--namespace=x', 'kubectl', 'get'];
-    expect(guardPassThrough(program, words)).toEqual([...words.slice(0, -1), '--', 'get']);
+    expect(separateKubectlArguments(program, words)).toEqual([...words.slice(0, -1), '--', 'get']);
   });
 
-  it('leaves other commands alone', () => {
-    expect(guardPassThrough(program, ['run', 'kubectl'])).toEqual(['run', 'kubectl']);
-    expect(guardPassThrough(program, ['--help'])).toEqual(['--help']);
+  it('leaves other commands unchanged', () => {
+    expect(separateKubectlArguments(program, ['run', 'kubectl'])).toEqual(['run', 'kubectl']);
+    expect(separateKubectlArguments(program, ['--help'])).toEqual(['--help']);
   });
 });

@@ -16,103 +16,103 @@ const kubeconfig = (context: string, namespace?: string): string =>
   });
 
 let folder: string;
-let own: string;
+let userKubeconfig: string;
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-cluster-'));
-  own = join(folder, 'own.yaml');
-  await writeFile(own, kubeconfig('production', 'payments'));
+  userKubeconfig = join(folder, 'own.yaml');
+  await writeFile(userKubeconfig, kubeconfig('production', 'payments'));
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function bringUp(): Promise<void> {
+async function writeLocalEnvironment(): Promise<void> {
   await writeFile(join(folder, 'kubeconfig'), kubeconfig('drover'));
   await writeFile(join(folder, 'endpoints.json'), JSON.stringify({ temporal: '127.0.0.1:7233' }));
 }
 
-const plainly = { env: {}, asKubectlPlugin: false };
+const standalone = { env: {}, asKubectlPlugin: false };
 const asPlugin = { env: {}, asKubectlPlugin: true };
 
-describe('the choice of a cluster', () => {
-  it('is the data dir that is up', async () => {
-    await bringUp();
-    const cluster = await openCluster({ dataDir: folder }, plainly);
+describe('cluster selection', () => {
+  it('uses the data directory of a running environment', async () => {
+    await writeLocalEnvironment();
+    const cluster = await openCluster({ dataDir: folder }, standalone);
     expect(cluster.context).toBe('drover');
     expect(cluster.namespace).toBe('default');
-    expect(cluster.embedded?.endpoints.temporal).toBe('127.0.0.1:7233');
+    expect(cluster.local?.endpoints.temporal).toBe('127.0.0.1:7233');
   });
 
   it.for([
     ['http://127.0.0.1:1', '127.0.0.1:7233'],
     ['http://127.0.0.1:2', undefined],
   ])(
-    'is the current one, and a data dir that is up for %s adds Temporal %s',
+    'uses the current cluster, and with a data directory running for %s, Temporal %s',
     async ([kubernetes, temporal]) => {
       await writeFile(
         join(folder, 'endpoints.json'),
         JSON.stringify({ kubernetes, temporal: '127.0.0.1:7233' }),
       );
-      vi.stubEnv('KUBECONFIG', own);
+      vi.stubEnv('KUBECONFIG', userKubeconfig);
       onTestFinished(() => void vi.unstubAllEnvs());
-      const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, plainly);
+      const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, standalone);
       expect(cluster.context).toBe('production');
-      expect(cluster.embedded?.endpoints.temporal).toBe(temporal);
+      expect(cluster.local?.endpoints.temporal).toBe(temporal);
     },
   );
 
-  it('is a kubeconfig that was named, though a data dir is up', async () => {
-    await bringUp();
-    const cluster = await openCluster({ dataDir: folder, kubeconfig: own }, plainly);
+  it('prefers an explicit kubeconfig to a running data directory', async () => {
+    await writeLocalEnvironment();
+    const cluster = await openCluster({ dataDir: folder, kubeconfig: userKubeconfig }, standalone);
     expect(cluster.context).toBe('production');
     expect(cluster.namespace).toBe('payments');
-    expect(cluster.embedded).toBeUndefined();
+    expect(cluster.local).toBeUndefined();
   });
 
-  it('lets a namespace that was named win', async () => {
-    const cluster = await openCluster({ kubeconfig: own, namespace: 'other' }, plainly);
+  it('prefers an explicit namespace to that of the context', async () => {
+    const cluster = await openCluster({ kubeconfig: userKubeconfig, namespace: 'other' }, standalone);
     expect(cluster.namespace).toBe('other');
   });
 
-  it('never is a KUBECONFIG of the environment alone', async () => {
+  it('never uses the KUBECONFIG variable without a flag', async () => {
     const error = await chooseKubeconfig(
       { dataDir: join(folder, 'none') },
-      { env: { KUBECONFIG: own }, asKubectlPlugin: false },
+      { env: { KUBECONFIG: userKubeconfig }, asKubectlPlugin: false },
     ).catch((caught: unknown) => caught);
     expect(error).toBeInstanceOf(CliError);
-    expect((error as CliError).message).toContain('nothing is up in');
-    expect((error as CliError).hints.join('\n')).toContain(`KUBECONFIG=${own} is not used`);
+    expect((error as CliError).message).toContain('nothing is running in');
+    expect((error as CliError).hints.join('\n')).toContain(`KUBECONFIG=${userKubeconfig} is not used`);
   });
 
-  it('is the current one when asked for, and as a kubectl plugin', async () => {
-    expect(await chooseKubeconfig({ useCurrentCluster: true }, plainly)).toEqual({ kind: 'user' });
+  it('uses the current cluster on request, and as a kubectl plugin', async () => {
+    expect(await chooseKubeconfig({ useCurrentCluster: true }, standalone)).toEqual({ kind: 'user' });
     expect(await chooseKubeconfig({}, asPlugin)).toEqual({ kind: 'user' });
   });
 
-  it('is a data dir for a kubectl plugin only when it is named', async () => {
-    await bringUp();
+  it('uses a data directory as a kubectl plugin only if it is specified', async () => {
+    await writeLocalEnvironment();
     expect((await chooseKubeconfig({ dataDir: folder }, asPlugin)).kind).toBe('embedded');
   });
 
-  it('refuses flags that contradict each other', async () => {
-    await expect(chooseKubeconfig({ kubeconfig: own, useCurrentCluster: true }, plainly)).rejects.toThrow(
-      'contradict each other',
-    );
+  it('rejects mutually exclusive flags', async () => {
+    await expect(
+      chooseKubeconfig({ kubeconfig: userKubeconfig, useCurrentCluster: true }, standalone),
+    ).rejects.toThrow('are mutually exclusive');
   });
 
-  it('names the contexts there are when one is unknown', async () => {
-    const error = await openCluster({ kubeconfig: own, context: 'staging' }, plainly).catch(
+  it('lists the available contexts when one is unknown', async () => {
+    const error = await openCluster({ kubeconfig: userKubeconfig, context: 'staging' }, standalone).catch(
       (caught: unknown) => caught,
     );
     expect((error as CliError).message).toContain('has no context "staging"');
-    expect((error as CliError).hints).toEqual(['it has: production']);
+    expect((error as CliError).hints).toEqual(['available contexts: production']);
   });
 
-  it('says when a kubeconfig file is missing or broken', async () => {
-    await expect(openCluster({ kubeconfig: join(folder, 'missing') }, plainly)).rejects.toThrow(
-      'there is no kubeconfig file',
+  it('reports a missing or invalid kubeconfig file', async () => {
+    await expect(openCluster({ kubeconfig: join(folder, 'missing') }, standalone)).rejects.toThrow(
+      /kubeconfig file .* not found/,
     );
     const broken = join(folder, 'broken');
     await writeFile(broken, 'contexts: [');
-    await expect(openCluster({ kubeconfig: broken }, plainly)).rejects.toThrow('cannot be read');
+    await expect(openCluster({ kubeconfig: broken }, standalone)).rejects.toThrow('cannot read kubeconfig');
   });
 });

@@ -5,47 +5,50 @@ import type { Style } from './render/style.js';
 import type { Terminal } from './terminal.js';
 
 /** What a mutating command is about to do. */
-export interface Intent {
-  /** `Start this run?` */
+export interface ConfirmationPrompt {
+  /** For example, `Start this run?`. */
   question: string;
-  /** Name and value of what it touches, in order. */
+  /** Name and value pairs that describe the affected objects, in display order. */
   facts: readonly (readonly [string, string])[];
-  /** What a person should think of before. */
+  /** Warnings to show before the prompt. */
   warnings?: readonly string[];
 }
 
 /**
- * Shows what is about to be done and asks. `--yes` answers beforehand.
+ * Shows what the command is about to do and asks for confirmation, unless `--yes` was passed.
  *
- * @throws CliError when the answer is no, or nobody can be asked.
+ * @throws CliError if the user declines or the terminal is not interactive.
  */
-export async function confirmIntent(terminal: Terminal, intent: Intent, yes: boolean): Promise<void> {
-  const width = Math.max(...intent.facts.map(([name]) => name.length));
-  for (const [name, value] of intent.facts) {
+export async function confirmAction(
+  terminal: Terminal,
+  prompt: ConfirmationPrompt,
+  yes: boolean,
+): Promise<void> {
+  const width = Math.max(...prompt.facts.map(([name]) => name.length));
+  for (const [name, value] of prompt.facts) {
     terminal.note(`  ${terminal.noteStyle.dim(name.padEnd(width))}  ${value}`);
   }
-  for (const warning of intent.warnings ?? [])
+  for (const warning of prompt.warnings ?? [])
     terminal.note(`  ${terminal.noteStyle.warn(`warning: ${warning}`)}`);
   if (yes) return;
   if (!terminal.interactive) {
-    throw new CliError('this needs a confirmation, and there is no terminal to ask on', {
-      hints: ['pass --yes to go ahead without being asked'],
+    throw new CliError('confirmation is required, but the terminal is not interactive', {
+      hints: ['pass --yes to skip the confirmation prompt'],
       exitCode: EXIT.notConfirmed,
     });
   }
-  const answer = await ask(intent.question, terminal.noteStyle, { output: process.stderr });
+  const answer = await askYesNo(prompt.question, terminal.noteStyle, { output: process.stderr });
   if (!answer) throw new CliError('not confirmed; nothing was changed', { exitCode: EXIT.notConfirmed });
 }
 
-/** Where a question is asked. */
 interface Streams {
   /** Default: standard input. */
   input?: NodeJS.ReadableStream;
   output: NodeJS.WritableStream;
 }
 
-/** Asks a question with yes and no. One that is interrupted, or that nobody is there to answer, is answered with no. */
-export async function ask(question: string, style: Style, streams: Streams): Promise<boolean> {
+/** Asks a yes/no question. Ctrl-C and end of input count as no. */
+export async function askYesNo(question: string, style: Style, streams: Streams): Promise<boolean> {
   const { input = process.stdin, output } = streams;
   const lines = createInterface({ input, output });
   lines.once('SIGINT', () => {

@@ -1,5 +1,5 @@
 import {
-  type Cluster,
+  type ClusterConnection,
   type ClusterChoice,
   type ClusterEnvironment,
   DEFAULT_DATA_DIR,
@@ -8,30 +8,28 @@ import {
 import { programName } from './program-name.js';
 import type { Terminal } from './terminal.js';
 
-/** Options that every command takes. */
 export type GlobalOptions = ClusterChoice & {
   color?: boolean;
-  /** Folder, or `secret:NAMESPACE/NAME`, of the keys of encrypted payloads. */
+  /** Location of the payload encryption keys: a directory or `secret:NAMESPACE/NAME`. */
   encryptionKeys?: string;
 };
 
-/** What every command gets. */
+/** The context passed to every command. */
 export interface CommandContext {
   terminal: Terminal;
-  /** How the program is called, such as `drover` or `kubectl dr`. */
+  /** The name that the CLI was invoked by, such as `drover` or `kubectl dr`. */
   program: string;
   environment: ClusterEnvironment;
   options: GlobalOptions;
-  /** Folder of the data dir, chosen or default. */
+  /** The data directory from `--data-dir`, or the default. */
   dataDir: string;
   readonly now: () => number;
-  readonly openCluster: () => Promise<Cluster>;
-  /** A command line to type next, with the flags that lead to the same cluster. */
-  readonly say: (command: string) => string;
+  readonly openCluster: () => Promise<ClusterConnection>;
+  /** Formats a suggested command line, adding the CLI's name and the flags that select the same cluster. */
+  readonly formatCommand: (command: string) => string;
 }
 
-/** Builds what a command gets. */
-export function createContext(parts: {
+export function createCommandContext(parts: {
   terminal: Terminal;
   environment: ClusterEnvironment;
   options: GlobalOptions;
@@ -46,11 +44,11 @@ export function createContext(parts: {
     dataDir: options.dataDir ?? DEFAULT_DATA_DIR,
     now: () => Date.now(),
     openCluster: () => openCluster(options, environment),
-    say: (command) => [program, command, ...clusterFlags(options)].join(' '),
+    formatCommand: (command) => [program, command, ...clusterFlags(options)].join(' '),
   };
 }
 
-/** `HOST:PORT` of Temporal, where an option or a variable gives it. */
+/** Temporal's `HOST:PORT` from `--temporal` or TEMPORAL_ADDRESS, if set. */
 export const temporalAddress = ({
   options,
   environment,
@@ -60,7 +58,7 @@ export const temporalAddress = ({
 function clusterFlags(options: GlobalOptions): string[] {
   const flags: string[] = [];
   const add = (name: string, value: string | undefined): void => {
-    if (value !== undefined) flags.push(name, quoted(value));
+    if (value !== undefined) flags.push(name, quoteShellWord(value));
   };
   add('-n', options.namespace);
   add('--context', options.context);
@@ -71,6 +69,6 @@ function clusterFlags(options: GlobalOptions): string[] {
   return flags;
 }
 
-/** A word as a shell reads it back. */
-export const quoted = (word: string): string =>
+/** Quotes a word for the shell, if needed. */
+export const quoteShellWord = (word: string): string =>
   /^[A-Za-z0-9_./:@%+,=-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -1,6 +1,6 @@
 import type { KubeClient } from '../../../kube/client.js';
 
-const PAGE = 500;
+const PAGE_SIZE = 500;
 
 interface Type {
   apiVersion: string;
@@ -8,12 +8,12 @@ interface Type {
 }
 
 /**
- * Reads all objects of a kind page by page, and holds only what `keep` makes of each page. The items of a list come without
- * apiVersion and kind; they are added.
+ * Lists all objects of a kind page by page and retains only what `keep` returns for each page. Adds apiVersion and
+ * kind, which list items lack.
  *
- * @param options.namespace undefined: all
+ * @param options.namespace undefined means all namespaces
  */
-export async function collect<T extends object, Kept>(
+export async function collectListPages<T extends object, Kept>(
   kube: KubeClient,
   type: Type,
   { namespace, keep }: { namespace: string | undefined; keep: (page: (T & Type)[]) => Kept[] },
@@ -22,7 +22,7 @@ export async function collect<T extends object, Kept>(
   let next: string | undefined;
   do {
     const page = await kube.list<T>(type, {
-      limit: PAGE,
+      limit: PAGE_SIZE,
       ...(namespace !== undefined && { namespace }),
       ...(next !== undefined && { continue: next }),
     });
@@ -32,9 +32,9 @@ export async function collect<T extends object, Kept>(
   return kept;
 }
 
-/** All objects of a kind, whole, in a namespace or (undefined) in all. */
+/** Lists all objects of a kind. An undefined namespace means all namespaces. */
 export const listAll = <T extends object>(
   kube: KubeClient,
   type: Type,
   namespace: string | undefined,
-): Promise<(T & Type)[]> => collect<T, T & Type>(kube, type, { namespace, keep: (page) => page });
+): Promise<(T & Type)[]> => collectListPages<T, T & Type>(kube, type, { namespace, keep: (page) => page });

@@ -1,12 +1,12 @@
 import type { Client } from '@temporalio/client';
 import { errorMessage } from '../../../api/core/errors.js';
 import { CliError } from './cli-error.js';
-import type { Cluster } from './cluster.js';
+import type { ClusterConnection } from './cluster.js';
 import type { CommandContext } from './context.js';
 import { clientDataConverter } from './encryption.js';
 import type { Runs } from '../../runs/runs.js';
 
-/** A Temporal that a command talks to. */
+/** A command's connection to Temporal. */
 export interface TemporalAccess {
   client: Client;
   runs: Runs;
@@ -14,11 +14,11 @@ export interface TemporalAccess {
   close(): Promise<void>;
 }
 
-/** Where a run's Temporal is. */
+/** The Temporal server and namespace of a run. */
 export interface TemporalTarget {
   address: string;
   namespace: string;
-  /** Whether the standard TEMPORAL_* configuration gives the rest: TLS, API key, headers. */
+  /** Whether TLS, API key and headers come from the standard TEMPORAL_* configuration. */
   fromEnvironment: boolean;
 }
 
@@ -26,14 +26,14 @@ const CONNECT_TIMEOUT_MS = 3000;
 const DEFAULT_NAMESPACE = 'default';
 
 /**
- * Finds the Temporal of a run: `--temporal`, else the one of the data dir, else the standard TEMPORAL_* variables.
- * Undefined when none of them names one.
+ * Resolves the Temporal server from `--temporal`, then the data directory, then the standard TEMPORAL_* variables.
+ * Returns undefined if none is set.
  *
- * @param recorded the namespace that a status names
+ * @param recorded the Temporal namespace recorded in an object's status
  */
-export function temporalTarget(
+export function resolveTemporalTarget(
   context: Pick<CommandContext, 'options' | 'environment'>,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   recorded: string | undefined,
 ): TemporalTarget | undefined {
   const { env } = context.environment;
@@ -44,8 +44,8 @@ export function temporalTarget(
       fromEnvironment: true,
     };
   }
-  if (cluster.embedded !== undefined) {
-    const { temporal, temporalNamespace } = cluster.embedded.endpoints;
+  if (cluster.local !== undefined) {
+    const { temporal, temporalNamespace } = cluster.local.endpoints;
     return { address: temporal, namespace: recorded ?? temporalNamespace, fromEnvironment: false };
   }
   const address = env['TEMPORAL_ADDRESS'];
@@ -58,29 +58,29 @@ export function temporalTarget(
 }
 
 /**
- * Connects to a Temporal.
+ * Connects to Temporal.
  *
- * @param of.recordedNamespace the namespace that a status names; absent: that of the configuration
- * @param of.whose for messages
- * @throws CliError when it is not known or does not answer.
+ * @param of.recordedNamespace the namespace recorded in an object's status; defaults to the configured namespace
+ * @param of.whose the object's description, for error messages
+ * @throws CliError if the address is unknown or the server is unreachable.
  */
-export async function openTemporalOf(
+export async function openClusterTemporal(
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   of: { recordedNamespace: string | undefined; whose: string },
 ): Promise<TemporalAccess> {
-  const target = temporalTarget(context, cluster, of.recordedNamespace);
+  const target = resolveTemporalTarget(context, cluster, of.recordedNamespace);
   if (target === undefined) {
-    throw new CliError(`it is not known where the Temporal of ${of.whose} is`, {
+    throw new CliError(`the Temporal address for ${of.whose} is unknown`, {
       hints: ['pass --temporal HOST:PORT, or set TEMPORAL_ADDRESS (and TEMPORAL_NAMESPACE)'],
     });
   }
-  // Loaded on demand: most commands need Kubernetes alone.
+  // Imported lazily because most commands need only Kubernetes.
   const [
     { Client, Connection },
     { readTemporalConfig },
-    { explainUnreachable },
-    { namespaceTrouble },
+    { explainTemporalUnreachable },
+    { explainNamespaceError },
     { createRuns },
   ] = await Promise.all([
     import('@temporalio/client'),
@@ -93,27 +93,27 @@ export async function openTemporalOf(
   const { address, namespace } = target;
   const standard = target.fromEnvironment ? readTemporalConfig().connectionOptions : {};
   const connection = Connection.lazy({ ...standard, address, connectTimeout: CONNECT_TIMEOUT_MS });
-  const within = <T>(work: () => Promise<T>): Promise<T> =>
+  const withDeadline = <T>(work: () => Promise<T>): Promise<T> =>
     connection.withDeadline(Date.now() + CONNECT_TIMEOUT_MS, work);
   try {
-    await within(() => connection.ensureConnected());
+    await withDeadline(() => connection.ensureConnected());
   } catch (error) {
     await connection.close();
     const why =
-      (await explainUnreachable({ address, connectionOptions: standard }, CONNECT_TIMEOUT_MS)) ??
+      (await explainTemporalUnreachable({ address, connectionOptions: standard }, CONNECT_TIMEOUT_MS)) ??
       errorMessage(error);
-    throw new CliError(`Temporal at ${address} does not answer: ${why}`, {
-      hints: ['check the address, and that it runs ("drover status", "drover doctor")'],
+    throw new CliError(`cannot reach Temporal at ${address}: ${why}`, {
+      hints: ['check the address and that the server is running ("drover status", "drover doctor")'],
       cause: error,
     });
   }
   try {
-    await within(() => connection.workflowService.describeNamespace({ namespace }));
+    await withDeadline(() => connection.workflowService.describeNamespace({ namespace }));
   } catch (error) {
-    const trouble = namespaceTrouble(error, { address, namespace });
-    if (trouble !== undefined) {
+    const problem = explainNamespaceError(error, { address, namespace });
+    if (problem !== undefined) {
       await connection.close();
-      throw new CliError(trouble, { cause: error });
+      throw new CliError(problem, { cause: error });
     }
   }
   const client = new Client({ connection, namespace, dataConverter });

@@ -1,18 +1,18 @@
 import { createStyle, type Style } from './render/style.js';
 
-/** Where a command writes: results to standard output, everything else to standard error. */
+/** A command's output. Results go to standard output and everything else to standard error. */
 export interface Terminal {
-  /** A line of the result. */
+  /** Writes a line to standard output. */
   readonly out: (text: string) => void;
-  /** A line for the person. */
+  /** Writes a line to standard error. */
   readonly note: (text: string) => void;
   /** For standard output. */
   readonly outStyle: Style;
   /** For standard error. */
   readonly noteStyle: Style;
-  /** Whether a person can be asked. */
+  /** Whether the user can be prompted. */
   readonly interactive: boolean;
-  /** The screen, when standard output is one that can be redrawn. */
+  /** Set if standard output can be redrawn. */
   readonly screen: Screen | undefined;
   /** Columns of standard output; undefined when it is not a terminal. */
   readonly width: number | undefined;
@@ -24,8 +24,8 @@ export interface Screen {
   write(text: string): void;
 }
 
-/** The terminal of a process. `NO_COLOR` and `TERM=dumb` are honoured, as is FORCE_COLOR. */
-export function processTerminal(
+/** Creates the terminal for a process. Honors `NO_COLOR`, `FORCE_COLOR` and `TERM=dumb`. */
+export function createProcessTerminal(
   process: Pick<NodeJS.Process, 'stdout' | 'stderr' | 'stdin' | 'env'>,
   options: { color?: boolean } = {},
 ): Terminal {
@@ -36,7 +36,7 @@ export function processTerminal(
     if (env['FORCE_COLOR'] && env['FORCE_COLOR'] !== '0') return true;
     return stream.isTTY === true && !dumb;
   };
-  const unicode = speaksUnicode(env);
+  const unicode = supportsUnicode(env);
   return {
     out: (text) => void stdout.write(`${text}\n`),
     note: (text) => void stderr.write(`${text}\n`),
@@ -54,7 +54,7 @@ export function processTerminal(
   };
 }
 
-function speaksUnicode(env: NodeJS.ProcessEnv): boolean {
+function supportsUnicode(env: NodeJS.ProcessEnv): boolean {
   if (env['TERM'] === 'linux') return false;
   const locale = env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'];
   return locale === undefined || /utf-?8/i.test(locale);

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { findOtherRuns } from './other-runs.js';
+import { findOtherClusterRuns } from './other-runs.js';
 
-it('finds runs of other clusters by their ids, and neither its own nor what is no run of a plan', async () => {
+it('finds runs of other clusters by ID, and skips its own runs and workflows that are not plan runs', async () => {
   const ids = [
     'dr/c0ffee00/shop/mine/11111111',
     'dr/bbbbbbbb/shop/second/22222222',
@@ -14,7 +14,7 @@ it('finds runs of other clusters by their ids, and neither its own nor what is n
     await Promise.resolve();
     for (const workflowId of ids) yield { workflowId, memo: undefined };
   }
-  expect(await findOtherRuns({ listOpen }, 'c0ffee00-0000-4000-8000-000000000000')).toEqual([
+  expect(await findOtherClusterRuns({ listOpen }, 'c0ffee00-0000-4000-8000-000000000000')).toEqual([
     { cluster: 'aaaaaaaa', workflowIds: ['dr/aaaaaaaa/shop/one/33333333'] },
     {
       cluster: 'bbbbbbbb',

@@ -1,4 +1,4 @@
-/** Removes an installation in an order that leaves nothing hanging: runs, programs, webhooks, kinds. */
+/** Removes an installation in an order that leaves no object stuck terminating: runs, Deployments, webhooks, CRDs. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   ANNOTATIONS,
@@ -17,54 +17,56 @@ import { isConflict, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 
-/** An execution, as far as taking it away needs it. */
+/** The fields of an execution that uninstall needs. */
 export interface FoundExecution {
   namespace: string;
   name: string;
   uid: string;
   hasEnded: boolean;
-  /** Whether a finalizer of ours, or of the controller before, holds it. */
-  isHeld: boolean;
+  /** Whether it has a finalizer of Drover or of the previous controller. */
+  hasFinalizer: boolean;
 }
 
-/** What is there of an installation. */
+/** The parts of an installation that exist in the cluster. */
 export interface Installation {
   executions: readonly FoundExecution[];
   plans: number;
   workflows: number;
-  /** Deployments of bridge and worker. */
-  programs: readonly ObjectKey[];
+  /** The Deployments of the bridge and the worker. */
+  deployments: readonly ObjectKey[];
   webhooks: readonly ObjectKey[];
-  /** Definitions that go: those of plans, and those of each other group of ours that has no objects. */
+  /** The CRDs to delete: those of the plan API group, and those of every other Drover group that has no objects. */
   kinds: readonly ObjectKey[];
-  /** Other groups of ours that have objects. These stand for what exists elsewhere, so their definitions stay. */
+  /**
+   * Other Drover API groups that have objects. Their CRDs are kept, because the objects represent external resources.
+   */
   groupsInUse: readonly string[];
 }
 
 type Type = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
-const HELD_BY: readonly string[] = Object.values(FINALIZERS);
-const PROGRAM_LABEL = 'app.kubernetes.io/name=drover';
+const KNOWN_FINALIZERS: readonly string[] = Object.values(FINALIZERS);
+const COMPONENT_SELECTOR = 'app.kubernetes.io/name=drover';
 const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'];
 
 /**
- * Looks for what an installation consists of.
+ * Finds the parts of an installation.
  *
- * @throws KubeError where something may not be read
+ * @throws KubeError if a read is forbidden
  */
 export async function findInstallation(kube: KubeClient): Promise<Installation> {
   const others = OWN_KINDS.filter(({ group }) => group !== GROUP);
   const groupsInUse = await findGroupsInUse(kube, others);
-  const going = OWN_KINDS.filter(({ group }) => !groupsInUse.includes(group));
+  const removableKinds = OWN_KINDS.filter(({ group }) => !groupsInUse.includes(group));
   const [executions, plans, workflows, deployments, webhooks, kinds] = await Promise.all([
     findExecutions(kube),
-    count(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
-    count(kube, { apiVersion: API_VERSION, kind: 'DRWorkflow' }),
-    kube.list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: PROGRAM_LABEL }),
-    findWebhooks(kube),
-    present(
+    countObjects(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
+    countObjects(kube, { apiVersion: API_VERSION, kind: 'DRWorkflow' }),
+    kube.list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: COMPONENT_SELECTOR }),
+    findDroverWebhooks(kube),
+    filterExisting(
       kube,
-      going.map(({ plural, group }) => ({
+      removableKinds.map(({ plural, group }) => ({
         apiVersion: 'apiextensions.k8s.io/v1',
         kind: 'CustomResourceDefinition',
         name: `${plural}.${group}`,
@@ -77,26 +79,26 @@ export async function findInstallation(kube: KubeClient): Promise<Installation> 
     namespace,
     name,
   }));
-  return { executions, plans, workflows, programs, webhooks, kinds, groupsInUse };
+  return { executions, plans, workflows, deployments: programs, webhooks, kinds, groupsInUse };
 }
 
 async function findGroupsInUse(kube: KubeClient, kinds: readonly KindName[]): Promise<string[]> {
   const groups = new Set<string>();
   for (const { group, version, kind } of kinds)
-    if ((await count(kube, { apiVersion: `${group}/${version}`, kind })) > 0) groups.add(group);
+    if ((await countObjects(kube, { apiVersion: `${group}/${version}`, kind })) > 0) groups.add(group);
   return [...groups];
 }
 
-/** Webhook configurations of ours that are there. */
-export const findWebhooks = (kube: KubeClient): Promise<ObjectKey[]> =>
-  present(
+/** Returns the Drover webhook configurations that exist. */
+export const findDroverWebhooks = (kube: KubeClient): Promise<ObjectKey[]> =>
+  filterExisting(
     kube,
     WEBHOOKS.map((kind) => ({ apiVersion: 'admissionregistration.k8s.io/v1', kind, name: 'drover' })),
   );
 
 async function findExecutions(kube: KubeClient): Promise<FoundExecution[]> {
   const found: FoundExecution[] = [];
-  for await (const { metadata, status } of objectsOf<DRPlanExecution>(kube, {
+  for await (const { metadata, status } of iterateObjects<DRPlanExecution>(kube, {
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
   })) {
@@ -105,20 +107,20 @@ async function findExecutions(kube: KubeClient): Promise<FoundExecution[]> {
       name: metadata.name,
       uid: metadata.uid ?? '',
       hasEnded: isTerminalExecution(status?.phase),
-      isHeld: metadata.finalizers?.some((finalizer) => HELD_BY.includes(finalizer)) ?? false,
+      hasFinalizer: metadata.finalizers?.some((finalizer) => KNOWN_FINALIZERS.includes(finalizer)) ?? false,
     });
   }
   return found;
 }
 
-async function count(kube: KubeClient, type: Type): Promise<number> {
+async function countObjects(kube: KubeClient, type: Type): Promise<number> {
   let objects = 0;
-  for await (const _ of objectsOf(kube, type, true)) objects += 1;
+  for await (const _ of iterateObjects(kube, type, true)) objects += 1;
   return objects;
 }
 
-/** All objects of a kind of ours; none where the kind is gone already. */
-async function* objectsOf<T>(kube: KubeClient, type: Type, metadataOnly = false): AsyncGenerator<T> {
+/** Yields all objects of a Drover kind, or none if its CRD is already deleted. */
+async function* iterateObjects<T>(kube: KubeClient, type: Type, metadataOnly = false): AsyncGenerator<T> {
   try {
     for await (const page of listPages<T>(kube, type, { metadataOnly })) yield* page.items;
   } catch (error) {
@@ -129,77 +131,77 @@ async function* objectsOf<T>(kube: KubeClient, type: Type, metadataOnly = false)
 const isKindMissing = (error: unknown): boolean =>
   error instanceof KubeError && (error.reason === 'KindNotFound' || error.code === 404);
 
-async function present(kube: KubeClient, keys: readonly ObjectKey[]): Promise<ObjectKey[]> {
+async function filterExisting(kube: KubeClient, keys: readonly ObjectKey[]): Promise<ObjectKey[]> {
   const found = await Promise.all(keys.map((key) => kube.get(key)));
   return keys.filter((_, index) => found[index] !== undefined);
 }
 
 /**
- * Cancels what has not ended and waits for the end.
+ * Cancels all unfinished executions and waits for them to finish.
  *
- * @param options.onWait called with how many are left, at each look
- * @returns what had not ended when the time was up
- * @throws KubeError where a cancel is refused, as by webhooks that no bridge answers
+ * @param options.onWait called on each poll with the number of unfinished executions
+ * @returns the executions that were still unfinished at the timeout
+ * @throws KubeError if a cancellation is rejected, for example because no bridge serves the webhooks
  */
-export async function cancelRuns(
+export async function cancelAllExecutions(
   kube: KubeClient,
-  options: { timeoutMs: number; everyMs?: number; onWait: (left: number) => void },
+  options: { timeoutMs: number; everyMs?: number; onWait: (remaining: number) => void },
 ): Promise<FoundExecution[]> {
   const { timeoutMs, everyMs = 1000, onWait } = options;
   const until = performance.now() + timeoutMs;
-  const asked = new Set<string>();
+  const requested = new Set<string>();
   for (;;) {
-    // Looked for anew each time: until the webhooks and kinds are gone somebody may start another run.
+    // List again on every poll, because users can start runs until the webhooks and CRDs are deleted.
     const live = (await findExecutions(kube)).filter(({ hasEnded }) => !hasEnded);
     if (live.length === 0 || performance.now() >= until) return live;
     for (const { namespace, name, uid } of live) {
-      if (asked.has(uid)) continue;
-      await ignoreGone(
+      if (requested.has(uid)) continue;
+      await ignoreNotFound(
         kube.patch(
           { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name },
           { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
           { kind: 'merge', fieldManager: FIELD_MANAGER },
         ),
       );
-      asked.add(uid);
+      requested.add(uid);
     }
     onWait(live.length);
     await sleep(everyMs);
   }
 }
 
-/** Deletes objects and waits until they are gone. */
-export async function removeAll(
+/** Deletes objects and waits for them to disappear. Returns those that still exist at the timeout. */
+export async function deleteAllAndWait(
   kube: KubeClient,
   keys: readonly ObjectKey[],
   { timeoutMs, everyMs = 250 }: { timeoutMs: number; everyMs?: number },
 ): Promise<ObjectKey[]> {
-  // A Deployment has gone when its pods have: until then they act.
+  // Delete Deployments in the foreground, because their pods keep acting until they terminate.
   for (const key of keys)
     await kube.delete(key, { propagationPolicy: key.kind === 'Deployment' ? 'Foreground' : 'Background' });
   const until = performance.now() + timeoutMs;
   for (;;) {
-    const left = await present(kube, keys);
-    if (left.length === 0 || performance.now() >= until) return left;
+    const remaining = await filterExisting(kube, keys);
+    if (remaining.length === 0 || performance.now() >= until) return remaining;
     await sleep(everyMs);
   }
 }
 
-/** Takes our finalizers off executions, so that they can go without a bridge. */
-export async function releaseExecutions(kube: KubeClient): Promise<number> {
+/** Removes Drover's finalizers from executions so that they can be deleted without a bridge. */
+export async function removeExecutionFinalizers(kube: KubeClient): Promise<number> {
   let released = 0;
-  for (const { namespace, name, isHeld } of await findExecutions(kube)) {
-    if (isHeld && (await release(kube, namespace, name))) released += 1;
+  for (const { namespace, name, hasFinalizer } of await findExecutions(kube)) {
+    if (hasFinalizer && (await removeFinalizers(kube, namespace, name))) released += 1;
   }
   return released;
 }
 
-async function release(kube: KubeClient, namespace: string, name: string): Promise<boolean> {
+async function removeFinalizers(kube: KubeClient, namespace: string, name: string): Promise<boolean> {
   const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace, name };
   for (;;) {
     const now = await kube.get<DRPlanExecution>(key);
     const held = now?.metadata.finalizers ?? [];
-    const finalizers = held.filter((finalizer) => !HELD_BY.includes(finalizer));
+    const finalizers = held.filter((finalizer) => !KNOWN_FINALIZERS.includes(finalizer));
     if (now === undefined || finalizers.length === held.length) return false;
     const { resourceVersion } = now.metadata;
     try {
@@ -216,7 +218,7 @@ async function release(kube: KubeClient, namespace: string, name: string): Promi
   }
 }
 
-/** Removes the snapshots of plans, which no object of ours owns. */
+/** Deletes plan snapshots. They have no Drover owner, so garbage collection does not delete them. */
 export async function removeSnapshots(kube: KubeClient): Promise<number> {
   const type = { apiVersion: 'apps/v1', kind: 'ControllerRevision' };
   const selection = { labelSelector: LABELS.snapshot, metadataOnly: true };
@@ -224,14 +226,14 @@ export async function removeSnapshots(kube: KubeClient): Promise<number> {
   for await (const page of listPages<KubeObject>(kube, type, selection)) {
     for (const { metadata } of page.items) {
       const { name, namespace = '', uid = '' } = metadata;
-      await ignoreGone(kube.delete({ ...type, namespace, name }, { uid }));
+      await ignoreNotFound(kube.delete({ ...type, namespace, name }, { uid }));
       removed += 1;
     }
   }
   return removed;
 }
 
-async function ignoreGone(work: Promise<unknown>): Promise<void> {
+async function ignoreNotFound(work: Promise<unknown>): Promise<void> {
   try {
     await work;
   } catch (error) {

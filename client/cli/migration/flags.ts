@@ -4,7 +4,7 @@ import { validateMigration } from '../../../api/migration/validate.js';
 import { usageError } from '../core/cli-error.js';
 import type { OutputFormat } from '../core/output-format.js';
 
-/** Options that several commands have. */
+/** Options shared by several commands. */
 export interface MigrationFlags {
   output?: OutputFormat;
   watch?: boolean;
@@ -12,7 +12,7 @@ export interface MigrationFlags {
 }
 
 /** Options that describe a migration. */
-export interface SpecFlags extends MigrationFlags {
+export interface MigrationSpecFlags extends MigrationFlags {
   from: string;
   to: string;
   name?: string;
@@ -20,13 +20,18 @@ export interface SpecFlags extends MigrationFlags {
   stageTimeout?: string;
 }
 
-/** The spec that a command line means. @throws CliError when admission would refuse it */
-export function specOf(
+/**
+ * Builds a spec from command-line arguments.
+ *
+ * @throws CliError if the admission webhook would reject the spec
+ */
+export function buildMigrationSpec(
   clusters: string[],
-  { from, to, placement, stageTimeout }: SpecFlags,
+  { from, to, placement, stageTimeout }: MigrationSpecFlags,
 ): { spec: MigrationSpec; warnings: string[] } {
   const hasClusters = clusters.length > 0;
-  if (hasClusters === (placement !== undefined)) throw usageError('name either clusters or a --placement');
+  if (hasClusters === (placement !== undefined))
+    throw usageError('specify either cluster names or --placement');
   const spec = {
     from,
     to,

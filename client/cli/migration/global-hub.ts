@@ -1,39 +1,42 @@
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { GLOBAL_HUB_NAMESPACE, MIGRATION } from '../../../api/migration/names.js';
-import { areResultsDamaged, readResults } from '../../../api/migration/results.js';
+import { areResultsDamaged, parseClusterResults } from '../../../api/migration/results.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import { clusterId } from '../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import { isKindMissing } from '../../../components/migration/shared/step-errors.js';
-import { readVoucherKeys, type VoucherKeys } from '../../../components/migration/shared/voucher-keys.js';
+import {
+  readMigrationTokenKeys,
+  type MigrationTokenKeys,
+} from '../../../components/migration/shared/token-keys.js';
 import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { shippedArgument } from '../core/shipped-argument.js';
 
-/** The global hub, in the namespace of migrations. */
-export interface GlobalHub extends Cluster {
-  /** @throws CliError when there is none of this name */
+/** A connection to the global hub, scoped to the migration namespace. */
+export interface GlobalHubConnection extends ClusterConnection {
+  /** @throws CliError if no migration has this name */
   read(name: string): Promise<Migration>;
-  /** Warns of a damaged ConfigMap. @throws CliError instead, with `mustBeWhole` */
-  results(name: string, options?: { mustBeWhole?: boolean }): Promise<ClusterResults>;
-  /** For administrators: it reads a Secret in the namespace of the installation. */
-  identity(): Promise<VoucherKeys & { id: string }>;
+  /** Warns if the result ConfigMap is damaged, or throws a CliError if `mustBeComplete` is set. */
+  results(name: string, options?: { mustBeComplete?: boolean }): Promise<ClusterResults>;
+  /** Requires administrator permissions, because it reads a Secret in the namespace that Drover is installed in. */
+  identity(): Promise<MigrationTokenKeys & { id: string }>;
 }
 
-/** @throws CliError when the cluster does not know migrations */
-export async function openGlobalHub(context: CommandContext): Promise<GlobalHub> {
+/** @throws CliError if the migration CRD is not installed */
+export async function openGlobalHub(context: CommandContext): Promise<GlobalHubConnection> {
   const cluster = await context.openCluster();
   const { kube } = cluster;
   const namespace = context.options.namespace ?? GLOBAL_HUB_NAMESPACE;
   await kube.resolve(MIGRATION.apiVersion, MIGRATION.kind).catch((error: unknown) => {
     if (!isKindMissing(error)) throw error;
-    throw new CliError(`this cluster has no kind ${MIGRATION.kind}`, {
+    throw new CliError(`the ${MIGRATION.kind} CRD is not installed in this cluster`, {
       hints: [
-        `to try migrations: ${context.say('up --hubs hub-a,hub-b')}`,
-        `to install them: kubectl apply -f ${shippedArgument('deploy/crds/migration')}, and see "Moving clusters between hubs" in the Drover manual`,
+        `to try migrations: ${context.formatCommand('up --hubs hub-a,hub-b')}`,
+        `to install it: kubectl apply -f ${shippedArgument('deploy/crds/migration')}, and see "Hub migration" in the Drover manual`,
       ],
     });
   });
@@ -43,30 +46,32 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHub>
     async read(name) {
       const migration = await kube.get<Migration>({ ...MIGRATION, namespace, name });
       if (migration === undefined)
-        throw new CliError(`there is no migration "${name}" in namespace ${namespace}`, {
-          hints: [context.say('migration get')],
+        throw new CliError(`migration "${name}" not found in namespace ${namespace}`, {
+          hints: [context.formatCommand('migration get')],
         });
       return migration;
     },
-    async results(name, { mustBeWhole = false } = {}) {
+    async results(name, { mustBeComplete = false } = {}) {
       const map = await kube.get<{ data?: Record<string, string> }>({
         ...HUB_KINDS.configMap,
         namespace,
         name,
       });
       if (map !== undefined && areResultsDamaged(map.data)) {
-        const message = `entry "clusters" of ConfigMap ${namespace}/${name} is damaged, so results are missing`;
-        if (mustBeWhole)
+        const message = `the "clusters" entry of ConfigMap ${namespace}/${name} is damaged, so some results are missing`;
+        if (mustBeComplete)
           throw new CliError(message, {
-            hints: [`for what is still known: ${context.say(`migration describe ${name}`)}`],
+            hints: [
+              `to see the remaining information: ${context.formatCommand(`migration describe ${name}`)}`,
+            ],
           });
         context.terminal.note(message);
       }
-      return readResults(map?.data);
+      return parseClusterResults(map?.data);
     },
     identity: async () => ({
       id: clusterId(await readClusterUid(kube)),
-      ...(await readVoucherKeys(kube, {
+      ...(await readMigrationTokenKeys(kube, {
         namespace: context.environment.env['DROVER_NAMESPACE'] ?? systemNamespace,
       })),
     }),

@@ -8,24 +8,22 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
-import { runsControlPlane, type Cluster } from '../core/cluster.js';
+import { runsControlPlane, type ClusterConnection } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
 import { keyFor } from './resources.js';
 
-/** What is tried. */
 export interface PreflightRequest {
   plan: DRPlan;
-  /** Workflows that are not taken from the cluster. */
+  /** Workflows to use instead of those in the cluster. */
   workflows?: readonly DRWorkflow[];
   params: readonly Parameter[];
   runMode?: 'Planned' | 'Emergency' | 'Drill';
-  /** Account, in the plan's namespace, of a plan that names none. */
+  /** ServiceAccount in the plan's namespace, used if the plan does not specify one. */
   serviceAccount?: string;
-  /** `HOST:PORT` of Temporal, where it is known. */
+  /** `HOST:PORT` of Temporal, if known. */
   temporal?: string | undefined;
 }
 
-/** What was found. */
 export interface PreflightReport {
   identity: string;
   actions: ActionPreflight[];
@@ -35,14 +33,17 @@ export interface PreflightReport {
 }
 
 /**
- * Tries a plan by server-side dry run, as the account that its actions act as.
+ * Tests a plan with a server-side dry run, impersonating the ServiceAccount that its actions run as.
  *
- * @throws CliError when that account is not known, does not exist, or may not be acted as
+ * @throws CliError if that ServiceAccount is unspecified, does not exist or cannot be impersonated
  */
-export async function preflightPlan(cluster: Cluster, request: PreflightRequest): Promise<PreflightReport> {
+export async function preflightPlan(
+  cluster: ClusterConnection,
+  request: PreflightRequest,
+): Promise<PreflightReport> {
   const { plan } = request;
   const namespace = plan.metadata.namespace ?? cluster.namespace;
-  const { kube, identity } = await accountOf(cluster, namespace, request);
+  const { kube, identity } = await impersonatePlanAccount(cluster, namespace, request);
   const found = new Map(
     (request.workflows ?? []).map((workflow) => [
       `${workflow.metadata.namespace}/${workflow.metadata.name}`,
@@ -50,10 +51,12 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     ]),
   );
   for (const { workflowRef } of plan.spec.stages.flatMap((stage) => stage.workflows)) {
-    const home = workflowRef.namespace || namespace;
-    const id = `${home}/${workflowRef.name}`;
+    const workflowNamespace = workflowRef.namespace || namespace;
+    const id = `${workflowNamespace}/${workflowRef.name}`;
     if (found.has(id)) continue;
-    const workflow = await cluster.kube.get<DRWorkflow>(keyFor('DRWorkflow', home, workflowRef.name));
+    const workflow = await cluster.kube.get<DRWorkflow>(
+      keyFor('DRWorkflow', workflowNamespace, workflowRef.name),
+    );
     if (workflow !== undefined) found.set(id, workflow);
   }
   const execution: DRPlanExecution = {
@@ -68,31 +71,31 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
   const { snapshot, missing } = takeSnapshot({
     plan,
     execution,
-    lookup: (home, name) => found.get(`${home}/${name}`),
+    lookup: (workflowNamespace, name) => found.get(`${workflowNamespace}/${name}`),
   });
   if (missing.length > 0) {
     throw new CliError(
       `plan "${plan.metadata.name}" uses workflows that do not exist: ${missing.join(', ')}`,
       {
-        hints: ['create them, correct the references, or give their files with -f'],
+        hints: ['create them, correct the references, or pass their files with -f'],
         exitCode: EXIT.invalid,
       },
     );
   }
-  // Loaded on demand: the code that carries out actions is slow to load, and few commands need it.
-  const { preflight, createPolicies } = await import('../../../activities/plan/preflight/preflight.js');
+  // Loaded on demand: the action code is slow to load, and few commands need it.
+  const { preflight, createPolicyCache } = await import('../../../activities/plan/preflight/preflight.js');
   const actions = await preflight({
     snapshot,
     namespace,
     kube,
     identity,
-    policy: await createPolicies(cluster.kube).of(namespace),
-    ...(await reachOf(cluster, request.temporal)),
+    policy: await createPolicyCache(cluster.kube).forNamespace(namespace),
+    ...(await resolveEgressPolicy(cluster, request.temporal)),
     signal: new AbortController().signal,
   });
   const count = (level: string): number =>
     actions.flatMap(({ findings }) => findings).filter((finding) => finding.level === level).length;
-  const hide = redactorOf(
+  const redact = createRedactor(
     actions.flatMap(({ writes }) => writes.map(({ object }) => object)),
     [...(plan.spec.globalParams ?? []), ...request.params],
   );
@@ -100,7 +103,7 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
     identity,
     actions: actions.map((action) => ({
       ...action,
-      writes: action.writes.map(({ operation, object }) => ({ operation, object: hide(object) })),
+      writes: action.writes.map(({ operation, object }) => ({ operation, object: redact(object) })),
     })),
     problems: count('problem'),
     warnings: count('warning'),
@@ -108,66 +111,65 @@ export async function preflightPlan(cluster: Cluster, request: PreflightRequest)
   };
 }
 
-/** The policy of the workers, as far as it is known here: their lists are, where `up` has started them. */
-async function reachOf(
-  { kube, embedded }: Cluster,
+/** Reconstructs the workers' egress policy. Their host lists are known only if `up` started them. */
+async function resolveEgressPolicy(
+  { kube, local }: ClusterConnection,
   temporal: string | undefined,
 ): Promise<{ egress: EgressPolicy; listsUnknown: boolean }> {
-  const [{ ownPlaces, readPlace }, { createEgressPolicy }, { offLimits }] = await Promise.all([
-    import('../../../activities/plan/preflight/preflight.js'),
-    import('../../../activities/core/egress.js'),
-    import('../../../local/index.js'),
-  ]);
-  const own = embedded && (await offLimits(embedded.paths.root));
+  const [{ listOwnEndpoints, parseEndpoint }, { createEgressPolicy }, { readBlockedEndpoints }] =
+    await Promise.all([
+      import('../../../activities/plan/preflight/preflight.js'),
+      import('../../../activities/core/egress.js'),
+      import('../../../local/index.js'),
+    ]);
+  const own = local && (await readBlockedEndpoints(local.paths.root));
   const frontend = own?.temporal ?? temporal;
   return {
     egress: createEgressPolicy({
-      allowLoopback: own?.isEmbeddedCluster === true,
+      allowLoopback: own?.isLocalCluster === true,
       apiServers: [kube.server],
       never:
         frontend === undefined
           ? []
-          : ownPlaces({
+          : listOwnEndpoints({
               temporal: frontend,
-              temporalUi: own?.temporalUi === undefined ? undefined : readPlace(own.temporalUi),
+              temporalUi: own?.temporalUi === undefined ? undefined : parseEndpoint(own.temporalUi),
               workerPorts: own?.workerPorts ?? [],
-              never: (own?.never ?? []).flatMap((place) => readPlace(place) ?? []),
+              never: (own?.never ?? []).flatMap((place) => parseEndpoint(place) ?? []),
             }),
     }),
-    // On a cluster of the user's the worker has them from the environment in which `up` was run.
-    listsUnknown: own?.isEmbeddedCluster !== true,
+    // With the user's own cluster, the worker takes its lists from the environment in which `up` ran.
+    listsUnknown: own?.isLocalCluster !== true,
   };
 }
 
-async function accountOf(
-  cluster: Cluster,
+async function impersonatePlanAccount(
+  cluster: ClusterConnection,
   namespace: string,
   { plan, serviceAccount }: PreflightRequest,
 ): Promise<{ kube: KubeClient; identity: string }> {
   const name = plan.spec.serviceAccountName ?? serviceAccount;
   if (name === undefined) {
-    // The embedded default lets such plans act as the controller, which may do what its administrator may.
-    if (runsControlPlane(cluster.embedded)) return { kube: cluster.kube, identity: 'the controller' };
-    throw new CliError(`plan "${plan.metadata.name}" names no service account`, {
-      hints: [
-        "give the one that the installation's --default-service-account names, with --service-account NAME",
-      ],
+    // In the local environment such plans run as the controller, which has the administrator's permissions.
+    if (runsControlPlane(cluster.local)) return { kube: cluster.kube, identity: 'the controller' };
+    throw new CliError(`plan "${plan.metadata.name}" does not specify a ServiceAccount`, {
+      hints: ["pass the installation's --default-service-account with --service-account NAME"],
     });
   }
   const identity = `system:serviceaccount:${namespace}:${name}`;
-  if (name.trim() === '') throw new CliError('the service account has an empty name');
-  const there = await cluster.kube
+  if (name.trim() === '') throw new CliError('the ServiceAccount name is empty');
+  const account = await cluster.kube
     .get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name })
     .catch((error: unknown) => {
-      // Who may not look may still be allowed to act as it.
+      // A user who cannot read the ServiceAccount may still be allowed to impersonate it.
       if (error instanceof KubeError && error.code === 403) return 'unknown' as const;
       throw error;
     });
-  if (there === undefined) {
+  if (account === undefined) {
     throw new CliError(
-      `ServiceAccount "${name}", which the plan names, does not exist in namespace ${namespace}`,
+      `ServiceAccount "${name}", which the plan specifies, does not exist in namespace ${namespace}`,
       {
-        hints: ['create it and give it the rights that the actions need'],
+        hints: ['create it and grant it the permissions that the actions need'],
         exitCode: EXIT.invalid,
       },
     );
@@ -182,26 +184,29 @@ async function accountOf(
     const who = self.status?.userInfo?.username;
     if (who !== identity) {
       throw new CliError(
-        `asked to act as ${identity}, the API server took the request for ${who ?? 'nobody'}'s: something on the way drops impersonation`,
+        `cannot impersonate ${identity}: the API server authenticated the request as ${who ?? 'an unknown user'}; a proxy may be dropping the impersonation headers`,
       );
     }
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) throw error;
-    throw new CliError(`you may not act as ${identity}: ${error.message}`, {
+    throw new CliError(`you are not allowed to impersonate ${identity}: ${error.message}`, {
       hints: [
-        `a preflight needs the verb "impersonate" on serviceaccounts/${name} in namespace ${namespace}, which the ClusterRoles edit and admin have`,
+        `preflight requires the "impersonate" verb on serviceaccounts/${name} in namespace ${namespace}, which the edit and admin ClusterRoles grant`,
       ],
     });
   }
   return { kube, identity };
 }
 
-/** Hides what Secrets hold, and the values of parameters with names of secrets, wherever they stand. */
-function redactorOf(
+/**
+ * Creates a function that redacts Secret data, and the values of parameters with secret-like names, wherever they
+ * appear.
+ */
+function createRedactor(
   objects: readonly KubeObject[],
   params: readonly Parameter[],
 ): (object: KubeObject) => KubeObject {
-  const SHORTEST = 4;
+  const MIN_SECRET_LENGTH = 4;
   const secrets = new Set(
     params
       .filter(({ name }) => SECRET_NAME.test(name))
@@ -214,21 +219,23 @@ function redactorOf(
       if (isObject(values)) for (const value of Object.values(values)) secrets.add(String(value));
     }
   }
-  const long = [...secrets].filter((text) => text.length >= SHORTEST).sort((a, b) => b.length - a.length);
-  const hide = (value: unknown, inSecret: boolean): unknown => {
+  const long = [...secrets]
+    .filter((text) => text.length >= MIN_SECRET_LENGTH)
+    .sort((a, b) => b.length - a.length);
+  const redact = (value: unknown, inSecret: boolean): unknown => {
     if (typeof value === 'string') {
       if (inSecret) return '(redacted)';
       return long.reduce((text, secret) => text.replaceAll(secret, '(redacted)'), value);
     }
-    if (Array.isArray(value)) return value.map((item) => hide(item, inSecret));
+    if (Array.isArray(value)) return value.map((item) => redact(item, inSecret));
     if (!isObject(value)) return value;
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hide(item, inSecret)]));
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, redact(item, inSecret)]));
   };
   return (object) =>
     Object.fromEntries(
       Object.entries(object).map(([field, value]) => [
         field,
-        hide(value, object.kind === 'Secret' && (field === 'data' || field === 'stringData')),
+        redact(value, object.kind === 'Secret' && (field === 'data' || field === 'stringData')),
       ]),
     ) as unknown as KubeObject;
 }

@@ -1,97 +1,99 @@
 import { API_VERSION } from '../../../api/core/group.js';
-import { isCalled } from '../../../api/core/kind-descriptor.js';
+import { matchesKindName } from '../../../api/core/kind-descriptor.js';
 import { DR_KIND_NAMES, type DrKind } from '../../../api/plan/kind-names.js';
 import type { DRPolicy } from '../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { ObjectKey } from '../../../kube/object.js';
 import { CliError } from '../core/cli-error.js';
-import { collect } from '../core/list-all.js';
-import { nearNames } from '../../../api/core/near.js';
+import { collectListPages } from '../core/list-all.js';
+import { findSimilarNames } from '../../../api/core/similar-names.js';
 
-/** Types of the kinds, by name. */
-export interface ObjectOf {
+/** Maps a kind name to its object type. */
+export interface PlanObjects {
   DRPlan: DRPlan;
   DRPlanExecution: DRPlanExecution;
   DRWorkflow: DRWorkflow;
   DRPolicy: DRPolicy;
 }
 
-/** A kind of ours. */
-export type Kind = DrKind;
+export type PlanKind = DrKind;
 
-/** All of them. */
-export const KINDS: readonly Kind[] = Object.values(DR_KIND_NAMES).map(({ kind }) => kind);
+export const PLAN_KINDS: readonly PlanKind[] = Object.values(DR_KIND_NAMES).map(({ kind }) => kind);
 
-/** Whether the command line has commands of its own for a kind. */
-export const isOwnKind = (kind: string): kind is Kind => (KINDS as readonly string[]).includes(kind);
+/** Reports whether the CLI has dedicated commands for a kind. */
+export const isPlanKind = (kind: string): kind is PlanKind =>
+  (PLAN_KINDS as readonly string[]).includes(kind);
 
-/** What a person calls one of a kind, and several. */
-export const wordOf = (kind: Kind): string => DR_KIND_NAMES[kind].word;
-export const wordsOf = (kind: Kind): string => DR_KIND_NAMES[kind].words;
+/** The singular name of a kind on the command line. */
+export const getSingularKindName = (kind: PlanKind): string => DR_KIND_NAMES[kind].word;
+export const getPluralKindName = (kind: PlanKind): string => DR_KIND_NAMES[kind].words;
 
-/** The kind that a word of the command line means. */
-export function kindOf(word: string): Kind | undefined {
-  // Short for the one that is typed most.
+/** Resolves a kind name or alias from the command line. */
+export function parsePlanKind(word: string): PlanKind | undefined {
+  // An extra alias for the most frequently typed kind.
   if (word.toLowerCase() === 'exec') return 'DRPlanExecution';
-  return Object.values(DR_KIND_NAMES).find((kind) => isCalled(kind, word))?.kind;
+  return Object.values(DR_KIND_NAMES).find((kind) => matchesKindName(kind, word))?.kind;
 }
 
-/** Whether objects of a kind are in namespaces. */
-export const isNamespaced = (kind: Kind): boolean => DR_KIND_NAMES[kind].scope === 'Namespaced';
+export const isNamespaced = (kind: PlanKind): boolean => DR_KIND_NAMES[kind].scope === 'Namespaced';
 
-/** Key of an object of ours; the namespace counts where the kind has them. */
-export const keyFor = (kind: Kind, namespace: string, name: string): ObjectKey => ({
+/** Builds an object key. The namespace is ignored for cluster-scoped kinds. */
+export const keyFor = (kind: PlanKind, namespace: string, name: string): ObjectKey => ({
   apiVersion: API_VERSION,
   kind,
   ...(isNamespaced(kind) && { namespace }),
   name,
 });
 
-/** What `keep` makes of each page of the objects of a kind, in a namespace or (undefined) in all. */
-export const collectObjects = <K extends Kind, Kept>(
+/** Lists a kind page by page and collects the results of `keep`. An undefined namespace means all namespaces. */
+export const collectObjects = <K extends PlanKind, Kept>(
   kube: KubeClient,
   kind: K,
-  { namespace, keep }: { namespace: string | undefined; keep: (page: ObjectOf[K][]) => Kept[] },
+  { namespace, keep }: { namespace: string | undefined; keep: (page: PlanObjects[K][]) => Kept[] },
 ): Promise<Kept[]> =>
-  collect<ObjectOf[K], Kept>(
+  collectListPages<PlanObjects[K], Kept>(
     kube,
     { apiVersion: API_VERSION, kind },
     { namespace: isNamespaced(kind) ? namespace : undefined, keep },
   );
 
-/** All objects of a kind, whole, in a namespace or (undefined) in all. */
-export const listObjects = <K extends Kind>(
+/** Lists the full objects of a kind. An undefined namespace means all namespaces. */
+export const listObjects = <K extends PlanKind>(
   kube: KubeClient,
   kind: K,
   namespace: string | undefined,
-): Promise<ObjectOf[K][]> => collectObjects(kube, kind, { namespace, keep: (page) => page });
+): Promise<PlanObjects[K][]> => collectObjects(kube, kind, { namespace, keep: (page) => page });
 
 /**
- * An object by name.
+ * Gets an object by name.
  *
- * @throws CliError that suggests near names when it is not there.
+ * @throws CliError that suggests similar names if the object does not exist
  */
-export async function getObject<K extends Kind>(
+export async function getObject<K extends PlanKind>(
   kube: KubeClient,
   kind: K,
   namespace: string,
   name: string,
-  say: (command: string) => string,
-): Promise<ObjectOf[K]> {
-  const object = await kube.get<ObjectOf[K]>(keyFor(kind, namespace, name));
+  formatCommand: (command: string) => string,
+): Promise<PlanObjects[K]> {
+  const object = await kube.get<PlanObjects[K]>(keyFor(kind, namespace, name));
   if (object !== undefined) return object;
-  throw await notFound(kube, [kind], { namespace, name, say });
+  throw await buildNotFoundError(kube, [kind], { namespace, name, formatCommand });
 }
 
-/** The error for a name that no object of these kinds has, with what might have been meant. */
-export async function notFound(
+/** Builds the not-found error for a name, with suggestions. */
+export async function buildNotFoundError(
   kube: KubeClient,
-  kinds: readonly Kind[],
-  { namespace, name, say }: { namespace: string; name: string; say: (command: string) => string },
+  kinds: readonly PlanKind[],
+  {
+    namespace,
+    name,
+    formatCommand,
+  }: { namespace: string; name: string; formatCommand: (command: string) => string },
 ): Promise<CliError> {
-  const words = kinds.map(wordOf).join(' or ');
-  const message = `there is no ${words} "${name}"${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
+  const words = kinds.map(getSingularKindName).join(' or ');
+  const message = `${words} "${name}" not found${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
   const lists = await Promise.all(
     kinds.map((kind) =>
       collectObjects(kube, kind, {
@@ -103,19 +105,19 @@ export async function notFound(
   const all = lists.flat();
   const here = all.filter((one) => (one.namespace ?? namespace) === namespace).map((one) => one.name);
   const elsewhere = all.filter((one) => one.name === name).flatMap((one) => one.namespace ?? []);
-  const near = nearNames(name, [...new Set(here)]);
+  const near = findSimilarNames(name, [...new Set(here)]);
   const hints: string[] = [];
   if (near.length > 0) hints.push(`did you mean ${near.map((other) => `"${other}"`).join(', ')}?`);
   if (elsewhere.length > 0) {
-    hints.push(`there is one in namespace ${elsewhere.join(', ')}: pass -n ${elsewhere[0]}`);
+    hints.push(`it exists in namespace ${elsewhere.join(', ')}: pass -n ${elsewhere[0]}`);
   }
   if (hints.length === 0) {
     hints.push(
       here.length === 0
         ? kinds.some(isNamespaced)
-          ? `namespace ${namespace} has none at all; choose another one with -n NAMESPACE`
-          : 'there is none at all'
-        : `see what is there: ${say(`get ${wordsOf(kinds[0]!)}`)}`,
+          ? `there are none in namespace ${namespace}; choose another namespace with -n NAMESPACE`
+          : 'there are none in the cluster'
+        : `to list them: ${formatCommand(`get ${getPluralKindName(kinds[0]!)}`)}`,
     );
   }
   return new CliError(message, { hints });

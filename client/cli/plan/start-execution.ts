@@ -3,7 +3,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 import { submitExecution } from '../../shared/executions.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
@@ -13,7 +13,7 @@ import { watchExecution } from './watch-execution.js';
 /**
  * Creates an execution.
  *
- * @throws CliError when the name is taken by another execution.
+ * @throws CliError if an execution with that name already exists
  */
 export async function createExecution(
   kube: KubeClient,
@@ -24,16 +24,16 @@ export async function createExecution(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     throw new CliError(`execution "${wanted.name}" already exists in namespace ${wanted.namespace}`, {
-      hints: ['give another --name, or leave it out to get a new one'],
+      hints: ['pass a different --name, or omit it to generate one'],
       cause: error,
     });
   }
 }
 
-/** Says that an execution was created, and watches it when asked to. */
-export async function afterCreate(
+/** Reports that an execution was created, and watches it if requested. */
+export async function reportCreatedExecution(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
   options: { watch?: boolean; output?: OutputFormat },
 ): Promise<number> {
@@ -51,7 +51,7 @@ export async function afterCreate(
       options.output,
     );
   }
-  context.terminal.note(`next: ${context.say(`watch ${metadata.name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`watch ${metadata.name}`)}`);
   if (options.output !== undefined)
     await printValue(context.terminal, withoutManagedFields(execution), options.output);
   return EXIT.ok;

@@ -1,26 +1,26 @@
 /** Finds the Temporal workflow of a DRPlanExecution. */
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { CliError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
-import { openTemporalOf, type TemporalAccess } from '../core/temporal.js';
+import { openClusterTemporal, type TemporalAccess } from '../core/temporal.js';
 
 /**
- * Connects to a run's Temporal.
+ * Connects to the Temporal that holds a run.
  *
- * @throws CliError when it is not known or does not answer.
+ * @throws CliError if its address is unknown or it does not respond
  */
 export const openTemporal = (
   context: Pick<CommandContext, 'options' | 'environment' | 'terminal'>,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
 ): Promise<TemporalAccess> =>
-  openTemporalOf(context, cluster, {
+  openClusterTemporal(context, cluster, {
     recordedNamespace: execution.status?.temporal?.namespace,
     whose: `execution "${execution.metadata.name}"`,
   });
 
-/** The Temporal workflow id of a run; throws CliError when it has not started. */
+/** Returns a run's Temporal workflow ID. Throws a CliError if the run has not started. */
 export function workflowIdOf(execution: DRPlanExecution): string {
   const workflowId = execution.status?.temporal?.workflowId;
   if (workflowId !== undefined) return workflowId;

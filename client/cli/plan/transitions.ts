@@ -8,44 +8,50 @@ import type {
 } from '../../../api/plan/types.js';
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import { withoutRepeats } from '../core/render/repeats.js';
-import { actionMessages, briefNoteOf, endNote, noteOf } from './render/execution-tree.js';
+import {
+  actionMessages,
+  formatBriefNote,
+  formatOutcomeNote,
+  formatItemNote,
+} from './render/execution-tree.js';
 
-/** A change of a run that a person wants to see. */
+/** A user-visible change in a run. */
 export interface Transition {
-  /** When it happened, RFC 3339; the time it was seen where the status does not say. */
+  /** When it happened, in RFC 3339. If the status has no timestamp, the time it was observed. */
   time: string;
   level: 'run' | 'stage' | 'workflow' | 'action' | 'condition';
-  /** `drain`, `drain/switch-traffic`, `drain/switch-traffic/tm-drain`; of the run its name; of a condition its type. */
+  /** An item path such as `drain/switch-traffic/tm-drain`, the run's name, or a condition's type. */
   path: string;
-  /** Phase now; of a condition its status; `Retry` for a further attempt of a running action. */
+  /** The new phase, a condition's status, or `Retry` for a new attempt of a running action. */
   phase: string;
-  /** Time from start to end, once ended. */
+  /** Set once the item has finished. */
   duration?: string;
   note?: string;
 }
 
-/** An item of a run: a stage, a workflow or an action, with its path by names. */
-export interface Item {
+/** A stage, workflow or action of a run, with its path of names. */
+export interface RunItem {
   level: 'stage' | 'workflow' | 'action';
   path: string;
   status: StageStatus | WorkflowExecutionStatus | ActionStatus;
 }
 
-/** Conditions that say the same as the phase. */
+/** Conditions that only repeat the phase. */
 const PHASE_CONDITIONS = new Set(['Succeeded', 'Finished']);
 
 /**
- * What happened between two states of an execution, in the order of time. With `before` undefined: everything that has
- * happened so far. Items that passed through several phases unseen appear once, with the last.
+ * Returns the transitions between two states of an execution, in chronological order. If `before` is undefined, returns
+ * all transitions so far. An item that passed through several phases between the two states appears once, with its
+ * latest phase.
  */
 export function transitionsBetween(
   before: DRPlanExecution | undefined,
   after: DRPlanExecution,
   seenAt: string,
 ): Transition[] {
-  const earlier = new Map(edgesOf(before).map(({ item }) => [item.path, item.status]));
-  // On the walk through the tree, so that what has the same time stays in its order.
-  const items = edgesOf(after)
+  const earlier = new Map(listRunItemEdges(before).map(({ item }) => [item.path, item.status]));
+  // Collected in tree order, so that transitions with the same timestamp keep that order.
+  const items = listRunItemEdges(after)
     .filter(({ edge, item }) => edge === (isTerminalItem(item.status.phase) ? 'end' : 'start'))
     .flatMap(({ item }) => itemTransition(earlier.get(item.path), item, seenAt));
   return [
@@ -84,12 +90,12 @@ function runEnd(before: DRPlanExecution | undefined, after: DRPlanExecution, see
         { startTime: status?.startTime, completionTime: status?.completionTime ?? seenAt },
         0,
       ),
-      note: withoutRepeats(endNote(status ?? {}), actionMessages(status?.stageStatuses ?? [])),
+      note: withoutRepeats(formatOutcomeNote(status ?? {}), actionMessages(status?.stageStatuses ?? [])),
     },
   ];
 }
 
-function itemTransition(earlier: Item['status'] | undefined, item: Item, seenAt: string): Transition[] {
+function itemTransition(earlier: RunItem['status'] | undefined, item: RunItem, seenAt: string): Transition[] {
   const { status, level, path } = item;
   if (status.phase === 'Pending') return [];
   if (status.phase !== earlier?.phase) {
@@ -101,17 +107,17 @@ function itemTransition(earlier: Item['status'] | undefined, item: Item, seenAt:
         path,
         phase: status.phase,
         ...(ended && status.startTime !== undefined && { duration: elapsed(status, Date.parse(seenAt)) }),
-        note: briefNoteOf(status),
+        note: formatBriefNote(status),
       },
     ];
   }
   if (level !== 'action' || status.phase !== 'Running') return [];
   const [now, then] = [status as ActionStatus, earlier as ActionStatus];
   if ((now.retryCount ?? 0) > (then.retryCount ?? 0)) {
-    return [{ time: seenAt, level, path, phase: 'Retry', note: noteOf(now) }];
+    return [{ time: seenAt, level, path, phase: 'Retry', note: formatItemNote(now) }];
   }
   if (now.message !== undefined && now.message !== then.message) {
-    return [{ time: seenAt, level, path, phase: 'Running', note: noteOf(now) }];
+    return [{ time: seenAt, level, path, phase: 'Running', note: formatItemNote(now) }];
   }
   return [];
 }
@@ -125,7 +131,7 @@ function conditionTransitions(
   const ended = isTerminalExecution(after.status?.phase);
   return (after.status?.conditions ?? [])
     .filter(({ type }) => !(ended && type === 'Progressing'))
-    .filter((condition) => isNews(earlier.get(condition.type), condition))
+    .filter((condition) => isReportableChange(earlier.get(condition.type), condition))
     .map((condition) => ({
       time: condition.lastTransitionTime ?? seenAt,
       level: 'condition',
@@ -135,39 +141,39 @@ function conditionTransitions(
     }));
 }
 
-function isNews(before: Condition | undefined, now: Condition): boolean {
+function isReportableChange(before: Condition | undefined, now: Condition): boolean {
   if (PHASE_CONDITIONS.has(now.type)) return false;
   const changed = before?.status !== now.status || before.reason !== now.reason;
-  // Progress as it should be is no news, unless it was not so before.
+  // Progressing=True is normal, so it is reported only when it recovers from False.
   return changed && (now.type !== 'Progressing' || now.status !== 'True' || before?.status === 'False');
 }
 
-/** Where an item begins or ends, on a walk through the tree. */
-export interface Edge {
+/** The start or end of an item in a depth-first traversal of the tree. */
+export interface RunItemEdge {
   edge: 'start' | 'end';
-  item: Item;
+  item: RunItem;
 }
 
 /**
- * The items of a run, each twice: what it contains lies between its start and its end. What is skipped with all that is
- * around it is left out: it says nothing more.
+ * Traverses a run's tree and returns each item twice, with its children between its start and its end. Skipped children
+ * of a skipped item are omitted as redundant.
  */
-export function edgesOf(execution: DRPlanExecution | undefined): Edge[] {
+export function listRunItemEdges(execution: DRPlanExecution | undefined): RunItemEdge[] {
   return (execution?.status?.stageStatuses ?? []).flatMap((stage) => {
     const workflows = stage.workflowExecutions ?? [];
-    const names = distinct(workflows.map((workflow) => workflow.workflowRef.name));
+    const names = disambiguateNames(workflows.map((workflow) => workflow.workflowRef.name));
     const children = workflows.flatMap((workflow, index) => {
       const path = `${stage.name}/${names[index]}`;
       const actions = (workflow.actionStatuses ?? []).flatMap((action) =>
-        around({ level: 'action', path: `${path}/${action.name}`, status: action }, []),
+        wrapChildren({ level: 'action', path: `${path}/${action.name}`, status: action }, []),
       );
-      return around({ level: 'workflow', path, status: workflow }, actions);
+      return wrapChildren({ level: 'workflow', path, status: workflow }, actions);
     });
-    return around({ level: 'stage', path: stage.name, status: stage }, children);
+    return wrapChildren({ level: 'stage', path: stage.name, status: stage }, children);
   });
 }
 
-function around(item: Item, children: Edge[]): Edge[] {
+function wrapChildren(item: RunItem, children: RunItemEdge[]): RunItemEdge[] {
   const isSkipped = item.status.phase === 'Skipped';
   return [
     { edge: 'start', item },
@@ -176,8 +182,8 @@ function around(item: Item, children: Edge[]): Edge[] {
   ];
 }
 
-/** The same workflow may stand twice in a stage: the second one is `name#2`. */
-function distinct(names: readonly string[]): string[] {
+/** A workflow can appear twice in a stage. The second occurrence is named `name#2`. */
+function disambiguateNames(names: readonly string[]): string[] {
   const counts = new Map<string, number>();
   return names.map((name) => {
     const count = (counts.get(name) ?? 0) + 1;

@@ -12,26 +12,25 @@ import { outcomeLines } from './render/outcome.js';
 import { transitionLine } from './render/transition-line.js';
 import { transitionsBetween } from './transitions.js';
 
-/** How a run is shown while it is watched. */
+/** Displays a run while it is being watched. */
 export interface WatchView {
-  /** Shows a new state. */
   show(execution: DRPlanExecution): void;
-  /** Says something beside the run. */
-  remark(text: string): void;
-  /** Stops drawing; called before {@link WatchView.end}, and without it when the watch is broken off. */
+  /** Shows a notice, such as a lost connection. */
+  showNotice(text: string): void;
+  /** Stops drawing. Called before {@link WatchView.end}, and also when the watch is aborted. */
   close(): void;
-  /** Shows how the run ended. */
+  /** Shows the run's result. */
   end(execution: DRPlanExecution): Promise<void>;
 }
 
-/** An execution that nothing has picked up for this long is worth a remark. */
-const UNSEEN_AFTER_MS = 10_000;
+/** Warn if the bridge has not picked up an execution after this long. */
+const PICKUP_WARNING_AFTER_MS = 10_000;
 const FRAME_MS = 200;
-const UNSEEN_CHECK_MS = 1000;
-/** The picture that stays behind is cut down to this many lines. */
+const PICKUP_CHECK_MS = 1000;
+/** Maximum number of lines in the final tree. */
 const MAX_FINAL_LINES = 100;
 
-/** A picture that is redrawn on a terminal, else a line for every transition. */
+/** Creates a live view on a terminal, otherwise a view that prints one line per transition. */
 export function createWatchView(context: CommandContext, format: OutputFormat | undefined): WatchView {
   const { screen } = context.terminal;
   return format !== undefined || screen === undefined
@@ -39,45 +38,47 @@ export function createWatchView(context: CommandContext, format: OutputFormat | 
     : createLiveView(context, screen);
 }
 
-/** Says that nothing picks an execution up, once that has lasted. */
-function unseenRemarks({
+/** Returns a function that produces a warning once an execution has waited too long to be picked up. */
+function createPickupWarning({
   now,
   program,
 }: CommandContext): (execution: DRPlanExecution | undefined) => string | undefined {
   const started = now();
   return (execution) =>
-    execution !== undefined && execution.status?.phase === undefined && now() - started > UNSEEN_AFTER_MS
-      ? `nothing has picked this execution up yet; is the bridge running? (${program} status)`
+    execution !== undefined &&
+    execution.status?.phase === undefined &&
+    now() - started > PICKUP_WARNING_AFTER_MS
+      ? `this execution has not been picked up yet; is the bridge running? (${program} status)`
       : undefined;
 }
 
 function createLineView(context: CommandContext, format: OutputFormat | undefined): WatchView {
-  const { terminal, now, say } = context;
-  const unseen = unseenRemarks(context);
-  // What a program reads is the object at the end alone.
+  const { terminal, now, formatCommand } = context;
+  const pickupWarning = createPickupWarning(context);
+  // With an output format, standard output contains only the final object.
   const print = (text: string): void => (format === undefined ? terminal.out(text) : terminal.note(text));
   const style = format === undefined ? terminal.outStyle : terminal.noteStyle;
   let before: DRPlanExecution | undefined;
   const timer = setInterval(() => {
-    const text = unseen(before);
+    const text = pickupWarning(before);
     if (text === undefined) return;
     print(text);
     clearInterval(timer);
-  }, UNSEEN_CHECK_MS);
+  }, PICKUP_CHECK_MS);
   return {
     show(execution) {
       for (const transition of transitionsBetween(before, execution, new Date(now()).toISOString())) {
         print(transitionLine(transition, style));
       }
-      const hint = pauseHint(execution, say);
-      if (hint !== undefined && (before === undefined || pauseHint(before, say) === undefined))
+      const hint = pauseHint(execution, formatCommand);
+      if (hint !== undefined && (before === undefined || pauseHint(before, formatCommand) === undefined))
         terminal.note(hint);
       before = execution;
     },
-    remark: (text) => terminal.note(text),
+    showNotice: (text) => terminal.note(text),
     close: () => clearInterval(timer),
     async end(execution) {
-      for (const line of outcomeLines(execution, { style: terminal.noteStyle, say, now: now() }))
+      for (const line of outcomeLines(execution, { style: terminal.noteStyle, formatCommand, now: now() }))
         terminal.note(line);
       if (format !== undefined) await printValue(terminal, withoutManagedFields(execution), format);
     },
@@ -85,16 +86,16 @@ function createLineView(context: CommandContext, format: OutputFormat | undefine
 }
 
 function createLiveView(context: CommandContext, screen: Screen): WatchView {
-  const { terminal, now, say } = context;
+  const { terminal, now, formatCommand } = context;
   const { outStyle: style } = terminal;
-  const unseen = unseenRemarks(context);
+  const pickupWarning = createPickupWarning(context);
   const live = createLiveScreen(screen);
   let current: DRPlanExecution | undefined;
   let notice: string | undefined;
   const draw = (): void => {
     if (current === undefined) return;
     const { columns, rows } = screen.size();
-    const text = notice ?? unseen(current) ?? pauseHint(current, say);
+    const text = notice ?? pickupWarning(current) ?? pauseHint(current, formatCommand);
     live.draw(
       liveLines({
         execution: current,
@@ -102,7 +103,7 @@ function createLiveView(context: CommandContext, screen: Screen): WatchView {
         style,
         columns: columns - 1,
         rows: rows - 1,
-        footer: 'Ctrl-C stops watching; the run goes on',
+        footer: 'Ctrl-C stops watching; the run continues',
         ...(text !== undefined && { notice: text }),
       }),
     );
@@ -114,7 +115,7 @@ function createLiveView(context: CommandContext, screen: Screen): WatchView {
       notice = undefined;
       draw();
     },
-    remark(text) {
+    showNotice(text) {
       notice = text;
       draw();
     },
@@ -126,7 +127,7 @@ function createLiveView(context: CommandContext, screen: Screen): WatchView {
       const { columns } = screen.size();
       const tree = compactTree(executionTree(execution.status?.stageStatuses ?? [], now()), MAX_FINAL_LINES);
       for (const line of renderTree(tree, { style, width: columns })) terminal.out(line);
-      for (const line of outcomeLines(execution, { style, say, now: now() })) terminal.out(line);
+      for (const line of outcomeLines(execution, { style, formatCommand, now: now() })) terminal.out(line);
       return Promise.resolve();
     },
   };

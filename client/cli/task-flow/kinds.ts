@@ -1,12 +1,12 @@
-/** Finds the kinds that have flows by their CRDs, so that the command line works for any operator. */
+/** Discovers the kinds that have flows from their CRDs, so that the CLI works with any operator. */
 import type { FlowObject } from '../../../api/task-flow/kind.js';
-import { KIT_LABEL } from '../../../api/task-flow/marks.js';
+import { KIT_LABEL } from '../../../api/task-flow/annotations.js';
 import type { KubeMeta, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { CliError, usageError } from '../core/cli-error.js';
-import type { Cluster } from '../core/cluster.js';
+import type { ClusterConnection } from '../core/cluster.js';
 
-export interface FoundKind {
+export interface DiscoveredKind {
   apiVersion: string;
   group: string;
   kind: string;
@@ -27,9 +27,9 @@ interface Crd {
   };
 }
 
-/** By the label of the kit, or, for the CRDs of ob-operator, by their fields. */
-export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
-  const found: FoundKind[] = [];
+/** Recognizes CRDs by the kit's label or, for ob-operator's CRDs, by their schema fields. */
+export async function discoverFlowKinds({ kube }: ClusterConnection): Promise<DiscoveredKind[]> {
+  const found: DiscoveredKind[] = [];
   for await (const { items } of listPages<Crd>(kube, {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
@@ -53,31 +53,36 @@ export async function findKinds({ kube }: Cluster): Promise<FoundKind[]> {
   return found;
 }
 
-/** The one kind that a word means. */
-export function kindCalled(kinds: readonly FoundKind[], word: string): FoundKind {
+/** Resolves a kind name from the command line to exactly one kind. */
+export function resolveFlowKind(kinds: readonly DiscoveredKind[], kindName: string): DiscoveredKind {
   const all = kinds.filter(({ role }) => role === 'flows');
   const [first, second] = all.filter(({ kind, plural, group }) =>
-    [kind.toLowerCase(), plural, `${plural}.${group}`].includes(word.toLowerCase()),
+    [kind.toLowerCase(), plural, `${plural}.${group}`].includes(kindName.toLowerCase()),
   );
   if (first !== undefined && second === undefined) return first;
-  throw new CliError(`"${word}" means ${first === undefined ? 'no kind' : 'several kinds'} with flows`, {
-    hints: [`the cluster has: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`],
-  });
+  throw new CliError(
+    `"${kindName}" matches ${first === undefined ? 'no kind' : 'several kinds'} with flows`,
+    {
+      hints: [
+        `available kinds: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`,
+      ],
+    },
+  );
 }
 
-/** The object that `KIND/NAME` means. */
-export async function findObject(
-  cluster: Cluster,
+/** Reads the object that `KIND/NAME` refers to. */
+export async function findFlowObject(
+  cluster: ClusterConnection,
   target: string,
-): Promise<{ kind: FoundKind; rescue: FoundKind | undefined; key: ObjectKey; object: FlowObject }> {
-  const [word = '', name = '', ...more] = target.split('/');
+): Promise<{ kind: DiscoveredKind; rescue: DiscoveredKind | undefined; key: ObjectKey; object: FlowObject }> {
+  const [kindName = '', name = '', ...more] = target.split('/');
   if (name === '' || more.length > 0) throw usageError(`"${target}" is not of the form KIND/NAME`);
-  const kinds = await findKinds(cluster);
-  const kind = kindCalled(kinds, word);
+  const kinds = await discoverFlowKinds(cluster);
+  const kind = resolveFlowKind(kinds, kindName);
   const key = { apiVersion: kind.apiVersion, kind: kind.kind, namespace: cluster.namespace, name };
   const object = await cluster.kube.get<FlowObject>(key);
   if (object === undefined)
-    throw new CliError(`there is no ${kind.kind} "${name}" in namespace ${cluster.namespace}`);
+    throw new CliError(`${kind.kind} "${name}" not found in namespace ${cluster.namespace}`);
   return {
     kind,
     key,

@@ -1,50 +1,49 @@
-/** What a run would change, and where it stands, in words for a person. */
-import { isEnd } from '../../../api/terraform/run-ends.js';
+/** Formats the planned changes and the phase of a run for display. */
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { oneLine } from '../core/render/text.js';
 
-/** Digits of a digest that are shown: as many as an approval needs. */
-export const SHOWN_DIGITS = 12;
+/** The number of digest digits to show, which is the minimum that an approval requires. */
+export const SHORT_DIGEST_LENGTH = 12;
 
 type Status = NonNullable<TerraformRun['status']>;
 
-/** `2 to create, 1 to change, 0 to destroy`; undefined before there is a plan. */
-export function changesOf(status: Status | undefined): string | undefined {
+/** For example `2 to create, 1 to change, 0 to destroy`. Undefined until there is a plan. */
+export function formatChangeCounts(status: Status | undefined): string | undefined {
   const { changesAdd, changesChange, changesDestroy } = status ?? {};
   if (changesAdd === undefined && changesChange === undefined && changesDestroy === undefined)
     return undefined;
   return `${changesAdd ?? 0} to create, ${changesChange ?? 0} to change, ${changesDestroy ?? 0} to destroy`;
 }
 
-/** The same, with the digest that an approval names. */
-export function planSummaryOf(status: Status | undefined): string | undefined {
-  const changes = changesOf(status);
+/** The change counts plus the digest that an approval refers to. */
+export function formatPlanSummary(status: Status | undefined): string | undefined {
+  const changes = formatChangeCounts(status);
   if (changes === undefined || status?.planDigest === undefined) return changes;
-  return `${changes}; digest ${status.planDigest.slice(0, SHOWN_DIGITS)}`;
+  return `${changes}; digest ${status.planDigest.slice(0, SHORT_DIGEST_LENGTH)}`;
 }
 
-/** `running, planning`, or how it ended. */
-export function phaseOf({ status }: Pick<TerraformRun, 'status'>): string {
+/** For example `running, planning`, or the final phase and its reason. */
+export function formatTfRunPhase({ status }: Pick<TerraformRun, 'status'>): string {
   const { phase = 'pending', stage, reason } = status ?? {};
   const where = stage === undefined || stage === phase || stage === 'completed' ? [] : [stage];
   return [phase, ...where, ...(reason === undefined ? [] : [oneLine(reason)])].join(', ');
 }
 
-/** What kind of run it is: `plan_and_apply`, `plan_and_apply that destroys all`. */
-export function typeOf({ spec }: Pick<TerraformRun, 'spec'>): string {
+/** For example `plan_and_apply` or `plan_and_apply (destroy)`. */
+export function formatTfRunType({ spec }: Pick<TerraformRun, 'spec'>): string {
   const { type = 'plan_and_apply', isDestroy, reconcile } = spec;
   return [
     type === 'plan' ? 'plan_only' : type,
-    ...(isDestroy === true ? ['that destroys all'] : []),
-    ...(reconcile === true ? ['that finds out what an apply has left'] : []),
+    ...(isDestroy === true ? ['(destroy)'] : []),
+    ...(reconcile === true ? ['(reconcile)'] : []),
   ].join(' ');
 }
 
-/** Whether a run has ended. */
-export const hasEnded = ({ status }: Pick<TerraformRun, 'status'>): boolean => isEnd(status?.phase);
+export const hasTfRunEnded = ({ status }: Pick<TerraformRun, 'status'>): boolean =>
+  isTerminalRunPhase(status?.phase);
 
-/** A condition of an object. */
-export const conditionOf = (
+export const findTfCondition = (
   {
     status,
   }: { status?: { conditions?: { type: string; status: string; reason: string; message: string }[] } },

@@ -1,16 +1,26 @@
 import { cutText } from '../../../api/core/text.js';
-import { decodeEvent, type EventFields } from '../../../api/migration/event-codecs.js';
-import type { Findings } from '../../../api/migration/messages.js';
+import { decodeMigrationEvent, type EventFields } from '../../../api/migration/event-codecs.js';
+import type { StageFindings } from '../../../api/migration/messages.js';
 import type { HubReport } from '../../../workflows/migration/contract-events.js';
-import { liveRuns, migrationIds, type GlobalHub, type LiveRun } from './live-runs.js';
+import {
+  listLiveMigrationRuns,
+  migrationIdsByRound,
+  type GlobalHubReader,
+  type LiveMigrationRun,
+} from './live-runs.js';
 
-/** What became of an event that came in. All but the first two mean that it was dropped. */
-export type Fate = 'signalled' | 'relayed' | 'malformed' | 'wrong_sender' | 'unknown_migration';
+/** The outcome of an inbound event. Every value except the first two means that the event was dropped. */
+export type InboundEventOutcome =
+  | 'signalled'
+  | 'relayed'
+  | 'malformed'
+  | 'wrong_sender'
+  | 'unknown_migration';
 
-/** Where events go on to. */
-export interface Inbound extends GlobalHub {
-  signal(run: LiveRun, report: HubReport): Promise<unknown>;
-  /** Hands a bundle to its target, where hubs do not reach each other. */
+/** The destinations of inbound events. */
+export interface InboundEventDeps extends GlobalHubReader {
+  signal(run: LiveMigrationRun, report: HubReport): Promise<unknown>;
+  /** Forwards a bundle to its target when the hubs cannot reach each other. */
   relay(event: EventFields): Promise<void>;
 }
 
@@ -18,23 +28,23 @@ const MAX_ERRORS = 100;
 const MAX_TEXT = 500;
 
 /**
- * Hands an event to the run that it is for (M9.1). Rejects when that could not be done, so that it comes again.
+ * Delivers an event to its run (M9.1). Rejects if delivery fails, so that the event is redelivered.
  *
- * @param sender whom the transport vouches for
+ * @param sender the hub that the transport authenticated
  */
-export async function takeEvent(
-  inbound: Inbound,
+export async function routeInboundEvent(
+  inbound: InboundEventDeps,
   event: EventFields | undefined,
   sender: unknown,
-): Promise<Fate> {
-  const message = event && decodeEvent(event);
+): Promise<InboundEventOutcome> {
+  const message = event && decodeMigrationEvent(event);
   if (message === undefined || typeof event?.id !== 'string') return 'malformed';
   if (message.sender !== sender || message.kind === 'order') return 'wrong_sender';
   const isResync = message.kind === 'report' && message.findings.resync === true;
-  const isParty = ({ from, to }: LiveRun): boolean =>
+  const isParty = ({ from, to }: LiveMigrationRun): boolean =>
     message.kind === 'bundle' ? from === sender && to === message.receiver : from === sender || to === sender;
-  const runs = (await liveRuns(inbound)).filter((run) =>
-    isResync ? isParty(run) : migrationIds(run).includes(message.migrationId),
+  const runs = (await listLiveMigrationRuns(inbound)).filter((run) =>
+    isResync ? isParty(run) : migrationIdsByRound(run).includes(message.migrationId),
   );
   if (runs.length === 0) return 'unknown_migration';
   if (!runs.every(isParty)) return 'wrong_sender';
@@ -44,17 +54,23 @@ export async function takeEvent(
   }
   for (const run of runs) {
     await inbound.signal(run, {
-      ...bounded(message.findings),
+      ...truncateFindings(message.findings),
       eventId: `${message.sender}/${cutText(event.id, 100)}`,
       role: run.from === sender ? 'source' : 'target',
-      ...(!isResync && { stage: message.stage, round: migrationIds(run).indexOf(message.migrationId) }),
+      ...(!isResync && {
+        stage: message.stage,
+        round: migrationIdsByRound(run).indexOf(message.migrationId),
+      }),
     });
   }
   return 'signalled';
 }
 
-/** Texts go into history and status (M11.5). The lists that decide are kept whole. */
-function bounded({ errMessage, clusterErrors = {}, ...lists }: Findings): Findings {
+/**
+ * Truncates messages, which end up in workflow history and status (M11.5). The cluster lists drive decisions and are
+ * kept whole.
+ */
+function truncateFindings({ errMessage, clusterErrors = {}, ...lists }: StageFindings): StageFindings {
   const errors = Object.entries(clusterErrors).slice(0, MAX_ERRORS);
   return {
     ...lists,

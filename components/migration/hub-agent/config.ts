@@ -1,14 +1,13 @@
-/** What can be set on a hub agent. */
 import { TRANSPORTS } from '../../../api/migration/hub-link.js';
-import { EVENT_TRANSPORTS } from '../shared/events/settings.js';
+import { EVENT_TRANSPORT_OPTIONS } from '../shared/events/settings.js';
 import {
   group,
   optional,
   setting,
   type OptionValues,
-  type Program,
+  type ComponentDefinition,
 } from '../../../runtime/options/option.js';
-import { GLOBAL_LINK, SATELLITE_PROBES } from '../shared/options.js';
+import { GLOBAL_HUB_OPTIONS, REMOTE_COMPONENT_PROBES } from '../shared/options.js';
 import { INSTALLATION } from '../../../runtime/options/shared.js';
 import { oneOf, text } from '../../../runtime/options/types.js';
 
@@ -16,23 +15,23 @@ const OPTIONS = {
   ...group('The hub', {
     hub: optional(
       { ...text, placeholder: 'name' },
-      { means: "name of this hub's ManagedCluster on the global hub" },
+      { description: "name of this hub's ManagedCluster on the global hub" },
     ),
     kubeconfig: INSTALLATION.kubeconfig,
     namespace: optional(
       { ...text, placeholder: 'name' },
       {
-        means: "namespace of the agent's key, and of the Placements that migrations name",
-        otherwise: 'that of the pod',
+        description: "namespace of the agent's key and of the Placements that migrations refer to",
+        otherwise: "the pod's namespace",
       },
     ),
     transport: setting(oneOf(...TRANSPORTS), 'native', {
-      means: 'native: it takes tasks from Temporal; kafka, http: it takes CloudEvents',
+      description: 'native: receive tasks from Temporal; kafka, http: receive CloudEvents',
     }),
   }),
-  ...GLOBAL_LINK,
-  ...EVENT_TRANSPORTS,
-  ...SATELLITE_PROBES,
+  ...GLOBAL_HUB_OPTIONS,
+  ...EVENT_TRANSPORT_OPTIONS,
+  ...REMOTE_COMPONENT_PROBES,
 };
 
 const REQUIRED = {
@@ -41,14 +40,12 @@ const REQUIRED = {
   http: ['hub', 'http-config'],
 } as const;
 
-/** What the agent was told, by name of the option. */
-export type AgentConfig = OptionValues<typeof OPTIONS>;
+/** The agent's option values, by option name. */
+export type HubAgentConfig = OptionValues<typeof OPTIONS>;
 
-/** The hub agent. */
-export const HUB_AGENT: Program<typeof OPTIONS> = {
+export const HUB_AGENT: ComponentDefinition<typeof OPTIONS> = {
   name: 'hub-agent',
-  summary:
-    'Carries out the steps of migrations on one hub. Temporal is configured by the standard TEMPORAL_* variables.',
+  summary: 'Runs migration steps on one hub. Configure Temporal with the standard TEMPORAL_* variables.',
   options: OPTIONS,
   check: (values) =>
     REQUIRED[values.transport]

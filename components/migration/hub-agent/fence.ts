@@ -1,14 +1,16 @@
 /**
- * Writes of ManagedClusters (M4.7). Each leaves the mark `<uid>/<epoch>/<rank>`, and none passes a higher one. So an attempt
- * that Temporal has given up, and that wakes up later, cannot undo what came after it.
+ * Fences writes to ManagedClusters (M4.7). Each write sets the mark `<uid>/<epoch>/<rank>` and is rejected if the
+ * existing mark is higher. An attempt that Temporal has abandoned therefore cannot undo later writes if it resumes.
  */
 import { isObject, parseJson } from '../../../api/core/json.js';
-import { holderOf, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { Refused } from '../../../api/migration/voucher.js';
-import { annotated, readCluster, type StepContext } from './hub.js';
+import { ownerMigrationUid, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
+import { withHubAnnotations, readManagedCluster, type HubStepContext } from './hub.js';
 
-/** The writes in the order in which a run can ask for them. The numbers stand in marks on hubs: never change one. */
+/**
+ * The writes, in the order in which a run can request them. The numbers are stored in marks on hubs: never change them.
+ */
 const RANKS = {
   claim: 1,
   annotate: 2,
@@ -22,100 +24,119 @@ const RANKS = {
 } as const;
 type Write = keyof typeof RANKS;
 
-/** What a rollback needs to know of a ManagedCluster. It is written together with the change that it describes. */
-export interface Before {
-  /** On the source: former values of the annotations that were changed; null where there was none. */
+/** The state of a ManagedCluster that a rollback needs. It is written atomically with the change that it describes. */
+export interface RollbackInfo {
+  /** On the source: the previous values of the changed annotations, or null if an annotation was not set. */
   annotations?: Record<string, string | null>;
   flipped?: boolean;
-  /** On a copy: its namespace did not exist. */
+  /** On a copy: the migration created the cluster's namespace. */
   ownsNamespace?: boolean;
-  /** On a copy: a KlusterletAddonConfig came with it. */
+  /** On a copy: the migration also created a KlusterletAddonConfig. */
   ownsAddonConfig?: boolean;
 }
 
-/** Reads what was noted on a ManagedCluster. */
-export function beforeOf({ metadata }: ManagedCluster): Before {
+export function readRollbackInfo({ metadata }: ManagedCluster): RollbackInfo {
   const value = parseJson(metadata.annotations?.[CLUSTER_ANNOTATIONS.before] ?? '');
   return isObject(value) ? value : {};
 }
 
-/** The cluster with more noted on it. */
-export const noting = (cluster: ManagedCluster, more: Before): ManagedCluster =>
-  annotated(cluster, { [CLUSTER_ANNOTATIONS.before]: JSON.stringify({ ...beforeOf(cluster), ...more }) });
+/** Returns the cluster with additional rollback information. */
+export const withRollbackInfo = (cluster: ManagedCluster, more: RollbackInfo): ManagedCluster =>
+  withHubAnnotations(cluster, {
+    [CLUSTER_ANNOTATIONS.before]: JSON.stringify({ ...readRollbackInfo(cluster), ...more }),
+  });
 
-/** Whether the source has sent a cluster away. The mark says so too, for people can remove the note. */
+/**
+ * Whether the source has flipped the cluster: set hubAcceptsClient to false to send it to the target. The mark is
+ * checked too, because users can remove the rollback annotation.
+ */
 export const wasFlipped = (cluster: ManagedCluster): boolean =>
-  beforeOf(cluster).flipped === true ||
-  [RANKS.flip, RANKS.remove].some((rank) => cluster.metadata.annotations?.[MARK]?.endsWith(`/${rank}`));
-
-const markOf = ({ run }: StepContext, write: Write): string => `${run.uid}/${run.epoch}/${RANKS[write]}`;
-
-/** The command that puts a lost mark back. Only a person may decide that an unmarked cluster is the migration's (M8.4). */
-export const markCommand = (context: StepContext, name: string, write: Write): string =>
-  `kubectl annotate managedcluster ${name} ${MARK}=${markOf(context, write)}`;
-
-/** The cluster with the mark of a write. */
-export const marked = (context: StepContext, cluster: ManagedCluster, write: Write): ManagedCluster =>
-  annotated(
-    cluster,
-    write === 'release'
-      ? { [MARK]: undefined, [CLUSTER_ANNOTATIONS.before]: undefined }
-      : { [MARK]: markOf(context, write) },
+  readRollbackInfo(cluster).flipped === true ||
+  [RANKS.flip, RANKS.remove].some((rank) =>
+    cluster.metadata.annotations?.[MIGRATION_MARK]?.endsWith(`/${rank}`),
   );
 
-/** The cluster, accepted by its hub. */
-export const accepting = (cluster: ManagedCluster): ManagedCluster => ({
+const formatMark = ({ run }: HubStepContext, write: Write): string =>
+  `${run.uid}/${run.epoch}/${RANKS[write]}`;
+
+/**
+ * Returns the command that restores a lost mark. Only a user may decide that an unmarked cluster belongs to the
+ * migration (M8.4).
+ */
+export const restoreMarkCommand = (context: HubStepContext, name: string, write: Write): string =>
+  `kubectl annotate managedcluster ${name} ${MIGRATION_MARK}=${formatMark(context, write)}`;
+
+/** Returns the cluster with the mark for a write. `release` removes the mark. */
+export const withMigrationMark = (
+  context: HubStepContext,
+  cluster: ManagedCluster,
+  write: Write,
+): ManagedCluster =>
+  withHubAnnotations(
+    cluster,
+    write === 'release'
+      ? { [MIGRATION_MARK]: undefined, [CLUSTER_ANNOTATIONS.before]: undefined }
+      : { [MIGRATION_MARK]: formatMark(context, write) },
+  );
+
+export const withClientAccepted = (cluster: ManagedCluster): ManagedCluster => ({
   ...cluster,
   spec: { ...cluster.spec, hubAcceptsClient: true },
 });
 
-/** The cluster, refused by its hub. Without the annotation, automatic approval would accept it again (M4.5). */
-export function refusing({ kube }: StepContext, cluster: ManagedCluster): ManagedCluster {
+/**
+ * Returns the cluster with hubAcceptsClient set to false. Without the annotation, automatic approval would accept it
+ * again (M4.5).
+ */
+export function withClientRejected({ kube }: HubStepContext, cluster: ManagedCluster): ManagedCluster {
   const { acceptedOn } = CLUSTER_ANNOTATIONS;
   const since = cluster.metadata.annotations?.[acceptedOn] ?? new Date(kube.now()).toISOString();
-  return annotated(
+  return withHubAnnotations(
     { ...cluster, spec: { ...cluster.spec, hubAcceptsClient: false } },
     { [acceptedOn]: since },
   );
 }
 
 /** Reads a ManagedCluster if it carries this migration's mark. */
-export async function findOwn(context: StepContext, name: string): Promise<ManagedCluster | undefined> {
-  const cluster = await readCluster(context, name);
-  return holderOf(cluster) === context.run.uid ? cluster : undefined;
+export async function findClaimedCluster(
+  context: HubStepContext,
+  name: string,
+): Promise<ManagedCluster | undefined> {
+  const cluster = await readManagedCluster(context, name);
+  return ownerMigrationUid(cluster) === context.run.uid ? cluster : undefined;
 }
 
-/** Like {@link findOwn}. @throws Refused where there is none */
-export async function readOwn(context: StepContext, name: string): Promise<ManagedCluster> {
-  const cluster = await findOwn(context, name);
+/** Like {@link findClaimedCluster}, but throws a MigrationRejectedError if there is no such cluster. */
+export async function requireClaimedCluster(context: HubStepContext, name: string): Promise<ManagedCluster> {
+  const cluster = await findClaimedCluster(context, name);
   if (cluster === undefined)
-    throw new Refused(
-      `${context.name} has no ManagedCluster ${name} that carries the mark of this migration`,
+    throw new MigrationRejectedError(
+      `${context.name} has no ManagedCluster ${name} with this migration's mark`,
     );
   return cluster;
 }
 
-/** Positive where a cluster has seen a later write than this one, 0 where it has seen this one. */
-export function compareMark({ run }: StepContext, { metadata }: ManagedCluster, write: Write): number {
-  const [, epoch, rank] = (metadata.annotations?.[MARK] ?? '').split('/');
+/** Returns a positive number if the cluster has had a later write than this one, and 0 if this write was its last. */
+export function compareMark({ run }: HubStepContext, { metadata }: ManagedCluster, write: Write): number {
+  const [, epoch, rank] = (metadata.annotations?.[MIGRATION_MARK] ?? '').split('/');
   return Number(epoch) - run.epoch || Number(rank) - RANKS[write];
 }
 
-/** @throws Refused unless the cluster is this migration's and has seen no later write */
-export function checkFence(context: StepContext, cluster: ManagedCluster, write: Write): void {
+/** @throws MigrationRejectedError unless the cluster belongs to this migration and has had no later write */
+export function checkFence(context: HubStepContext, cluster: ManagedCluster, write: Write): void {
   context.signal.throwIfAborted();
-  if (holderOf(cluster) !== context.run.uid || !(compareMark(context, cluster, write) <= 0))
-    throw new Refused(
-      `"${write}" comes too late: ManagedCluster ${cluster.metadata.name} carries a later mark`,
+  if (ownerMigrationUid(cluster) !== context.run.uid || !(compareMark(context, cluster, write) <= 0))
+    throw new MigrationRejectedError(
+      `"${write}" is out of date: ManagedCluster ${cluster.metadata.name} has a later mark`,
     );
 }
 
-/** Writes a cluster that was read and then changed, under its resourceVersion. */
-export function writeCluster(
-  context: StepContext,
+/** Writes a modified cluster, conditional on the resourceVersion that was read. */
+export function writeFencedCluster(
+  context: HubStepContext,
   changed: ManagedCluster,
   write: Write,
 ): Promise<ManagedCluster> {
   checkFence(context, changed, write);
-  return context.kube.replace(marked(context, changed, write));
+  return context.kube.replace(withMigrationMark(context, changed, write));
 }

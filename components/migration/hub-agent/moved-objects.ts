@@ -1,49 +1,59 @@
-/** What travels from source to target (M3.3). Both sides reduce objects by the same rules: the target does not rely on the source. */
+/**
+ * The objects that move from the source to the target (M3.3). Both sides sanitize them by the same rules, so the target
+ * does not have to trust the source.
+ */
 import { HUB_KINDS, type HubObject, type ManagedCluster } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { beforeOf } from './fence.js';
-import { annotated } from './hub.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { readRollbackInfo } from './fence.js';
+import { withHubAnnotations } from './hub.js';
 
 /** The objects of one cluster. */
-export interface Moved {
+export interface MovedObjects {
   cluster: ManagedCluster;
   addonConfig?: HubObject;
 }
 
-/** Largest size of one cluster's objects, and of those in one parcel, as JSON. */
+/** Maximum JSON size of one cluster's objects, and of all the objects in one parcel. */
 export const MAX_MOVED_BYTES = 128 * 1024;
 
-/** Size as JSON. */
-export const sizeOf = (moved: Moved): number => Buffer.byteLength(JSON.stringify(moved));
+export const movedObjectsSize = (moved: MovedObjects): number => Buffer.byteLength(JSON.stringify(moved));
 
-/** The cluster with the annotations that it had before the migration. */
-export const withFormerAnnotations = (cluster: ManagedCluster): ManagedCluster =>
-  annotated(
+/** Returns the cluster with the annotations that it had before the migration. */
+export const withOriginalAnnotations = (cluster: ManagedCluster): ManagedCluster =>
+  withHubAnnotations(
     cluster,
     Object.fromEntries(
-      Object.entries(beforeOf(cluster).annotations ?? {}).map(([key, value]) => [key, value ?? undefined]),
+      Object.entries(readRollbackInfo(cluster).annotations ?? {}).map(([key, value]) => [
+        key,
+        value ?? undefined,
+      ]),
     ),
   );
 
-/** The objects without all that belongs to one hub. Their kinds are fixed, and their names are the cluster's (M3.4). */
-export function portable({ cluster, addonConfig }: Moved): Moved {
+/** Strips all hub-specific fields. The kinds are fixed, and every object is named after the cluster (M3.4). */
+export function toPortableObjects({ cluster, addonConfig }: MovedObjects): MovedObjects {
   const { before, migrating, guard, acceptedOn } = CLUSTER_ANNOTATIONS;
   const dropped = Object.fromEntries(
-    [MARK, before, migrating, guard, acceptedOn, 'kubectl.kubernetes.io/last-applied-configuration'].map(
-      (key) => [key, undefined],
-    ),
+    [
+      MIGRATION_MARK,
+      before,
+      migrating,
+      guard,
+      acceptedOn,
+      'kubectl.kubernetes.io/last-applied-configuration',
+    ].map((key) => [key, undefined]),
   );
   const { name } = cluster.metadata;
   const metadataOf = (object: HubObject): HubObject['metadata'] => ({
     name,
     labels: object.metadata.labels,
-    annotations: annotated(object, dropped).metadata.annotations,
+    annotations: withHubAnnotations(object, dropped).metadata.annotations,
   });
   const { managedClusterClientConfigs: _, ...spec } = cluster.spec;
-  // A hub sets the time of a taint itself.
+  // Each hub sets the time of a taint itself.
   spec.taints &&= spec.taints.map(({ timeAdded: _time, ...taint }) => taint);
   return {
-    cluster: { ...HUB_KINDS.cluster, metadata: metadataOf(withFormerAnnotations(cluster)), spec },
+    cluster: { ...HUB_KINDS.cluster, metadata: metadataOf(withOriginalAnnotations(cluster)), spec },
     addonConfig: addonConfig && {
       ...HUB_KINDS.addonConfig,
       metadata: { ...metadataOf(addonConfig), namespace: name },

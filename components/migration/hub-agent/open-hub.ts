@@ -4,23 +4,23 @@ import type { Logger } from 'pino';
 import { SEED_BYTES } from '../../../api/core/signature.js';
 import { deriveHubIdentity, encryptForHub, type HubIdentity } from '../../../api/migration/hub-key.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { Refused } from '../../../api/migration/voucher.js';
+import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
-import { createErrorJudge } from '../shared/step-errors.js';
+import { createStepErrorClassifier } from '../shared/step-errors.js';
 import { readPublicKeys } from '../shared/options.js';
-import { watchChanges } from './changes.js';
-import type { AgentConfig } from './config.js';
-import type { Hub } from './hub.js';
+import { watchHubChanges } from './changes.js';
+import type { HubAgentConfig } from './config.js';
+import type { AgentHub } from './hub.js';
 
-/** The agent's Secret: `seed` is its private key, `public` what an administrator trusts. */
+/** The agent's Secret. `seed` is the private key, and `public` is the key that an administrator trusts. */
 const KEY_SECRET = 'drover-hub-agent';
 
-/** Puts together what steps need of a real hub. Rejects while the hub cannot be reached. */
-export async function openHub(
-  config: AgentConfig,
+/** Builds the step dependencies for a real hub. Rejects if the hub is unreachable. */
+export async function openAgentHub(
+  config: HubAgentConfig,
   { kube, log }: { kube: KubeClient; log: Logger },
-): Promise<Hub> {
+): Promise<AgentHub> {
   const namespace = await ownNamespace(config.namespace);
   return {
     name: config.hub ?? '',
@@ -28,8 +28,11 @@ export async function openHub(
     kube,
     identity: await loadIdentity(kube, namespace),
     encrypt: encryptForHub,
-    voucherKeys: () => readPublicKeys(config['voucher-keys']),
-    judge: createErrorJudge({ now: Date.now, isFinal: (error) => error instanceof Refused }),
+    tokenKeys: () => readPublicKeys(config['voucher-keys']),
+    classifyError: createStepErrorClassifier({
+      now: Date.now,
+      isFinal: (error) => error instanceof MigrationRejectedError,
+    }),
     clock: {
       now: () => performance.now(),
       after(ms, then) {
@@ -37,12 +40,12 @@ export async function openHub(
         return () => clearTimeout(timer);
       },
     },
-    onChange: watchChanges(kube, (error) => log.warn({ err: error }, 'watch failed; trying again')),
-    sightings: new LRUCache<string, string>({ max: 20_000 }),
+    onChange: watchHubChanges(kube, (error) => log.warn({ err: error }, 'watch failed; retrying')),
+    observations: new LRUCache<string, string>({ max: 20_000 }),
   };
 }
 
-/** Of replicas that start together one creates the key; the others fail here, and read it at their next attempt. */
+/** If several replicas start together, one creates the key. The others fail here and read it on their next attempt. */
 async function loadIdentity(kube: KubeClient, namespace: string): Promise<HubIdentity> {
   const metadata = { namespace, name: KEY_SECRET };
   const secret = await kube.get<{ data?: { seed?: string } }>({ ...HUB_KINDS.secret, ...metadata });
@@ -50,7 +53,7 @@ async function loadIdentity(kube: KubeClient, namespace: string): Promise<HubIde
     secret === undefined ? randomBytes(SEED_BYTES) : Buffer.from(secret.data?.seed ?? '', 'base64');
   if (seed.length !== SEED_BYTES)
     throw new Error(
-      `Secret ${namespace}/${KEY_SECRET} has no entry "seed" of ${SEED_BYTES} bytes; delete it to get a new key`,
+      `Secret ${namespace}/${KEY_SECRET} has no ${SEED_BYTES}-byte "seed" entry; delete the Secret to generate a new key`,
     );
   const identity = await deriveHubIdentity(seed);
   if (secret === undefined)

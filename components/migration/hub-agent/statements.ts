@@ -1,16 +1,19 @@
 import { signingKeyOf } from '../../../api/migration/hub-key.js';
 import {
-  makeStatement,
-  readStatement,
-  type Statement,
-  type Statements,
-} from '../../../api/migration/voucher.js';
-import type { TaskContext } from './hub.js';
+  signStatement,
+  verifyStatement,
+  type SignedStatement,
+  type StatementContents,
+} from '../../../api/migration/signed-token.js';
+import type { HubTaskContext } from './hub.js';
 
-/** A voucher outlives its run. Without a young word of the global hub it claims nothing, opens no target and sends no cluster away. */
+/**
+ * A signed token outlives its run. A recent statement from the global hub is therefore also required to claim a
+ * cluster, grant access to the target or flip a cluster.
+ */
 const MAX_AGE_MS = 15 * 60_000;
 
-/** Who alone may state what. */
+/** The only party that may sign each kind of statement. */
 const AUTHORS = {
   selected: 'source',
   abandoned: 'global',
@@ -19,29 +22,37 @@ const AUTHORS = {
   accepted: 'source',
   back: 'source',
   proven: 'target',
-} as const satisfies Record<keyof Statements, string>;
+} as const satisfies Record<keyof StatementContents, string>;
 
-/** Signs a statement of this hub. @param at when it was true, by the API server's clock */
-export const state = <K extends keyof Statements>(
-  { identity, run, kube }: TaskContext,
+/**
+ * Signs a statement as this hub.
+ *
+ * @param at the time at which the statement was true, by the API server's clock
+ */
+export const signHubStatement = <K extends keyof StatementContents>(
+  { identity, run, kube }: HubTaskContext,
   kind: K,
-  content: Statements[K],
+  content: StatementContents[K],
   at = kube.now(),
-): Statement<K> => makeStatement(kind, content, { signer: identity.signer, run, now: at });
+): SignedStatement<K> => signStatement(kind, content, { signer: identity.signer, run, now: at });
 
-/** What a statement says. @throws Refused unless its author has signed it for this run */
-export function verified<K extends keyof Statements>(
-  context: TaskContext,
+/**
+ * Verifies a statement and returns its content.
+ *
+ * @throws MigrationRejectedError unless the expected party signed it for this run
+ */
+export function verifyTaskStatement<K extends keyof StatementContents>(
+  context: HubTaskContext,
   kind: K,
-  statement: Statement<K>,
-): Statements[K] {
+  statement: SignedStatement<K>,
+): StatementContents[K] {
   const { run } = context;
   const author: 'global' | 'source' | 'target' = AUTHORS[kind];
-  const content = readStatement(kind, statement, {
+  const content = verifyStatement(kind, statement, {
     run,
-    publicKeys: author === 'global' ? context.voucherKeys() : [signingKeyOf(run.keys[author])],
+    publicKeys: author === 'global' ? context.tokenKeys() : [signingKeyOf(run.keys[author])],
   });
   if (author === 'global' && context.kube.now() - statement.value.at > MAX_AGE_MS)
-    throw new Error(`the statement "${kind}" is too old; if this lasts, compare the clocks of the hubs`);
+    throw new Error(`the statement "${kind}" is too old; if this persists, compare the clocks of the hubs`);
   return content;
 }

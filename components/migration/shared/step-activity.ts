@@ -2,23 +2,24 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 
 /** One attempt of a step. */
-export interface StepAttempt {
-  /** The workflow that has asked for it, as Temporal states it. */
+export interface HubStepAttempt {
+  /** The workflow that scheduled the step, as reported by Temporal. */
   workflowId: string;
-  /** Aborts on a cancel, and when Temporal has given the attempt up. */
+  /** Aborts on cancellation, and when Temporal has abandoned the attempt. */
   signal: AbortSignal;
 }
 
 const HEARTBEAT_MS = 1000;
 
 /**
- * Makes an activity of a step: it sends heartbeats while the step runs, and turns errors into failures without stack or cause.
+ * Wraps a step as an activity that sends heartbeats while the step runs, and converts errors to failures without a
+ * stack or cause.
  *
- * @param judge says what may be shown of an error, and whether another attempt can help
+ * @param classifyError decides which message is safe to show, and whether a retry can help
  */
-export function stepActivity<Input, Output>(
-  step: (input: Input, attempt: StepAttempt) => Promise<Output>,
-  judge: (error: unknown, key: string) => { isFinal: boolean; message: string },
+export function createStepActivity<Input, Output>(
+  step: (input: Input, attempt: HubStepAttempt) => Promise<Output>,
+  classifyError: (error: unknown, key: string) => { isFinal: boolean; message: string },
 ): (input: Input) => Promise<Output> {
   return async (input) => {
     const context = Context.current();
@@ -27,24 +28,25 @@ export function stepActivity<Input, Output>(
     const { signal } = stop;
     cancellationSignal.addEventListener('abort', () => stop.abort(cancellationSignal.reason));
     const workflowId = info.workflowExecution?.workflowId ?? '';
-    // A process that was frozen, or is cut off from Temporal, is not told that its attempt is over. It has to know by itself.
-    let beatAt = performance.now();
+    // A process that was frozen or disconnected from Temporal is not notified that its attempt has ended, so it must
+    // detect that itself.
+    let lastHeartbeatAt = performance.now();
     const endsAt =
-      beatAt +
+      lastHeartbeatAt +
       (info.scheduleToCloseTimeoutMs || Infinity) -
       (info.currentAttemptScheduledTimestampMs - info.scheduledTimestampMs);
     const heartbeats = setInterval(() => {
       const now = performance.now();
-      if (now > endsAt || now - beatAt > (info.heartbeatTimeoutMs || Infinity))
-        stop.abort(new Error('the attempt has outlasted its time'));
-      beatAt = now;
+      if (now > endsAt || now - lastHeartbeatAt > (info.heartbeatTimeoutMs || Infinity))
+        stop.abort(new Error('the attempt has timed out'));
+      lastHeartbeatAt = now;
       context.heartbeat();
     }, HEARTBEAT_MS);
     try {
       return await step(input, { workflowId, signal });
     } catch (error) {
       signal.throwIfAborted();
-      const { isFinal, message } = judge(error, `${workflowId} ${info.activityType}`);
+      const { isFinal, message } = classifyError(error, `${workflowId} ${info.activityType}`);
       throw ApplicationFailure.create({
         message,
         type: isFinal ? 'Refused' : 'Unavailable',

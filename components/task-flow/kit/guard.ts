@@ -1,35 +1,37 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
-import { annotatedEpoch } from '../../../api/core/epoch-annotation.js';
-import type { Guard } from '../../../api/task-flow/guard.js';
+import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
+import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
-import { isAbandoned } from '../../../api/task-flow/marks.js';
+import { isAbandoned } from '../../../api/task-flow/annotations.js';
 import { TaskError } from '../../../api/task-flow/outcomes.js';
-import { createFirstRuns } from '../../../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { HalfParts } from './half.js';
+import type { OperatorDependencies } from './component.js';
 
-/** A workflow's first call may overtake the annotation that names it; pauses in milliseconds. */
+/**
+ * Delays between reads, in milliseconds. A workflow's first call can arrive before the annotation that names it is
+ * written.
+ */
 const ANNOTATION_WAITS = [0, 50, 200];
-/** Half of the heartbeat timeout: an answer that took longer may be out of date. */
+/** Half of the heartbeat timeout. A response that takes longer may be stale. */
 const MAX_FENCE_MS = 4000;
 const MAX_LEASE_AGE_MS = 5000;
 
-/** The guard of an operator's activities. */
-export function createGuard(
+export function createActivityGuard(
   {
     kube,
     operator,
     temporal: { client },
     workflows,
-  }: Pick<HalfParts, 'kube' | 'operator' | 'workflows'> & {
-    temporal: Pick<HalfParts['temporal'], 'client'>;
+  }: Pick<OperatorDependencies, 'kube' | 'operator' | 'workflows'> & {
+    temporal: Pick<OperatorDependencies['temporal'], 'client'>;
   },
   leaseNamespace?: string,
-): Guard {
+): ActivityGuard {
   const lease = operator.replaces?.lease;
-  const firstRunOf = createFirstRuns(workflows);
+  const firstRunOf = createFirstRunIdResolver(workflows);
   return {
     async admit(kind, { namespace, name, uid }) {
       const caller = Context.current().info.workflowExecution;
@@ -44,7 +46,7 @@ export function createGuard(
         });
         if (object === undefined || object.metadata.uid !== uid || isAbandoned(kind, object))
           return { kind: 'gone' };
-        const recorded = annotatedEpoch(object.metadata);
+        const recorded = parseEpochAnnotation(object.metadata);
         if (recorded?.workflowId !== caller.workflowId) continue;
         if (recorded.firstRunId === caller.runId || recorded.firstRunId === (await firstRunOf(caller)))
           return { kind: 'own', object };
@@ -64,10 +66,13 @@ export function createGuard(
         throw new TaskError(
           'stalled',
           'TemporalUnreachable',
-          'Temporal does not confirm that this attempt is still wanted',
+          'Temporal did not confirm that this attempt is still current',
         );
     },
-    rival: createRival(kube, lease && { ...lease, namespace: leaseNamespace ?? lease.namespace }),
+    checkReplacedController: createReplacedControllerCheck(
+      kube,
+      lease && { ...lease, namespace: leaseNamespace ?? lease.namespace },
+    ),
   };
 }
 
@@ -75,11 +80,11 @@ interface Lease extends KubeObject {
   spec?: { holderIdentity?: string; renewTime?: string; leaseDurationSeconds?: number };
 }
 
-/** One Lease in one namespace: whoever may write it can stop the operator. */
-function createRival(
+/** Reads one Lease in one namespace. Anyone who can write that Lease can stop the operator. */
+function createReplacedControllerCheck(
   kube: KubeClient,
   lease: { namespace: string; name: string } | undefined,
-): Guard['rival'] {
+): ActivityGuard['checkReplacedController'] {
   let last = { at: -Infinity, isHeld: false };
   return async () => {
     if (lease === undefined) return undefined;

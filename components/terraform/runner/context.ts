@@ -1,6 +1,5 @@
-/** What all steps of an operation share. */
 import type { Logger } from 'pino';
-import type { secretsOf } from '../../../api/core/redact.js';
+import type { createSecretRedactor } from '../../../api/core/redact.js';
 import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
 import type { EngineEnd } from '../../../api/terraform/operation-result.js';
@@ -8,39 +7,39 @@ import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
 import type { FolderPaths } from './folder.js';
 import type { Interruption } from './interruption.js';
-import type { Pulse } from './pulse.js';
+import type { RunnerHeartbeat } from './heartbeat.js';
 import type { ServerClient } from './server-client.js';
 
-/** An operation that is being carried out. */
-export interface Context {
+/** The state and dependencies that all steps of a running operation share. */
+export interface OperationContext {
   order: RunnerOrder;
   times: RunnerTimes;
   paths: FolderPaths;
   runner: RunnerIdentity;
   client: ServerClient;
   interruption: Interruption;
-  pulse: Pulse;
+  heartbeat: RunnerHeartbeat;
   progress: EngineProgress;
-  secrets: ReturnType<typeof secretsOf>;
+  secrets: ReturnType<typeof createSecretRedactor>;
   log: Logger;
-  /** The runner's own variables. */
+  /** The runner's own environment variables. */
   env: NodeJS.ProcessEnv;
 }
 
-/** An engine that is ready to work. */
+/** An engine binary with its environment and working directory. */
 export interface ReadyEngine {
   identity: EngineIdentity;
   program: string;
   env: Record<string, string>;
-  /** Where it works. */
+  /** The working directory. */
   folder: string;
 }
 
-/** Runs the engine with some arguments. */
-export type RunStep = (
+/** Runs the engine with the given arguments. */
+export type RunEngineCommand = (
   args: readonly string[],
   options?: {
-    /** Of the main step alone. */
+    /** Set only for the main step. */
     timeoutMs?: number;
     out?: string;
     started?: (pid: number) => Promise<void>;

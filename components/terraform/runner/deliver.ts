@@ -1,79 +1,87 @@
-/** Brings the end of an operation to the server: tried again and again, and nothing interrupts it (T7.3, T8.6). */
+/**
+ * Delivers the outcome of an operation to the state server. Delivery is retried and cannot be interrupted (T7.3, T8.6).
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import { ServerRefused } from '../shared/server-requests.js';
 import type { ServerClient } from './server-client.js';
-import { lastWhole } from './state-file.js';
+import { lastCompleteState } from './state-file.js';
 
 const PAUSE_MS = 1000;
 
-/** What delivers. */
-export interface Delivery {
+/** The dependencies of {@link deliverOutcome}. */
+export interface DeliveryContext {
   client: Pick<ServerClient, 'finishState' | 'storeState'>;
-  /** Sends the rest of the output. */
-  pulse: { finish(): Promise<void> };
+  /** Sends the remaining output. */
+  heartbeat: { finish(): Promise<void> };
   times: { serverAway: number };
   log: Logger;
 }
 
-/** The server was away for too long: what is in the folder stays there (T7.3). */
-export class ServerAway extends Error {
+/** The state server was unavailable for too long. The undelivered data stays in the operation folder (T7.3). */
+export class StateServerUnavailable extends Error {
   override readonly name = 'ServerAway';
 }
 
-/** The end of an operation. */
-export interface Ending {
-  /** Of an apply that has begun. */
+/** The outcome of an operation, ready for delivery. */
+export interface OperationDelivery {
+  /** The state left by an apply that has started. */
   state: FoundState | undefined;
-  /** Where its last whole content is. */
+  /** The path of the last complete version of that state. */
   statePath: string;
-  /** Says how the operation has ended. */
-  say: () => Promise<unknown>;
+  /** Reports how the operation ended. */
+  report: () => Promise<unknown>;
 }
 
 /**
- * Brings all that an operation has left: first the state, then the output, then how it has ended.
+ * Delivers the outcome of an operation in this order: the state, the output, the result.
  *
- * @throws ServerAway
+ * @throws StateServerUnavailable
  */
-export async function deliver(delivery: Delivery, { state, statePath, say }: Ending): Promise<void> {
-  const { client, pulse } = delivery;
+export async function deliverOutcome(
+  delivery: DeliveryContext,
+  { state, statePath, report }: OperationDelivery,
+): Promise<void> {
+  const { client, heartbeat } = delivery;
   if (state !== undefined) {
-    await insist(delivery, 'the state is not saved yet', () => saveState(client, state, statePath));
+    await retryDelivery(delivery, 'the state has not been saved yet', () =>
+      saveState(client, state, statePath),
+    );
   }
   try {
-    await insist(
+    await retryDelivery(
       delivery,
-      'the output is not sent yet',
-      endedByOther(() => pulse.finish()),
+      'the output has not been sent yet',
+      detectOwnershipLoss(() => heartbeat.finish()),
     );
-    await insist(delivery, 'the result is not stored yet', endedByOther(say));
+    await retryDelivery(delivery, 'the result has not been stored yet', detectOwnershipLoss(report));
   } catch (error) {
-    if (!(error instanceof NotOurs)) throw error;
-    delivery.log.warn({ problem: error.message }, 'the operation is not that of this runner');
+    if (!(error instanceof OwnershipLost)) throw error;
+    delivery.log.warn({ problem: error.message }, 'this runner no longer owns the operation');
   }
 }
 
-/** The operation is another runner's, or over: nobody wants to know. */
-class NotOurs extends Error {}
-const NOT_OURS: ReadonlySet<string> = new Set(['OtherRunner', 'Ended', 'UnknownOperation']);
+/** The operation belongs to another runner or has ended, so there is nothing left to deliver. */
+class OwnershipLost extends Error {}
+const OWNERSHIP_LOST_REASONS: ReadonlySet<string> = new Set(['OtherRunner', 'Ended', 'UnknownOperation']);
 
-function endedByOther<T>(ask: () => Promise<T>): () => Promise<T> {
+function detectOwnershipLoss<T>(request: () => Promise<T>): () => Promise<T> {
   return async () => {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
-      if (error instanceof ServerRefused && NOT_OURS.has(error.reason)) throw new NotOurs(error.message);
+      if (error instanceof ServerRefused && OWNERSHIP_LOST_REASONS.has(error.reason))
+        throw new OwnershipLost(error.message);
       throw error;
     }
   };
 }
 
-/** Makes the last whole content the final one, and stores it where it is not stored yet. */
-async function saveState(client: Delivery['client'], state: FoundState, path: string): Promise<void> {
-  const last = lastWhole(state);
+/** Marks the last complete state as final, uploading it first if the server does not have it. */
+async function saveState(client: DeliveryContext['client'], state: FoundState, path: string): Promise<void> {
+  const last = lastCompleteState(state);
   if (last === undefined) return;
   const { digest } = last;
   try {
@@ -86,26 +94,26 @@ async function saveState(client: Delivery['client'], state: FoundState, path: st
 }
 
 /**
- * Asks until it is done, whatever the server answers: refusals too may be mended by a person.
+ * Retries a request until it succeeds. Rejections are retried too, because a person may fix their cause.
  *
- * @throws ServerAway when it was asked for `serverAway` milliseconds
+ * @throws StateServerUnavailable after retrying for `serverAway` milliseconds
  */
-export async function insist<T>(
-  { times, log }: Pick<Delivery, 'times' | 'log'>,
-  what: string,
-  ask: () => Promise<T>,
+export async function retryDelivery<T>(
+  { times, log }: Pick<DeliveryContext, 'times' | 'log'>,
+  warning: string,
+  request: () => Promise<T>,
 ): Promise<T> {
   const deadline = Date.now() + times.serverAway;
-  for (let told = ''; ;) {
+  for (let lastLogged = ''; ;) {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
-      if (error instanceof NotOurs) throw error;
+      if (error instanceof OwnershipLost) throw error;
       const problem = errorMessage(error);
-      if (problem !== told) log.warn({ problem }, what);
-      told = problem;
-      if (Date.now() >= deadline) throw new ServerAway(`${what}: ${problem}`);
-      // By chance: runners that lost their server together do not come back together.
+      if (problem !== lastLogged) log.warn({ problem }, warning);
+      lastLogged = problem;
+      if (Date.now() >= deadline) throw new StateServerUnavailable(`${warning}: ${problem}`);
+      // Jitter keeps runners that lost the server at the same time from retrying in lockstep.
       await sleep(PAUSE_MS * (0.5 + Math.random()));
     }
   }

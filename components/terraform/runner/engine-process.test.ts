@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-/** Runs a script that says `up` when it listens. */
+/** Runs a script as the engine. A script prints `up` once its signal handlers are installed. */
 const run = (script: string, over: Partial<EngineRun> = {}) =>
   runEngine({
     program: '/bin/sh',
@@ -28,66 +28,66 @@ const run = (script: string, over: Partial<EngineRun> = {}) =>
     isKilledBySelf: false,
     ...over,
   });
-const said = (): Promise<string> => readFile(join(folder, 'out'), 'utf8').catch(() => '');
-async function up(): Promise<void> {
-  while (!(await said()).includes('up')) await sleep(5);
+const readOutput = (): Promise<string> => readFile(join(folder, 'out'), 'utf8').catch(() => '');
+async function waitUntilUp(): Promise<void> {
+  while (!(await readOutput()).includes('up')) await sleep(5);
 }
-const COUNTS =
+const COUNT_INTERRUPTS =
   'n=0; trap "n=$((n+1)); echo got $n" INT; echo up; i=0; while [ $i -lt 40 ]; do sleep 0.02; i=$((i+1)); done; exit $n';
 
-describe('an engine', () => {
-  it('writes into files, appended, and ends with its code', async () => {
+describe('an engine process', () => {
+  it('appends its output to files and returns its exit code', async () => {
     expect(await run('echo one; echo two >&2; exit 3')).toEqual({ kind: 'exited', code: 3 });
     await run('echo three');
-    expect(await said()).toBe('one\nthree\n');
+    expect(await readOutput()).toBe('one\nthree\n');
     expect(await readFile(join(folder, 'err'), 'utf8')).toBe('two\n');
   });
 
-  it('that cannot be started is an error', async () => {
+  it('throws if it cannot be started', async () => {
     await expect(run('', { program: '/no/such/engine' })).rejects.toThrow(/ENOENT/);
   });
 
-  it('gets one SIGINT, however often it is interrupted [T7.7]', async () => {
-    const end = run(COUNTS);
-    await up();
+  it('receives only one SIGINT for repeated interrupts [T7.7]', async () => {
+    const end = run(COUNT_INTERRUPTS);
+    await waitUntilUp();
     for (let i = 0; i < 5; i += 1) interruption.interrupt({ by: 'outside', reason: String(i) });
     expect(await end).toEqual({ kind: 'exited', code: 1 });
     expect(interruption.cause()).toMatchObject({ by: 'outside', reason: '0' });
   });
 
-  it('is interrupted although the note of it cannot be written', async () => {
-    const end = run(COUNTS, { beforeInterrupt: () => Promise.reject(new Error('disk full')) });
-    await up();
+  it('is interrupted even if the interrupt cannot be recorded', async () => {
+    const end = run(COUNT_INTERRUPTS, { beforeInterrupt: () => Promise.reject(new Error('disk full')) });
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
     expect(await end).toEqual({ kind: 'exited', code: 1 });
   });
 
-  it('is noted before its SIGINT', async () => {
+  it('receives SIGINT only after the interrupt is recorded', async () => {
     const seen: string[] = [];
-    const end = run(COUNTS, {
+    const end = run(COUNT_INTERRUPTS, {
       beforeInterrupt: async () => {
         await sleep(50);
-        seen.push(await said());
+        seen.push(await readOutput());
       },
     });
-    await up();
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
     await end;
     expect(seen).toEqual(['up\n']);
   });
 
-  it('is killed on its own after an interrupt, where that is wanted [T7.7]', async () => {
-    const began = Date.now();
+  it('is killed automatically after an interrupt, if so configured [T7.7]', async () => {
+    const startedAt = Date.now();
     const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true });
-    await up();
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
-    expect(Date.now() - began).toBeGreaterThanOrEqual(200);
+    expect(Date.now() - startedAt).toBeGreaterThanOrEqual(200);
   });
 
-  it('is not killed before the time after an interrupt is over, and never without one', async () => {
+  it('is not killed without an interrupt or before the grace period ends', async () => {
     const end = run('trap "" INT; echo up; exec sleep 0.6');
-    await up();
+    await waitUntilUp();
     interruption.kill({ reason: 'asked' });
     await sleep(250);
     expect(await Promise.race([end, sleep(1, 'runs')])).toBe('runs');
@@ -97,29 +97,29 @@ describe('an engine', () => {
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
   });
 
-  it('is killed as long after its interrupt as who has it killed says [T7.7] [T15.2]', async () => {
+  it('is killed after the grace period given in the kill request [T7.7] [T15.2]', async () => {
     const end = run('trap "" INT; echo up; exec sleep 30', { isKilledBySelf: true, killAfterMs: 20_000 });
-    await up();
+    await waitUntilUp();
     interruption.interrupt({ by: 'request' });
-    const began = Date.now();
+    const startedAt = Date.now();
     interruption.kill({ reason: 'asked', afterMs: 300 });
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: true });
-    expect(Date.now() - began).toBeGreaterThanOrEqual(290);
-    expect(Date.now() - began).toBeLessThan(10_000);
+    expect(Date.now() - startedAt).toBeGreaterThanOrEqual(290);
+    expect(Date.now() - startedAt).toBeLessThan(10_000);
   });
 
-  it('is interrupted when its time is over, and not killed for it', async () => {
-    expect(await run(COUNTS, { timeoutMs: 300 })).toEqual({ kind: 'exited', code: 1 });
+  it('is interrupted but not killed when it times out', async () => {
+    expect(await run(COUNT_INTERRUPTS, { timeoutMs: 300 })).toEqual({ kind: 'exited', code: 1 });
     expect(interruption.cause()).toMatchObject({ by: 'timeout' });
   });
 
-  it('that is ended by somebody else is not ended by us', async () => {
+  it('reports an external kill as not caused by the runner', async () => {
     const end = run('kill -9 $$');
     expect(await end).toEqual({ kind: 'signalled', signal: 'SIGKILL', byUs: false });
   });
 });
 
-it('signals interrupt instead of ending the process, the first of them alone [T7.7]', () => {
+it('signals interrupt the engine instead of terminating the runner, and only the first one counts [T7.7]', () => {
   const handlers = new Map<string, () => void>();
   interruptOnSignals(interruption, {
     on: (signal: string, handler: () => void) => handlers.set(signal, handler),
@@ -127,5 +127,5 @@ it('signals interrupt instead of ending the process, the first of them alone [T7
   expect([...handlers.keys()]).toEqual(['SIGINT', 'SIGTERM', 'SIGHUP']);
   handlers.get('SIGTERM')!();
   handlers.get('SIGINT')!();
-  expect(interruption.cause()).toMatchObject({ by: 'outside', reason: 'the runner was sent SIGTERM' });
+  expect(interruption.cause()).toMatchObject({ by: 'outside', reason: 'the runner received SIGTERM' });
 });

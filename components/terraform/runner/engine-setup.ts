@@ -1,4 +1,4 @@
-/** Finds the engine of an operation and makes it ready (T2.4, T6.1). */
+/** Finds and initializes the engine of an operation (T2.4, T6.1). */
 import { readFile } from 'node:fs/promises';
 import { findEngines, fileDigest } from '../shared/engines.js';
 import {
@@ -8,47 +8,50 @@ import {
   type FoundEngine,
 } from '../../../api/terraform/engine.js';
 import type { StateFacts } from '../../../api/terraform/state.js';
-import { firstError } from '../../../api/terraform/verdict.js';
-import type { Context, ReadyEngine, RunStep } from './context.js';
+import { formatFirstDiagnosticError } from '../../../api/terraform/verdict.js';
+import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
 import { writeDurably } from '../shared/durable-files.js';
-import { Refused, orRefused } from './refused.js';
+import { OperationRefused, throwIfRefusal } from './refused.js';
 
-/** From these versions on `init` writes JSON too. */
+/** The first version of each engine whose `init` supports `-json`. */
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };
 
-/** Finds the engine that was asked for; of an apply, the very program that made the plan. @throws Refused `EngineNotFound` */
-export async function findEngine(context: Context): Promise<{ identity: EngineIdentity; program: string }> {
+/**
+ * Finds the requested engine. An apply needs the exact binary that created the plan. @throws OperationRefused
+ * `EngineNotFound`
+ */
+export async function findEngine(
+  context: OperationContext,
+): Promise<{ identity: EngineIdentity; program: string }> {
   const { order, env } = context;
   const wanted = order.operation.engine;
   const found = order.engine === undefined ? (await findEngines(env)).engines : [order.engine];
-  const { engine } = orRefused(chooseEngine(found, wanted));
+  const { engine } = throwIfRefusal(chooseEngine(found, wanted));
   const digest = await fileDigest(engine.path).catch((error: unknown) => {
-    throw new Refused({ reason: 'EngineNotFound', message: `${engine.path}: ${String(error)}` });
+    throw new OperationRefused({ reason: 'EngineNotFound', message: `${engine.path}: ${String(error)}` });
   });
   if (wanted.digest !== undefined && wanted.digest !== digest) {
-    throw new Refused({
+    throw new OperationRefused({
       reason: 'EngineNotFound',
-      message:
-        `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; ` +
-        `the plan was made by one with digest ${wanted.digest}, and only that may apply it`,
+      message: `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; the plan can be applied only by the binary that created it, which has digest ${wanted.digest}`,
     });
   }
   return { identity: { name: engine.name, version: engine.version, digest }, program: engine.path };
 }
 
-/** @throws Refused `EngineTooOld` where a newer engine has written the state */
+/** @throws OperationRefused `EngineTooOld` if a newer engine wrote the state */
 export function checkStateVersion({ name, version }: EngineIdentity, facts: StateFacts | undefined): void {
   if (facts === undefined || !/^\d+\.\d+\.\d+/.test(facts.engineVersion)) return;
   if (compareEngineVersions(facts.engineVersion, version) <= 0) return;
-  throw new Refused({
+  throw new OperationRefused({
     reason: 'EngineTooOld',
-    message: `the state was written by version ${facts.engineVersion}; ${name} here is ${version}`,
+    message: `the state was written by version ${facts.engineVersion}, but the installed ${name} is ${version}`,
   });
 }
 
-/** Runs one command of an engine after the other, each under the operation's interrupt. */
-export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
+/** Returns a function that runs engine commands, each subject to the operation's interrupt. */
+export function createCommandRunner(context: OperationContext, engine: ReadyEngine): RunEngineCommand {
   const { paths, interruption, times } = context;
   return (args, options = {}) =>
     runEngine({
@@ -68,20 +71,20 @@ export function stepsOf(context: Context, engine: ReadyEngine): RunStep {
 }
 
 /**
- * Makes the engine ready to plan or apply. Its own state is a local file: a backend that slipped through the scan of the
- * configuration is not made ready, and a plan then fails.
+ * Runs `init` so that the engine can plan or apply. The engine's state is a local file. A backend that the
+ * configuration scan missed is not initialized, so the plan then fails.
  *
- * @throws Refused `InitFailed`
+ * @throws OperationRefused `InitFailed`
  */
-export async function initialize(
-  context: Context,
+export async function initializeEngine(
+  context: OperationContext,
   engine: ReadyEngine,
   options: { isLocked: boolean },
 ): Promise<void> {
   const { name, version } = engine.identity;
   const hasJson = compareEngineVersions(version, INIT_JSON[name]) >= 0;
-  context.pulse.step = 'init';
-  const end = await stepsOf(
+  context.heartbeat.step = 'init';
+  const end = await createCommandRunner(
     context,
     engine,
   )([
@@ -89,14 +92,20 @@ export async function initialize(
     ...(options.isLocked ? ['-lockfile=readonly'] : []),
   ]);
   if (end.kind === 'exited' && end.code === 0) return;
-  await context.pulse.readOutput();
-  const how = end.kind === 'exited' ? `exit code ${end.code}` : `it was ended by ${end.signal}`;
-  const told = firstError(context.progress.diagnostics()) ?? (await plainError(context))?.summary ?? how;
-  throw new Refused({ reason: 'InitFailed', message: `init: ${told}` });
+  await context.heartbeat.readOutput();
+  const exitDescription = end.kind === 'exited' ? `exit code ${end.code}` : `terminated by ${end.signal}`;
+  const cause =
+    formatFirstDiagnosticError(context.progress.diagnostics()) ??
+    (await findPlainTextError(context))?.summary ??
+    exitDescription;
+  throw new OperationRefused({ reason: 'InitFailed', message: `init: ${cause}` });
 }
 
-/** The first error in the text of an engine that writes no JSON at its init. */
-async function plainError({ paths, secrets }: Context): Promise<{ summary: string } | undefined> {
+/** Finds the first error in the plain-text output of an engine whose `init` does not support JSON. */
+async function findPlainTextError({
+  paths,
+  secrets,
+}: OperationContext): Promise<{ summary: string } | undefined> {
   const text = await readFile(paths.out, 'utf8').catch(() => '');
   const err = await readFile(paths.err, 'utf8').catch(() => '');
   const [, summary] = /^[│|\s]*Error: (.+)$/m.exec(`${text}\n${err}`) ?? [];

@@ -1,7 +1,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 
-/** Ends an operation before its main step has begun: nothing was changed. */
-export class Refused extends Error {
+/** Ends an operation before its main step has started, so nothing was changed. */
+export class OperationRefused extends Error {
   override readonly name = 'Refused';
   readonly reason: string;
 
@@ -11,8 +11,8 @@ export class Refused extends Error {
   }
 }
 
-/** Passes a value on, and throws a refusal. @throws Refused */
-export function orRefused<T extends object>(value: T | Refusal): T {
-  if ('reason' in value && 'message' in value) throw new Refused(value);
+/** Returns the value, or throws if it is a refusal. @throws OperationRefused */
+export function throwIfRefusal<T extends object>(value: T | Refusal): T {
+  if ('reason' in value && 'message' in value) throw new OperationRefused(value);
   return value;
 }

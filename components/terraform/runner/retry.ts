@@ -5,20 +5,20 @@ const FIRST_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 5000;
 
 /**
- * Asks again until there is an answer.
+ * Retries a request until the server answers.
  *
- * @param forMs how long; after that the last failure is thrown
- * @param isOver gives up earlier
- * @throws ServerRefused at once; the last failure when the time is over
+ * @param forMs how long to retry
+ * @param isOver stops retrying early when it returns true
+ * @throws ServerRefused immediately, or the last error when the time is up
  */
-export async function untilAnswered<T>(
-  ask: () => Promise<T>,
+export async function retryUntilAnswered<T>(
+  request: () => Promise<T>,
   { forMs, isOver = () => false }: { forMs: number; isOver?: () => boolean },
 ): Promise<T> {
   const deadline = Date.now() + forMs;
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(2 * pause, MAX_PAUSE_MS)) {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
       if (error instanceof ServerRefused || isOver() || Date.now() + pause > deadline) throw error;
       await sleep(pause);

@@ -1,19 +1,18 @@
 import type { Logger } from 'pino';
-import { secretsOf } from '../../../api/core/redact.js';
-import { followEngine } from '../../../api/terraform/apply-progress.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
+import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
-import { timesOf } from '../../../api/terraform/runner-order.js';
+import { resolveRunnerTimes } from '../../../api/terraform/runner-order.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
-import { ServerAway } from './deliver.js';
-import { folderPaths, readOrder } from './folder.js';
+import { StateServerUnavailable } from './deliver.js';
+import { folderPaths, readRunnerOrder } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, interruptOnSignals } from './interruption.js';
-import { startPulse } from './pulse.js';
+import { startRunnerHeartbeat } from './heartbeat.js';
 import { runOperation } from './run-operation.js';
 import { createServerClient } from './server-client.js';
 
-/** What a runner is started with. */
-export interface RunOptions {
+export interface RunnerProcessOptions {
   folder: string;
   log: Logger;
   env: NodeJS.ProcessEnv;
@@ -21,25 +20,31 @@ export interface RunOptions {
 }
 
 /**
- * Takes the folder of an operation and carries it out (T7.3). A folder that has a runner, dead or alive, is left alone.
+ * Claims an operation folder and runs the operation (T7.3). A folder that already has a runner, dead or alive, is left
+ * alone.
  *
- * @returns the exit code of the process
+ * @returns the process exit code
  */
-export async function run({ folder, log, env, process }: RunOptions): Promise<0 | 1> {
+export async function claimAndRunOperation({
+  folder,
+  log,
+  env,
+  process,
+}: RunnerProcessOptions): Promise<0 | 1> {
   const paths = folderPaths(folder);
-  const order = await readOrder(paths);
-  const runner = await identityOf(order.hostId, process.pid);
+  const order = await readRunnerOrder(paths);
+  const runner = await readRunnerIdentity(order.hostId, process.pid);
   if (!(await writeOnce(paths.lock, JSON.stringify(runner)))) {
-    log.info('another runner has this operation');
+    log.info('another runner owns this operation');
     return 0;
   }
   const interruption = createInterruption();
   interruptOnSignals(interruption, process);
-  const times = timesOf(order);
+  const times = resolveRunnerTimes(order);
   const client = await createServerClient(order);
-  const secrets = secretsOf();
-  const progress = followEngine(secrets.redact);
-  const pulse = startPulse({
+  const secrets = createSecretRedactor();
+  const progress = trackEngineProgress(secrets.redact);
+  const heartbeat = startRunnerHeartbeat({
     client,
     runner,
     paths,
@@ -47,9 +52,10 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     interruption,
     redact: (text) => secrets.redact(text),
     everyMs: times.sync,
-    onFailure: (error, inARow) => {
-      if (inARow === 1) log.warn({ err: error }, 'the server does not answer; it is tried again each second');
-      if (inARow === 0) log.info('the server answers again');
+    onFailure: (error, consecutiveFailures) => {
+      if (consecutiveFailures === 1)
+        log.warn({ err: error }, 'the state server is not responding; retrying every second');
+      if (consecutiveFailures === 0) log.info('the state server is responding again');
     },
   });
   try {
@@ -60,7 +66,7 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
       runner,
       client,
       interruption,
-      pulse,
+      heartbeat,
       progress,
       secrets,
       log,
@@ -68,16 +74,19 @@ export async function run({ folder, log, env, process }: RunOptions): Promise<0 
     });
     return 0;
   } catch (error) {
-    if (!(error instanceof ServerAway)) throw error;
-    log.error({ err: error }, 'the server was away for too long; what there is stays in the folder');
+    if (!(error instanceof StateServerUnavailable)) throw error;
+    log.error(
+      { err: error },
+      'the state server was unavailable for too long; the undelivered data stays in the operation folder',
+    );
     return 1;
   } finally {
-    await pulse.stop();
+    await heartbeat.stop();
     client.close();
   }
 }
 
-async function identityOf(hostId: string, pid: number): Promise<RunnerIdentity> {
+async function readRunnerIdentity(hostId: string, pid: number): Promise<RunnerIdentity> {
   const [boot, startTime] = await Promise.all([bootId(), processStart(pid)]);
   return { hostId, bootId: boot, pid, startTime: startTime ?? '' };
 }

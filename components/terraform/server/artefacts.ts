@@ -1,4 +1,4 @@
-/** Artefacts on their way in and out: bounded by what they are (T1.6). */
+/** Uploads and downloads of artifacts, with a size limit for each kind (T1.6). */
 import type { IncomingMessage } from 'node:http';
 import {
   MAX_ARCHIVE_BYTES,
@@ -7,14 +7,14 @@ import {
   MAX_VARIABLES_BYTES,
 } from '../../../api/terraform/bounds.js';
 import type { StoredAnswer } from '../../../api/terraform/operation.js';
-import { ARTEFACTS, type ArtefactName } from '../../../api/terraform/operation-terms.js';
+import { OPERATION_ARTIFACTS, type ArtifactName } from '../../../api/terraform/operation-terms.js';
 import type { StateStore } from '../store/state-store.js';
-import { readBytes, saidDigest } from './http/bodies.js';
-import { Refusal } from './http/refusal.js';
-import type { Answer } from './http/route.js';
-import { artefactOf } from './runs/plans.js';
+import { streamBody, createDigestVerifier } from './http/bodies.js';
+import { RequestRefused } from './http/refusal.js';
+import type { RouteResponse } from './http/route.js';
+import { findRunArtefact } from './runs/plans.js';
 
-const MAX_BYTES: Record<ArtefactName, number> = {
+const MAX_BYTES: Record<ArtifactName, number> = {
   archive: MAX_ARCHIVE_BYTES,
   variables: MAX_VARIABLES_BYTES,
   lockFile: MAX_LOCK_FILE_BYTES,
@@ -23,18 +23,21 @@ const MAX_BYTES: Record<ArtefactName, number> = {
   planLockFile: MAX_LOCK_FILE_BYTES,
 };
 
-/** The name of an artefact, one of some. @throws Refusal `BadRequest` */
-export function artefactName(text: string, allowed: readonly ArtefactName[] = ARTEFACTS): ArtefactName {
+/** Parses an artifact name, which must be one of `allowed`. @throws RequestRefused `BadRequest` */
+export function parseArtefactName(
+  text: string,
+  allowed: readonly ArtifactName[] = OPERATION_ARTIFACTS,
+): ArtifactName {
   const name = allowed.find((each) => each === text);
   if (name === undefined)
-    throw new Refusal(
+    throw new RequestRefused(
       'BadRequest',
-      `there is no artefact ${JSON.stringify(text)} here; allowed: ${allowed.join(', ')}`,
+      `invalid artifact ${JSON.stringify(text)}; allowed: ${allowed.join(', ')}`,
     );
   return name;
 }
 
-/** Stores an artefact of a run. @throws Refusal, StoreRefused */
+/** Stores an artifact of a run. @throws RequestRefused, StoreRefused */
 export async function storeArtefact(
   { runs, contents }: StateStore,
   {
@@ -42,21 +45,21 @@ export async function storeArtefact(
     workspace,
     name,
     request,
-  }: { run: string; workspace: string; name: ArtefactName; request: IncomingMessage },
+  }: { run: string; workspace: string; name: ArtifactName; request: IncomingMessage },
 ): Promise<StoredAnswer> {
-  const accept = saidDigest(request);
-  const content = await contents.keep(workspace, readBytes(request, MAX_BYTES[name]), accept);
+  const accept = createDigestVerifier(request);
+  const content = await contents.keep(workspace, streamBody(request, MAX_BYTES[name]), accept);
   const { digest, bytes } = await runs.putArtefact(run, name, content);
   return { digest, bytes };
 }
 
-/** Gives out an artefact of a run. @throws Refusal `NotStored` */
+/** Streams an artifact of a run. @throws RequestRefused `NotStored` */
 export async function readArtefact(
   store: StateStore,
-  { run, workspace, name }: { run: string; workspace: string; name: ArtefactName },
-): Promise<Answer> {
-  const row = await artefactOf(store, run, name);
-  if (row === undefined) throw new Refusal('NotStored', `run ${run} has no ${name}`);
+  { run, workspace, name }: { run: string; workspace: string; name: ArtifactName },
+): Promise<RouteResponse> {
+  const row = await findRunArtefact(store, run, name);
+  if (row === undefined) throw new RequestRefused('NotStored', `run ${run} has no ${name}`);
   const { digest, bytes } = row;
   return { kind: 'bytes', source: store.contents.read(workspace, row), digest, bytes };
 }

@@ -1,21 +1,21 @@
-/** What can be set on drover-server. */
-import { editDistance } from '../../../api/core/near.js';
+/** The options of drover-server. */
+import { editDistance } from '../../../api/core/similar-names.js';
 import { TOKEN_PURPOSES, type TokenBearer } from '../shared/server-tokens.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
-import type { OptionValues, Program } from '../../../runtime/options/option.js';
-import { INSTALLATION, probes } from '../../../runtime/options/shared.js';
+import type { OptionValues, ComponentDefinition } from '../../../runtime/options/option.js';
+import { INSTALLATION, probeOptions } from '../../../runtime/options/shared.js';
 import { count, host, path, port, text, valueType } from '../../../runtime/options/types.js';
 
 const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
 
-/** Those of operations and tasks are made when they are asked for. */
-const PRINTED = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
+/** The purposes that `--token-for` accepts. Operation and task tokens are minted on demand. */
+const PRINTABLE_PURPOSES = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
 
 const bearer = valueType<TokenBearer>('who', 'bridge, worker, or pool/NAME', (value) => {
   const [word, id = '', ...more] = value.split('/');
-  const purpose = PRINTED.find((each) => each === word);
-  const isRight = purpose !== undefined && more.length === 0 && (purpose === 'pool') === (id !== '');
-  return isRight ? { purpose, id } : undefined;
+  const purpose = PRINTABLE_PURPOSES.find((each) => each === word);
+  const isValid = purpose !== undefined && more.length === 0 && (purpose === 'pool') === (id !== '');
+  return isValid ? { purpose, id } : undefined;
 });
 
 const account = valueType<string>('namespace/name', 'a service account, as NAMESPACE/NAME', (value) =>
@@ -24,41 +24,46 @@ const account = valueType<string>('namespace/name', 'a service account, as NAMES
 
 const STORE = group('Store', {
   'store-dir': optional(path, {
-    means: 'folder of the store, for one server',
-    see: 'server.md#where-the-store-is',
+    description: 'directory of the store, for a single server',
+    see: 'terraform/server.md#storage',
   }),
   'store-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means:
-        'database of the store, such as postgres://user:password@host/drover?sslmode=verify-full; set it by its variable, since command lines can be read by others',
-      see: 'server.md#where-the-store-is',
+      description:
+        'database URL of the store, such as postgres://user:password@host/drover?sslmode=verify-full; set it with the environment variable, because other users can read command lines',
+      see: 'terraform/server.md#storage',
     },
   ),
-  'store-connections': setting(count({ max: 200 }), '10', { means: 'connections to the database at once' }),
+  'store-connections': setting(count({ max: 200 }), '10', {
+    description: 'maximum number of database connections',
+  }),
   'store-keys': optional(path, {
-    means:
-      'folder of the keys that the store is encrypted with, and tokens are made with; without them all of it is lost',
-    see: 'server.md#keys',
+    description:
+      'directory of the keys that encrypt the store and sign tokens; without them, all stored data is lost',
+    see: 'terraform/server.md#keys',
   }),
 });
 
 const LISTENER = group('Listener', {
   host: setting(host, '127.0.0.1', {
-    means: 'address that is served; others than loopback need a certificate',
+    description: 'address to listen on; a non-loopback address requires a certificate',
   }),
-  port: setting(port, '8444', { means: 'port that is served' }),
-  'tls-cert': optional(path, { means: 'file of the certificate; read again every minute' }),
-  'tls-key': optional(path, { means: 'file of its key' }),
+  port: setting(port, '8444', { description: 'port to listen on' }),
+  'tls-cert': optional(path, { description: 'TLS certificate file; reloaded every minute' }),
+  'tls-key': optional(path, { description: 'TLS private key file' }),
   'bridge-account': optional(account, {
-    means:
-      'service account whose pods are let in as the bridge, by a projected token of audience drover-server',
-    see: 'server.md#tokens',
+    description:
+      'service account whose pods authenticate as the bridge, with a projected token for the audience drover-server',
+    see: 'terraform/server.md#tokens',
   }),
-  'worker-account': optional(account, { means: 'the same for the worker', see: 'server.md#tokens' }),
+  'worker-account': optional(account, {
+    description: 'service account whose pods authenticate as the worker, in the same way',
+    see: 'terraform/server.md#tokens',
+  }),
   'token-for': optional(bearer, {
-    means: 'print a token for bridge, worker or a pool, and end',
-    see: 'server.md#tokens',
+    description: 'print a token for the bridge, the worker or a pool, and exit',
+    see: 'terraform/server.md#tokens',
   }),
 });
 
@@ -66,17 +71,19 @@ const PUBLIC = group('Public listener', {
   'public-url': optional(
     { ...text, placeholder: 'url' },
     {
-      means:
-        'address at which run tasks reach the public listener, such as https://tasks.example.org; absent: no task is called',
-      see: 'server.md#run-tasks',
+      description:
+        'URL at which run tasks reach the public listener, such as https://tasks.example.org; if unset, no run tasks are called',
+      see: 'terraform/server.md#run-tasks',
     },
   ),
   'public-host': setting(host, '127.0.0.1', {
-    means: 'address of the public listener; others than loopback need a certificate',
+    description: 'address of the public listener; a non-loopback address requires a certificate',
   }),
-  'public-port': setting(port, '8445', { means: 'port of the public listener' }),
-  'public-tls-cert': optional(path, { means: 'file of its certificate; read again every minute' }),
-  'public-tls-key': optional(path, { means: 'file of its key' }),
+  'public-port': setting(port, '8445', { description: 'port of the public listener' }),
+  'public-tls-cert': optional(path, {
+    description: 'TLS certificate file of the public listener; reloaded every minute',
+  }),
+  'public-tls-key': optional(path, { description: 'TLS private key file of the public listener' }),
 });
 
 const OPTIONS = {
@@ -84,23 +91,22 @@ const OPTIONS = {
   ...STORE,
   ...LISTENER,
   ...PUBLIC,
-  ...probes('none'),
+  ...probeOptions('none'),
 };
 
-/** What the server was told, by name of the option. */
+/** The server's option values, by option name. */
 export type ServerConfig = OptionValues<typeof OPTIONS>;
 
-/** The server. */
-export const SERVER: Program<typeof OPTIONS> = {
+export const SERVER: ComponentDefinition<typeof OPTIONS> = {
   name: 'drover-server',
   summary:
-    'Keeps states, plans and records of Terraform runs, and serves them to runners, workers and engines.',
+    'Stores the states, plans and records of Terraform runs, and serves them to runners, workers and engines.',
   options: OPTIONS,
   check: (config) => [
-    ...(config['store-keys'] === undefined ? ['--store-keys (or DROVER_STORE_KEYS) is needed'] : []),
+    ...(config['store-keys'] === undefined ? ['--store-keys (or DROVER_STORE_KEYS) is required'] : []),
     ...((config['store-dir'] === undefined) === (config['store-url'] === undefined) &&
     config['token-for'] === undefined
-      ? ['either --store-dir or --store-url (or their variables) is needed']
+      ? ['exactly one of --store-dir and --store-url (or their environment variables) is required']
       : []),
     ...checkListener({ host: '--host', cert: '--tls-cert', key: '--tls-key' }, config),
     ...checkListener(
@@ -126,25 +132,27 @@ function checkListener(
   return [
     ...((cert === undefined) === (key === undefined)
       ? []
-      : [`${names.cert} and ${names.key} are given together or not at all`]),
+      : [`${names.cert} and ${names.key} must be set together`]),
     ...(cert !== undefined || LOOPBACK.test(address)
       ? []
       : [
-          `${names.host} ${address} is not loopback: it needs ${names.cert} and ${names.key}, as tokens pass`,
+          `${names.host} ${address} is not a loopback address; set ${names.cert} and ${names.key}, because requests carry tokens`,
         ]),
   ];
 }
 
-/** It may be that of a proxy, which ends TLS. */
+/** The URL may be that of a proxy that terminates TLS. */
 function checkPublicUrl(written: string | undefined): string[] {
   if (written === undefined) return [];
   const url = URL.canParse(written) ? new URL(written) : undefined;
-  const isGood =
+  const isValid =
     url !== undefined &&
     (url.protocol === 'https:' || (url.protocol === 'http:' && LOOPBACK.test(url.hostname))) &&
     [url.username, url.password, url.search, url.hash].every((part) => part === '') &&
     url.pathname === '/';
-  return isGood
+  return isValid
     ? []
-    : [`--public-url ${written} must be https://HOST, without a path; http only on loopback, as tokens pass`];
+    : [
+        `--public-url ${written} must be https://HOST, without a path; http is allowed only on loopback, because requests carry tokens`,
+      ];
 }

@@ -1,21 +1,21 @@
 import type { Logger } from 'pino';
-import type { KeyRing } from '../../../runtime/encryption/key-ring.js';
+import type { Keyring } from '../../../runtime/encryption/keyring.js';
 import type { StateStore } from '../store/state-store.js';
-import type { ReviewPerson } from './auth/callers.js';
-import type { ProgramAccounts, ReviewPod } from './auth/pods.js';
+import type { ReviewUser } from './auth/callers.js';
+import type { ComponentAccounts, ReviewPod } from './auth/pods.js';
 
-/** What requests are answered with. */
+/** The dependencies of the request handlers. */
 export interface ServerContext {
   store: StateStore;
-  /** Keys of the store, and of tokens. */
-  ring: KeyRing;
-  reviewPerson: ReviewPerson;
+  /** The keys that encrypt the store and sign tokens. */
+  keyring: Keyring;
+  reviewUser: ReviewUser;
   reviewPod: ReviewPod;
-  /** Absent: bridge and worker show tokens of the server. */
-  accounts?: ProgramAccounts;
-  /** Where tasks reach the public listener; absent: none is called. */
+  /** If unset, the bridge and the worker authenticate with tokens issued by this server. */
+  accounts?: ComponentAccounts;
+  /** The URL at which run tasks reach the public listener. If unset, no run tasks are called. */
   publicUrl?: string;
   log: Logger;
-  /** Default: the time of this machine. */
+  /** Defaults to the system clock. */
   now?: () => Date;
 }

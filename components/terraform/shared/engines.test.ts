@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-async function program(path: string, prints: string): Promise<string> {
+async function writeExecutable(path: string, prints: string): Promise<string> {
   const full = join(folder, path);
   await mkdir(join(full, '..'), { recursive: true });
   await writeFile(full, `#!/bin/sh\necho '${prints}'\n`);
@@ -25,14 +25,14 @@ const found = async () =>
     path.startsWith(folder),
   );
 
-it('engines are those of DROVER_ENGINES, files and folders, then those of the PATH [T2.4]', async () => {
-  await program('bin/terraform', 'Terraform v1.9.8');
-  await program('bin/tofu', 'OpenTofu v1.12.6');
-  const one = await program('one/of-our-own', 'Terraform v1.5.7');
-  await program('many/terraform_1.11.4', 'Terraform v1.11.4');
-  await program('many/tofu-1.9.0-rc1', 'OpenTofu v1.9.0-rc1');
-  await program('many/terraform-docs', 'terraform-docs version v0.19.0');
-  await program('many/README', 'Terraform v9.9.9');
+it('finds engines in the files and directories of DROVER_ENGINES, then on the PATH [T2.4]', async () => {
+  await writeExecutable('bin/terraform', 'Terraform v1.9.8');
+  await writeExecutable('bin/tofu', 'OpenTofu v1.12.6');
+  const one = await writeExecutable('one/of-our-own', 'Terraform v1.5.7');
+  await writeExecutable('many/terraform_1.11.4', 'Terraform v1.11.4');
+  await writeExecutable('many/tofu-1.9.0-rc1', 'OpenTofu v1.9.0-rc1');
+  await writeExecutable('many/terraform-docs', 'terraform-docs version v0.19.0');
+  await writeExecutable('many/README', 'Terraform v9.9.9');
   env.DROVER_ENGINES = `${one}:${join(folder, 'many')}`;
   expect((await found()).map(({ name, version, source }) => `${name} ${version} ${source}`)).toEqual([
     'terraform 1.5.7 DROVER_ENGINES',
@@ -43,29 +43,29 @@ it('engines are those of DROVER_ENGINES, files and folders, then those of the PA
   ]);
 });
 
-it('one program is found once, by its first name', async () => {
-  const real = await program('bin/terraform', 'Terraform v1.9.8');
+it('lists a binary once, under the first path found', async () => {
+  const real = await writeExecutable('bin/terraform', 'Terraform v1.9.8');
   await mkdir(join(folder, 'links'));
   await symlink(real, join(folder, 'links', 'terraform'));
   env.DROVER_ENGINES = join(folder, 'links');
   expect((await found()).map(({ path }) => path)).toEqual([join(folder, 'links', 'terraform')]);
 });
 
-it('what is named and is none is passed over, and it is said why [T2.4]', async () => {
+it('skips a configured path that is not an engine, and gives the reason [T2.4]', async () => {
   const text = join(folder, 'text');
   await writeFile(text, 'x');
-  const other = await program('terraform', 'nothing of the kind');
+  const other = await writeExecutable('terraform', 'nothing of the kind');
   env.DROVER_ENGINES = [join(folder, 'absent'), text, other].join(':');
   const { passedOver } = await findEngines(env);
   expect(passedOver).toEqual([
-    { path: join(folder, 'absent'), reason: 'there is nothing there' },
-    { path: text, reason: 'it cannot be executed' },
-    { path: other, reason: 'it does not tell the version of an engine' },
+    { path: join(folder, 'absent'), reason: 'it does not exist' },
+    { path: text, reason: 'it is not executable' },
+    { path: other, reason: 'it does not report a Terraform or OpenTofu version' },
   ]);
 });
 
-it('a version is asked for without the secrets of the environment', async () => {
-  await program('bin/terraform', 'Terraform v1.9.8');
+it('does not pass secrets from the environment to the version command', async () => {
+  await writeExecutable('bin/terraform', 'Terraform v1.9.8');
   await writeFile(
     join(folder, 'bin/terraform'),
     `#!/bin/sh\necho "Terraform v1.9.8"; env > '${folder}/seen'\n`,

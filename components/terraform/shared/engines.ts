@@ -1,49 +1,49 @@
-/** Which engines this machine has (T2.4): in the places that `DROVER_ENGINES` names, then on the PATH. */
+/** Discovers the engines on this machine (T2.4): first in the paths listed in `DROVER_ENGINES`, then on the PATH. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, open, readdir, realpath, stat } from 'node:fs/promises';
 import { basename, delimiter, join } from 'node:path';
 
-/** A program that says that it is an engine. */
+/** A binary that identifies itself as an engine. */
 export interface InstalledEngine {
   name: 'terraform' | 'opentofu';
   /** Such as `1.11.4`. */
   version: string;
   path: string;
-  /** Where it was looked for. */
+  /** Where it was found. */
   source: 'DROVER_ENGINES' | 'PATH';
 }
 
-/** A place or a program that is of no use, and why. */
-export interface PassedOver {
+/** A path that was skipped, and the reason. */
+export interface SkippedEnginePath {
   path: string;
   reason: string;
 }
 
-/** Names that engines have in a folder, such as `terraform`, `terraform_1.5.7`, `tofu`. */
+/** The file names of engines in a folder, such as `terraform`, `terraform_1.5.7` or `tofu`. */
 const ENGINE_FILE = /^(terraform|tofu|opentofu)([_-]?v?\d[\w.+-]*)?$/;
 const VERSION_LINE = /^(Terraform|OpenTofu) v(\d+\.\d+\.\d+(?:-[\w.]+)?)/;
 const VERSION_TIMEOUT_MS = 20_000;
 
 /**
- * Looks for engines and asks each for its version. `DROVER_ENGINES` lists programs and folders, separated as in PATH; in a
- * folder programs count that are called `terraform…`, `tofu…`; on the PATH `terraform` and `tofu`.
+ * Finds engines and queries the version of each. `DROVER_ENGINES` lists binaries and folders, separated as in PATH. In
+ * those folders, binaries named `terraform…` or `tofu…` are considered. On the PATH, only `terraform` and `tofu` are.
  */
 export async function findEngines(
   env: NodeJS.ProcessEnv,
-): Promise<{ engines: InstalledEngine[]; passedOver: PassedOver[] }> {
-  const passedOver: PassedOver[] = [];
+): Promise<{ engines: InstalledEngine[]; passedOver: SkippedEnginePath[] }> {
+  const passedOver: SkippedEnginePath[] = [];
   const candidates: { path: string; source: InstalledEngine['source'] }[] = [];
   for (const place of (env.DROVER_ENGINES ?? '').split(delimiter).filter((each) => each !== '')) {
-    const found = await programsIn(place);
+    const found = await findExecutables(place);
     if ('reason' in found) passedOver.push(found);
     else candidates.push(...found.paths.map((path) => ({ path, source: 'DROVER_ENGINES' as const })));
   }
   for (const folder of (env.PATH ?? '').split(delimiter).filter((each) => each !== '')) {
     for (const name of ['terraform', 'tofu']) {
       const path = join(folder, name);
-      if (await isProgram(path)) candidates.push({ path, source: 'PATH' });
+      if (await isExecutable(path)) candidates.push({ path, source: 'PATH' });
     }
   }
   const engines: InstalledEngine[] = [];
@@ -52,27 +52,28 @@ export async function findEngines(
     const real = await realpath(path);
     if (seen.has(real)) continue;
     seen.add(real);
-    const told = await askVersion(path, env);
-    if (told === undefined) passedOver.push({ path, reason: 'it does not tell the version of an engine' });
-    else engines.push({ ...told, path, source });
+    const reported = await queryVersion(path, env);
+    if (reported === undefined)
+      passedOver.push({ path, reason: 'it does not report a Terraform or OpenTofu version' });
+    else engines.push({ ...reported, path, source });
   }
   return { engines, passedOver };
 }
 
-async function programsIn(place: string): Promise<{ paths: string[] } | PassedOver> {
+async function findExecutables(place: string): Promise<{ paths: string[] } | SkippedEnginePath> {
   const found = await stat(place).catch(() => undefined);
-  if (found === undefined) return { path: place, reason: 'there is nothing there' };
+  if (found === undefined) return { path: place, reason: 'it does not exist' };
   if (!found.isDirectory()) {
-    return (await isProgram(place)) ? { paths: [place] } : { path: place, reason: 'it cannot be executed' };
+    return (await isExecutable(place)) ? { paths: [place] } : { path: place, reason: 'it is not executable' };
   }
   const paths = (await readdir(place)).sort().map((name) => join(place, name));
-  const programs = await Promise.all(
-    paths.map(async (path) => ENGINE_FILE.test(basename(path)) && (await isProgram(path))),
+  const executables = await Promise.all(
+    paths.map(async (path) => ENGINE_FILE.test(basename(path)) && (await isExecutable(path))),
   );
-  return { paths: paths.filter((_, index) => programs[index]) };
+  return { paths: paths.filter((_, index) => executables[index]) };
 }
 
-async function isProgram(path: string): Promise<boolean> {
+async function isExecutable(path: string): Promise<boolean> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isFile() !== true) return false;
   return access(path, constants.X_OK).then(
@@ -81,12 +82,12 @@ async function isProgram(path: string): Promise<boolean> {
   );
 }
 
-/** Asks a program for its name and version; undefined where it is no engine. */
-function askVersion(
+/** Queries a binary's name and version. Returns undefined if it is not an engine. */
+function queryVersion(
   path: string,
   env: NodeJS.ProcessEnv,
 ): Promise<Pick<InstalledEngine, 'name' | 'version'> | undefined> {
-  // Neither a user's configuration nor a question to the makers' server has a say in this.
+  // Ignore the user's configuration and disable the vendor's update check.
   const own = {
     PATH: env.PATH ?? '',
     HOME: '/nonexistent',
@@ -103,10 +104,10 @@ function askVersion(
   });
 }
 
-/** SHA-256 of a program's file, in hexadecimal digits. */
+/** Computes the hexadecimal SHA-256 of a file. */
 export async function fileDigest(path: string): Promise<string> {
   const hash = createHash('sha256');
-  // One buffer for all of it: a stream's would add the size of an engine to the memory of every runner.
+  // Reuse one buffer. A stream's buffers would add the size of the engine binary to every runner's memory.
   const buffer = Buffer.allocUnsafe(1 << 20);
   const file = await open(path);
   try {

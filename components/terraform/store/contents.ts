@@ -1,34 +1,35 @@
-/** Contents on their way into the store and out of it. */
+/** Streams content into and out of the store. */
 import { createHash, randomBytes } from 'node:crypto';
-import { StoreDamaged, type Backend } from './backend.js';
-import type { Seals } from './seals.js';
-import type { Content } from './rows.js';
+import { StoreDamaged, type StoreBackend } from './backend.js';
+import type { StoreCipher } from './cipher.js';
+import type { StoredContent } from './rows.js';
 
-/** Keeps contents of workspaces. */
-export interface Contents {
+export interface ContentStore {
   /**
-   * Keeps a content. It belongs to nobody until a row names it; one that none names within a day is swept.
+   * Stores content. It has no owner until a record refers to it, and is swept if none does within a day.
    *
-   * @param accept called with the digest once the source has ended; throws where the content is not wanted
+   * @param accept called with the digest after the source has ended; throws to reject the content
    */
   keep(
     workspace: string,
     source: AsyncIterable<Uint8Array>,
     accept?: (digest: string) => void,
-  ): Promise<Content>;
-  /** Gives out a content; throws StoreDamaged at the latest at its end where it is not what was kept. */
-  read(workspace: string, content: Content): AsyncIterable<Buffer>;
-  /** Removes a content that no row names. */
-  discard(workspace: string, content: Content): Promise<void>;
+  ): Promise<StoredContent>;
+  /**
+   * Streams content. Throws StoreDamaged, at the latest at the end of the stream, if it differs from what was stored.
+   */
+  read(workspace: string, content: StoredContent): AsyncIterable<Buffer>;
+  /** Removes content that no record refers to. */
+  discard(workspace: string, content: StoredContent): Promise<void>;
 }
 
-/** Contents as sealed blobs, each under a name of its own that begins with its keyed digest. */
-export function createContents(backend: Backend, seals: Seals): Contents {
+/** Stores content as encrypted blobs, each under a unique name that starts with its keyed digest. */
+export function createContentStore(backend: StoreBackend, cipher: StoreCipher): ContentStore {
   return {
     async keep(workspace, source, accept) {
       const hash = createHash('sha256');
       let bytes = 0;
-      let kept: Content | undefined;
+      let kept: StoredContent | undefined;
       const counted = async function* (): AsyncIterable<Uint8Array> {
         for await (const chunk of source) {
           hash.update(chunk);
@@ -37,22 +38,24 @@ export function createContents(backend: Backend, seals: Seals): Contents {
         }
         const digest = hash.digest('hex');
         accept?.(digest);
-        const keyed = await seals.keyedDigest(workspace, digest);
-        // One blob for one row: what a row drops can be removed, whatever other rows there are.
+        const keyed = await cipher.keyedDigest(workspace, digest);
+        // Each blob belongs to one record, so it can be removed with that record without reference counting.
         kept = { digest, bytes, keyed, blob: `${keyed}.${randomBytes(8).toString('hex')}` };
       };
-      await backend.putBlob(workspace, seals.sealBlob(workspace, counted()), () => kept!.blob);
+      await backend.putBlob(workspace, cipher.encryptBlob(workspace, counted()), () => kept!.blob);
       return kept!;
     },
     async *read(workspace, { digest, blob }) {
       const hash = createHash('sha256');
-      for await (const chunk of seals.openBlob(workspace, backend.getBlob(workspace, blob))) {
+      for await (const chunk of cipher.decryptBlob(workspace, backend.getBlob(workspace, blob))) {
         hash.update(chunk);
         yield chunk;
       }
-      // Each chunk is genuine; this says that it is the content of this row.
+      // Decryption authenticates each chunk. The digest proves that this is the content that the record refers to.
       if (hash.digest('hex') !== digest)
-        throw new StoreDamaged(`the content ${blob} is genuine, but another one than its row says`);
+        throw new StoreDamaged(
+          `the content ${blob} is authentic but does not match the digest in its record`,
+        );
     },
     discard: (workspace, { blob }) => backend.deleteBlob(workspace, blob).catch(() => undefined),
   };

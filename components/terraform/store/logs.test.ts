@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import type { Documents } from './documents.js';
+import type { WorkspaceDocuments } from './documents.js';
 import { appendLog, readLog } from './logs.js';
 
-/** Records in memory: what is looked at is which pieces there are. */
-function pieces(): Documents & { all: Map<string, Buffer> } {
+/** In-memory records, so that tests can inspect the stored log chunks. */
+function inMemoryDocuments(): WorkspaceDocuments & { all: Map<string, Buffer> } {
   const all = new Map<string, Buffer>();
   return {
     all,
@@ -12,13 +12,13 @@ function pieces(): Documents & { all: Map<string, Buffer> } {
     delete: (key: string) => Promise.resolve(void all.delete(key)),
     keys: (folder: string) =>
       Promise.resolve([...all.keys()].filter((key) => key.startsWith(`${folder}/`)).sort()),
-  } as unknown as Documents & { all: Map<string, Buffer> };
+  } as unknown as WorkspaceDocuments & { all: Map<string, Buffer> };
 }
 
 const MIB = 1024 ** 2;
 
-it('of a log of 100 MiB the first and the last 32 stay, and a reader is told what is left out [T1.6]', async () => {
-  const documents = pieces();
+it('keeps the first and last 32 MiB of a 100 MiB log and marks the omitted bytes [T1.6]', async () => {
+  const documents = inMemoryDocuments();
   let stored = 0;
   for (let i = 0; i < 100; i += 1) {
     const text = String(i % 10).repeat(MIB);
@@ -33,12 +33,12 @@ it('of a log of 100 MiB the first and the last 32 stay, and a reader is told wha
     if (chunk.length < 100) note = chunk.toString();
     else read += chunk.length;
   }
-  expect(note).toMatch(/^\n\.\.\. \d+ bytes are left out \.\.\.\n$/);
+  expect(note).toMatch(/^\n\.\.\. \d+ bytes omitted \.\.\.\n$/);
   expect(read + Number(/\d+/.exec(note)?.[0])).toBe(100 * MIB);
 });
 
-it('small parts are put together, and one that comes again is stored once', async () => {
-  const documents = pieces();
+it('merges small parts and stores a repeated part once', async () => {
+  const documents = inMemoryDocuments();
   let stored = 0;
   for (let i = 0; i < 200; i += 1) {
     stored = await appendLog(

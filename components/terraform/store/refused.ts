@@ -1,17 +1,16 @@
-/** The store has looked, and refuses: asking again gives the same answer until something else changes. */
+/** The store rejected the request. A retry gets the same response until something else changes. */
 export class StoreRefused extends Error {
   override readonly name = 'StoreRefused';
-  /** Stable, CamelCase: those of the operations' protocol. */
-  readonly reason: RefusalReason;
+  /** A stable CamelCase reason from the operation protocol. */
+  readonly reason: StoreRefusalReason;
 
-  constructor(reason: RefusalReason, message: string) {
+  constructor(reason: StoreRefusalReason, message: string) {
     super(message);
     this.reason = reason;
   }
 }
 
-/** Why the store refuses. */
-export type RefusalReason =
+export type StoreRefusalReason =
   | 'BadRequest'
   | 'Begun'
   | 'Ended'

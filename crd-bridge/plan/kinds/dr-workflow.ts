@@ -8,20 +8,23 @@ import type { Change } from '../../../kube/informer.js';
 import { setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { DrDeps } from '../types.js';
-import { references, usesOf } from './plan-references.js';
+import { listWorkflowRefs, listWorkflowUses } from './plan-references.js';
 
-/** Checks workflows and keeps what was found, so that a plan's check does not repeat it. */
+/** Validates workflows and caches the results, so that plan validation can reuse them. */
 export interface WorkflowKind {
   reconcile(workflow: DRWorkflow): Promise<void>;
-  /** What is wrong with a workflow by its own text, whatever plans give it. */
+  /** Validates the workflow on its own, ignoring the parameters that plans supply. */
   problems(workflow: DRWorkflow): readonly Problem[];
-  /** A plan is new, different or gone. Returns the workflows whose validity depends on what it gives. */
+  /**
+   * Handles a created, updated or deleted plan. Returns the workflows whose validity depends on the parameters it
+   * supplies.
+   */
   planChanged(change: Change<DRPlan>): DRWorkflow[];
 }
 
-/** The row of DRWorkflow in the bridge's table: it has a status and no runs. */
+/** Creates the DRWorkflow reconciler. A workflow has a status but no runs. */
 export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): WorkflowKind {
-  // By object: a cache hands out the same one until it changes.
+  // Keyed by object identity: the informer cache returns the same object until it changes.
   const checked = new WeakMap<DRWorkflow, readonly Problem[]>();
 
   function problems(workflow: DRWorkflow): readonly Problem[] {
@@ -33,13 +36,16 @@ export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): Wor
     return found;
   }
 
-  const isOpen = (workflow: DRWorkflow): boolean =>
+  const usesUndeclaredParams = (workflow: DRWorkflow): boolean =>
     problems(workflow).some(({ reason }) => reason === UNDECLARED);
 
-  /** Judged with what plans give it, as far as that matters and plans are known. */
-  function judged(workflow: DRWorkflow): readonly Problem[] {
-    return isOpen(workflow) && deps.caches.plans.synced
-      ? validateWorkflow(workflow, { supplied: suppliedTo(workflow, deps.caches.plans.list()) })
+  /**
+   * Validates with the parameters that plans supply, if the workflow uses undeclared ones and the plan cache has
+   * synced.
+   */
+  function validateWithSuppliedParams(workflow: DRWorkflow): readonly Problem[] {
+    return usesUndeclaredParams(workflow) && deps.caches.plans.synced
+      ? validateWorkflow(workflow, { supplied: listSuppliedParams(workflow, deps.caches.plans.list()) })
       : problems(workflow);
   }
 
@@ -47,36 +53,38 @@ export function createWorkflowKind(deps: Pick<DrDeps, 'caches' | 'writer'>): Wor
     problems,
     async reconcile(workflow) {
       await deps.writer.status(deps.caches.workflows, refOf(workflow), (current) =>
-        workflowStatus(current, judged(current), new Date().toISOString()),
+        buildWorkflowStatus(current, validateWithSuppliedParams(current), new Date().toISOString()),
       );
     },
     planChanged(change) {
       const { object } = change;
       const previous = change.kind === 'set' ? change.previous : undefined;
       if (previous !== undefined && previous?.metadata.generation === object.metadata.generation) return [];
-      const used = [object, ...(previous === undefined ? [] : [previous])].flatMap(references);
+      const used = [object, ...(previous === undefined ? [] : [previous])].flatMap(listWorkflowRefs);
       const unique = new Map(used.map((ref) => [`${ref.namespace}/${ref.name}`, ref]));
       return [...unique.values()].flatMap(({ namespace, name }) => {
         const workflow = deps.caches.workflows.get(namespace, name);
-        return workflow !== undefined && isOpen(workflow) ? [workflow] : [];
+        return workflow !== undefined && usesUndeclaredParams(workflow) ? [workflow] : [];
       });
     },
   };
 }
 
-/** Names of the parameters that some plan gives a workflow that it uses. */
-function suppliedTo({ metadata }: DRWorkflow, plans: readonly DRPlan[]): Set<string> {
+/** Returns the names of the parameters that any plan supplies to this workflow. */
+function listSuppliedParams({ metadata }: DRWorkflow, plans: readonly DRPlan[]): Set<string> {
   const { namespace = 'default', name } = metadata;
   return new Set(
     plans.flatMap((plan) => {
-      const uses = usesOf(plan).filter((use) => use.ref.namespace === namespace && use.ref.name === name);
+      const uses = listWorkflowUses(plan).filter(
+        (use) => use.ref.namespace === namespace && use.ref.name === name,
+      );
       if (uses.length === 0) return [];
       return [plan.spec.globalParams, ...uses.map(({ params }) => params)].flatMap(namesWithValue);
     }),
   );
 }
 
-/** Tolerates a list of any shape: plans are read as others have written them. */
+/** Accepts input of any shape, because stored plans may not have been validated. */
 function namesWithValue(entries: unknown): string[] {
   if (!Array.isArray(entries)) return [];
   return (entries as unknown[])
@@ -86,8 +94,8 @@ function namesWithValue(entries: unknown): string[] {
     );
 }
 
-/** Status of a workflow after a check. */
-export function workflowStatus(
+/** Builds the status of a workflow from its validation result. */
+export function buildWorkflowStatus(
   workflow: DRWorkflow,
   problems: readonly Problem[],
   now: string,
@@ -96,13 +104,13 @@ export function workflowStatus(
   return {
     ...status,
     phase: errorsOf(problems).length > 0 ? 'Invalid' : 'Ready',
-    conditions: readyCondition(status?.conditions, problems, metadata.generation, now),
+    conditions: setReadyFromProblems(status?.conditions, problems, metadata.generation, now),
     ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
   };
 }
 
-/** Condition `Ready` for what a check has found; its message lists warnings. */
-export function readyCondition(
+/** Sets the `Ready` condition from a validation result. The message of a valid object lists its warnings. */
+export function setReadyFromProblems(
   conditions: readonly Condition[] | undefined,
   problems: readonly Problem[],
   generation: number | undefined,

@@ -1,51 +1,51 @@
-/** What is wrong with plans, and which plans have to be checked again when something changes. */
+/** Validates plans, and determines which plans must be revalidated after a change. */
 import { API_VERSION } from '../../../api/core/group.js';
 import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
-import { nestedPlans } from '../../../api/plan/order/nested-plans.js';
+import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan } from '../../../api/plan/validate/index.js';
 import { checkPolicy } from '../../../api/plan/validate/policy.js';
 import type { Change } from '../../../kube/informer.js';
-import { noServiceAccount } from '../start/account.js';
+import { noServiceAccountMessage } from '../start/account.js';
 import type { DrDeps, DrSettings } from '../types.js';
 import type { WorkflowKind } from './dr-workflow.js';
-import { references } from './plan-references.js';
+import { listWorkflowRefs } from './plan-references.js';
 
-/** Checks plans, and remembers what was found. */
+/** Validates plans and caches the results. */
 export interface PlanChecks {
-  /** What is wrong with a plan that may not be stored yet, judged by the workflows in the cache. */
+  /** Validates a plan, which may not be stored yet, against the cached workflows. */
   problems(plan: DRPlan): Problem[];
-  /** The same for a stored plan: from memory, unless something that it depends on has changed. */
+  /** Validates a stored plan. Returns the cached result unless one of its dependencies has changed. */
   check: (plan: DRPlan) => Problem[];
-  /** Reads the workflows that a plan uses and the cache lacks. */
+  /** Fetches the plan's workflows that are missing from the cache. */
   learnMissing: (plan: DRPlan) => Promise<void>;
-  /** A workflow is new, different or gone. Returns the plans that use it. */
+  /** Handles a created, updated or deleted workflow. Returns the plans that use it. */
   workflowChanged(workflow: { namespace: string; name: string }): DRPlan[];
-  /** A plan is new, different or gone. Returns the plans that may run it as a part of themselves. */
+  /** Handles a created, updated or deleted plan. Returns the plans that may run it as a nested plan. */
   planChanged(change: Change<DRPlan>): DRPlan[];
-  /** A policy is new, different or gone. Returns all plans. */
+  /** Handles a created, updated or deleted policy. Returns all plans. */
   policyChanged(): DRPlan[];
-  /** Plans that run this one as a part of themselves, as far as can be told without an execution. */
+  /** Returns the plans that run this one as a nested plan, as far as that is known without an execution. */
   nestedIn(plan: { namespace: string; name: string }): DRPlan[];
-  /** The plan is gone for good. */
+  /** Forgets a deleted plan. */
   gone(plan: DRPlan): void;
 }
 
-/** A plan that misses more workflows than this was most likely not applied together with them. */
-const MAX_ASKED = 50;
+/** If more workflows than this are missing, the plan was most likely not applied together with them. */
+const MAX_WORKFLOW_FETCHES = 50;
 
 type Deps = Pick<DrDeps, 'caches' | 'kube' | 'policies' | 'settings'>;
 
-/** Checks by the workflows, plans and policies in the caches. */
+/** Creates a validator that reads workflows, plans and policies from the caches. */
 export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanChecks {
   const { caches } = deps;
-  // A plan's own status changes twice in every run. What a check found stands until a spec changes that it depends on.
+  // A plan's status changes twice in every run. A result stays valid until a spec that it depends on changes.
   const checked = new Map<string, { generation: number | undefined; version: string; problems: Problem[] }>();
-  // Grows with every change of a workflow or a policy.
+  // Incremented on every change of a workflow or a policy.
   let othersVersion = 0;
-  // Uids of plans that run others: only these depend on changes of other plans.
+  // UIDs of plans that have nested plans. Only these depend on changes to other plans.
   const nesting = new Set<string>();
   let plansVersion = 0;
 
@@ -55,7 +55,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   };
   const nestingPlans = (): DRPlan[] =>
     caches.plans.list().filter(({ metadata }) => nesting.has(metadata.uid ?? ''));
-  const problems = (plan: DRPlan): Problem[] => problemsOf(deps, workflows, plan);
+  const problems = (plan: DRPlan): Problem[] => findPlanProblems(deps, workflows, plan);
 
   return {
     problems,
@@ -65,20 +65,22 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
       const known = checked.get(uid);
       if (known?.generation === generation && known?.version === version()) return known.problems;
       const found = problems(plan);
-      if (nestedPlans(plan, usableWorkflow).length > 0) nesting.add(uid);
+      if (findNestedPlans(plan, usableWorkflow).length > 0) nesting.add(uid);
       else nesting.delete(uid);
       checked.set(uid, { generation, version: version(), problems: found });
       return found;
     },
     async learnMissing(plan) {
-      if (await learnWorkflows(deps, plan)) othersVersion += 1;
+      if (await fetchMissingWorkflows(deps, plan)) othersVersion += 1;
     },
     workflowChanged({ namespace, name }) {
       othersVersion += 1;
       const users = caches.plans
         .list()
-        .filter((plan) => references(plan).some((ref) => ref.name === name && ref.namespace === namespace));
-      // Plans above its users may have become deeper, or part of a cycle.
+        .filter((plan) =>
+          listWorkflowRefs(plan).some((ref) => ref.name === name && ref.namespace === namespace),
+        );
+      // Plans that nest the workflow's users may now be nested deeper, or be part of a cycle.
       return users.length === 0 ? [] : [...new Set([...users, ...nestingPlans()])];
     },
     planChanged(change) {
@@ -94,7 +96,7 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
       nestingPlans().filter(
         (plan) =>
           plan.metadata.namespace === namespace &&
-          nestedPlans(plan, usableWorkflow).some((use) => use.name === name),
+          findNestedPlans(plan, usableWorkflow).some((use) => use.name === name),
       ),
     gone({ metadata: { uid = '' } }) {
       checked.delete(uid);
@@ -103,7 +105,11 @@ export function createPlanChecks(deps: Deps, workflows: WorkflowKind): PlanCheck
   };
 }
 
-function problemsOf({ caches, policies, settings }: Deps, workflows: WorkflowKind, plan: DRPlan): Problem[] {
+function findPlanProblems(
+  { caches, policies, settings }: Deps,
+  workflows: WorkflowKind,
+  plan: DRPlan,
+): Problem[] {
   const workflow = (namespace: string, name: string): DRWorkflow | undefined =>
     caches.workflows.get(namespace, name);
   const problems = validatePlan(plan, workflow, {
@@ -114,11 +120,11 @@ function problemsOf({ caches, policies, settings }: Deps, workflows: WorkflowKin
   const account = checkAccount(plan, settings);
   if (account.length > 0) return [...problems, ...account];
   const specs = policies().map(({ spec }) => spec);
-  const acts = plan.spec.serviceAccountName ?? settings.defaultServiceAccount;
-  return [...problems, ...checkPolicy(plan, workflow, specs, acts)];
+  const actingAccount = plan.spec.serviceAccountName ?? settings.defaultServiceAccount;
+  return [...problems, ...checkPolicy(plan, workflow, specs, actingAccount)];
 }
 
-/** The plan or the bridge's settings must name whom the actions act as (S1.5). */
+/** The plan or the bridge's settings must specify the identity that actions run as (S1.5). */
 function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
   if (plan.spec.serviceAccountName || settings.defaultServiceAccount || settings.controllerIdentity)
     return [];
@@ -127,32 +133,32 @@ function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
       severity: 'error',
       path: 'spec.serviceAccountName',
       reason: 'NoServiceAccount',
-      message: noServiceAccount(plan.metadata.name),
+      message: noServiceAccountMessage(plan.metadata.name),
     },
   ];
 }
 
 /**
- * The watch of workflows may be behind that of plans: somebody who has just applied both must not read that a workflow
- * is missing.
+ * Fetches workflows that are missing from the cache. The workflow watch can lag behind the plan watch, and a user who
+ * has just applied both must not be told that a workflow is missing.
  *
- * @returns whether any was found that the cache lacked
+ * @returns whether any of the missing workflows exists
  */
-async function learnWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boolean> {
-  const missing = references(plan).filter(
+async function fetchMissingWorkflows({ caches, kube }: Deps, plan: DRPlan): Promise<boolean> {
+  const missing = listWorkflowRefs(plan).filter(
     ({ namespace, name }) => caches.workflows.get(namespace, name) === undefined,
   );
   const unique = new Map(missing.map((ref) => [`${ref.namespace}/${ref.name}`, ref]));
-  const asked = [...unique.values()].slice(0, MAX_ASKED);
-  const answers = await Promise.all(
-    asked.map((ref) => kube.get<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow', ...ref })),
+  const toFetch = [...unique.values()].slice(0, MAX_WORKFLOW_FETCHES);
+  const responses = await Promise.all(
+    toFetch.map((ref) => kube.get<DRWorkflow>({ apiVersion: API_VERSION, kind: 'DRWorkflow', ...ref })),
   );
-  const found = answers.filter((workflow) => workflow !== undefined);
+  const found = responses.filter((workflow) => workflow !== undefined);
   for (const workflow of found) caches.workflows.learn(workflow);
   return found.length > 0;
 }
 
-/** Whether a change leaves alone what other plans depend on: the spec, and whether it is valid. */
+/** Whether a change leaves intact what other plans depend on: the spec and its validity. */
 const isSameDefinition = (change: Change<DRPlan>): boolean =>
   change.kind === 'set' &&
   change.previous?.metadata.generation === change.object.metadata.generation &&

@@ -3,50 +3,50 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
 import { API_VERSION } from '../../../api/core/group.js';
-import { isElsewhere } from '../../core/temporal-identity.js';
-import { rowOf } from './history.js';
-import { identityOf, nameOfTemporal } from '../start/identity.js';
-import { endOnPlan, freeLock } from './plan-state.js';
+import { isInOtherTemporal } from '../../core/temporal-identity.js';
+import { findHistoryEntry } from './history.js';
+import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
+import { recordEndOnPlan, clearPlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { remainsOf } from './remains.js';
-import type { RemainsDeps } from './remains.js';
+import { inspectRunLeftovers } from './run-leftovers.js';
+import type { RunLeftoversDeps } from './run-leftovers.js';
 
-/** Whether the holder of a plan still needs it. */
-export type HolderState =
+/** Whether the holder of a plan lock still needs the lock. */
+export type LockHolderState =
   | {
       kind: 'live';
       why: string;
-      /** Its execution is gone: nobody but the plan looks after its run. */
+      /** The execution was deleted, so only the plan reconciler still tracks its run. */
       isGone?: true;
     }
-  /** It is over, or never existed: the lock may be taken away from it. */
+  /** The holder has finished or never existed, so the lock can be released. */
   | {
       kind: 'over';
       why: string;
-      /** How it ended, where its record still shows that. */
+      /** How the holder ended, if its execution still exists. */
       ended?: { execution: ExecutionIdentity; end: ExecutionEnd };
     };
 
 /**
- * Finds out about the holder of a plan's lock, from the live object and from Temporal: caches may be behind, and taking
- * the lock from a run that still goes on would let two runs act at once.
+ * Determines the state of a plan lock's holder from the live object and from Temporal. Caches can be stale, and
+ * releasing the lock of an active run would let two runs act at once.
  *
- * @param options.isActing whether to end and settle, too, what a run has left that was ended from outside and whose
- * execution is gone
+ * @param options.isActing whether to also terminate and settle the leftovers of a run that was ended externally and
+ *   whose execution was deleted
  */
-export async function inspectHolder(
-  deps: Pick<DrDeps, 'kube' | 'caches' | 'temporal'> & RemainsDeps,
+export async function inspectLockHolder(
+  deps: Pick<DrDeps, 'kube' | 'caches' | 'temporal'> & RunLeftoversDeps,
   plan: DRPlan,
   holder: ObjectReference,
   { isActing = false }: { isActing?: boolean } = {},
-): Promise<HolderState> {
+): Promise<LockHolderState> {
   const namespace = holder.namespace ?? plan.metadata.namespace ?? 'default';
   const { name, uid } = holder;
   const cached = deps.caches.executions.get(namespace, name);
-  // The common case costs no request: a cached object that runs is one that ran a moment ago.
-  if (cached !== undefined && matches(cached, uid) && !isTerminalExecution(cached.status?.phase)) {
-    return live(name, cached.status?.phase);
+  // The common case needs no request: an execution that is running in the cache was running a moment ago.
+  if (cached !== undefined && matchesUid(cached, uid) && !isTerminalExecution(cached.status?.phase)) {
+    return liveHolder(name, cached.status?.phase);
   }
   const object = await deps.kube.get<CachedExecution>({
     apiVersion: API_VERSION,
@@ -54,21 +54,21 @@ export async function inspectHolder(
     namespace,
     name,
   });
-  if (object !== undefined && matches(object, uid)) {
-    const end = endOf(object);
-    if (end === undefined) return live(name, object.status?.phase);
+  if (object !== undefined && matchesUid(object, uid)) {
+    const end = readExecutionEnd(object);
+    if (end === undefined) return liveHolder(name, object.status?.phase);
     return {
       kind: 'over',
       why: `execution "${name}" is ${end.phase}`,
-      ended: { execution: identityOf(object), end },
+      ended: { execution: executionIdentityOf(object), end },
     };
   }
   if (uid === undefined) return { kind: 'over', why: `execution "${name}" does not exist` };
-  const where = rowOf(plan.status?.executionHistory, uid)?.temporal;
-  if (isElsewhere(where, deps.temporal)) {
+  const recordedTemporal = findHistoryEntry(plan.status?.executionHistory, uid)?.temporal;
+  if (isInOtherTemporal(recordedTemporal, deps.temporal)) {
     return {
       kind: 'live',
-      why: `execution "${name}" was deleted, and its run is in ${nameOfTemporal(where)}, while the bridge is connected to ${nameOfTemporal(deps.temporal)}; connect it to that one, or, once the run is known to be over, remove status.currentExecution from the plan`,
+      why: `execution "${name}" was deleted, and its run is in ${formatTemporalIdentity(recordedTemporal)}, but the bridge is connected to ${formatTemporalIdentity(deps.temporal)}; connect the bridge to the recorded Temporal or, once you know that the run has finished, remove status.currentExecution from the plan`,
     };
   }
   const run = await deps.runs.describe(runWorkflowId({ cluster: deps.cluster, namespace, name, uid }));
@@ -77,20 +77,20 @@ export async function inspectHolder(
     return {
       kind: 'live',
       isGone,
-      why: `execution "${name}" was deleted, but its run "${run.workflowId}" has not ended yet; wait for it, or, where it cannot go on, end it with "drover cancel ${name} -n ${namespace} --terminate"`,
+      why: `execution "${name}" was deleted, but its run "${run.workflowId}" has not ended yet; wait for it or, if it is stuck, end it with "drover cancel ${name} -n ${namespace} --terminate"`,
     };
-  const remains = run === undefined ? undefined : await remainsOf(deps, run, isActing);
+  const remains = run === undefined ? undefined : await inspectRunLeftovers(deps, run, isActing);
   return remains === undefined
     ? { kind: 'over', why: `execution "${name}" does not exist and has no open run` }
     : {
         kind: 'live',
         isGone,
-        why: `execution "${name}" was deleted and its run has ended, but for ${remains}`,
+        why: `execution "${name}" was deleted and its run has ended, but the plan is still waiting for ${remains}`,
       };
 }
 
-/** How an execution has ended, by its own status. */
-export function endOf({ status }: DRPlanExecution): ExecutionEnd | undefined {
+/** Returns how an execution ended according to its own status, or undefined if it has not ended. */
+export function readExecutionEnd({ status }: DRPlanExecution): ExecutionEnd | undefined {
   const { phase, startTime, completionTime } = status ?? {};
   if (!isTerminalExecution(phase)) return undefined;
   return {
@@ -101,34 +101,35 @@ export function endOf({ status }: DRPlanExecution): ExecutionEnd | undefined {
 }
 
 /**
- * Takes the lock away from a holder that is over, and writes what its end should have written: all of it where the
- * record of the execution shows how it ended, else only that it no longer runs. Guarded by uid, as every end.
+ * Releases the lock of a finished holder and records what its completion should have recorded: the full result if the
+ * execution still shows how it ended, otherwise only that it is no longer running. Guarded by UID, like every
+ * completion.
  */
-export function releaseHolder(
+export function releaseFinishedHolder(
   status: DRPlanStatus,
   holder: ObjectReference,
-  { ended }: Extract<HolderState, { kind: 'over' }>,
+  { ended }: Extract<LockHolderState, { kind: 'over' }>,
 ): DRPlanStatus {
   const { uid } = holder;
   if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
-  if (ended !== undefined) return endOnPlan(status, ended.execution, ended.end);
-  const rows = status.executionHistory ?? [];
-  // Rows and locks of the original controller have no uid.
-  const open = rows.find(
-    (row) =>
-      !isTerminalExecution(row.phase) &&
-      (uid === undefined ? row.uid === undefined && row.name === holder.name : row.uid === uid),
+  if (ended !== undefined) return recordEndOnPlan(status, ended.execution, ended.end);
+  const entries = status.executionHistory ?? [];
+  // History entries and locks written by bcs-drplan-controller have no UID.
+  const open = entries.find(
+    (entry) =>
+      !isTerminalExecution(entry.phase) &&
+      (uid === undefined ? entry.uid === undefined && entry.name === holder.name : entry.uid === uid),
   );
-  const freed = freeLock(status, uid);
+  const freed = clearPlanLock(status, uid);
   if (open === undefined) return freed;
   const closed = { ...open, phase: 'Cancelled', completionTime: new Date().toISOString() };
-  return { ...freed, executionHistory: rows.map((row) => (row === open ? closed : row)) };
+  return { ...freed, executionHistory: entries.map((entry) => (entry === open ? closed : entry)) };
 }
 
-const matches = (object: CachedExecution, uid: string | undefined): boolean =>
+const matchesUid = (object: CachedExecution, uid: string | undefined): boolean =>
   uid === undefined || object.metadata.uid === uid;
 
-const live = (name: string, phase: string | undefined): HolderState => ({
+const liveHolder = (name: string, phase: string | undefined): LockHolderState => ({
   kind: 'live',
-  why: `execution "${name}" is ${phase ?? 'Pending'}; wait until it has ended, or cancel it`,
+  why: `execution "${name}" is ${phase ?? 'Pending'}; wait for it to finish, or cancel it`,
 });

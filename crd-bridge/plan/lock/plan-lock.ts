@@ -1,38 +1,36 @@
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { fieldsOfHolder } from '../log-fields.js';
+import { lockHolderLogFields } from '../log-fields.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
-import { inspectHolder, releaseHolder } from './lock-holder.js';
+import { inspectLockHolder, releaseFinishedHolder } from './lock-holder.js';
 import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
-import { abandonOnPlan, freeLock, holds, takeLock } from './plan-state.js';
+import { recordAbandonedOnPlan, clearPlanLock, isPlanLockHeldBy, acquirePlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
-import { refuse, Refused, throwIf } from '../start/refused.js';
+import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 
-/**
- * Takes and gives back plans for executions that are about to start.
- *
- * Seam: a named lock for several systems is this compare-and-swap over an object of its own; it moves to the core with
- * its second user.
- */
+/** Acquires and releases plan locks for executions that are about to start. */
 export interface PlanLock {
   /**
-   * Takes the plan. One write under the plan's resourceVersion decides between any number of executions and replicas.
+   * Acquires the plan lock. A single write, conditional on the plan's resourceVersion, decides among any number of
+   * executions and replicas.
    *
-   * @returns false when the plan is no longer the one that was compiled
-   * @throws {@link Refused} when somebody else runs on the plan, or its phase does not allow the operation any more
+   * @returns false if the plan has changed since it was compiled
+   * @throws {@link Refused} if another execution holds the lock, or the plan's phase no longer allows the operation
    */
   take(execution: DRPlanExecution, plan: DRPlan, identity: ExecutionIdentity): Promise<boolean>;
-  /** Frees the plan of an execution that took it and then did not start, and removes its history row. */
+  /** Releases the lock of an execution that acquired it but did not start, and removes its history entry. */
   giveBack(execution: DRPlanExecution, identity: ExecutionIdentity): Promise<void>;
-  /** Frees the plan of an execution that another controller has begun: its history row stays and gets the given end. */
+  /**
+   * Releases the lock of an execution that another controller started. Its history entry is kept and closed with `end`.
+   */
   abandon(execution: DRPlanExecution, identity: ExecutionIdentity, end: ExecutionEnd): Promise<void>;
 }
 
-/** Locks over the status of plans. */
+/** Creates a lock that is stored in the plan's status. */
 export function createPlanLock(deps: DrDeps): PlanLock {
   const { caches } = deps;
-  // Rows of several replicas are compared, so they use the one clock that all share.
+  // Entries written by different replicas are compared, so all use the API server's clock.
   const now = (): string => new Date(deps.kube.now()).toISOString();
 
   async function take(
@@ -49,29 +47,32 @@ export function createPlanLock(deps: DrDeps): PlanLock {
           busy = undefined;
           changed = current.metadata.generation !== plan.metadata.generation;
           if (changed) return undefined;
-          throwIf(checkPlanPhase(execution, current, identity));
-          const taken = takeLock(current.status, identity, now(), deps.temporal);
+          throwIfRejected(checkPlanPhase(execution, current, identity));
+          const taken = acquirePlanLock(current.status, identity, now(), deps.temporal);
           if (taken === undefined) busy = current.status?.currentExecution;
           return taken;
         });
         if (result.kind === 'gone')
-          return refuse('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
+          return rejectStart('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
         if (changed) return false;
         if (busy === undefined) return true;
-        const holder = await inspectHolder(deps, result.object, busy);
-        if (holder.kind === 'live') throw new Refused(planBusy(plan.metadata.name, holder.why));
+        const holder = await inspectLockHolder(deps, result.object, busy);
+        if (holder.kind === 'live') throw new StartRejectedError(planBusy(plan.metadata.name, holder.why));
         const stale = busy;
-        deps.log.warn({ ...fieldsOfHolder(plan, stale), why: holder.why }, 'freeing a stale lock');
+        deps.log.warn(
+          { ...lockHolderLogFields(plan, stale), why: holder.why },
+          'releasing a stale plan lock',
+        );
         await deps.writer.status(
           caches.plans,
           refOf(plan),
-          ({ status }) => status && releaseHolder(status, stale, holder),
+          ({ status }) => status && releaseFinishedHolder(status, stale, holder),
         );
       }
     });
   }
 
-  async function change(
+  async function updatePlanStatus(
     execution: DRPlanExecution,
     identity: ExecutionIdentity,
     next: (status: DRPlanStatus) => DRPlanStatus | undefined,
@@ -83,7 +84,7 @@ export function createPlanLock(deps: DrDeps): PlanLock {
         caches.plans,
         refOf(plan),
         ({ status }) => status && next(status),
-        // The plan may have been taken by another replica.
+        // Another replica may have acquired the lock.
         { confirm: true },
       ),
     );
@@ -92,15 +93,15 @@ export function createPlanLock(deps: DrDeps): PlanLock {
   return {
     take,
     giveBack: (execution, identity) =>
-      change(execution, identity, (status) => {
-        if (!holds(status.currentExecution, identity)) return undefined;
-        const freed = freeLock(status, status.currentExecution?.uid);
+      updatePlanStatus(execution, identity, (status) => {
+        if (!isPlanLockHeldBy(status.currentExecution, identity)) return undefined;
+        const freed = clearPlanLock(status, status.currentExecution?.uid);
         return {
           ...freed,
-          executionHistory: (freed.executionHistory ?? []).filter((row) => row.uid !== identity.uid),
+          executionHistory: (freed.executionHistory ?? []).filter((entry) => entry.uid !== identity.uid),
         };
       }),
     abandon: (execution, identity, end) =>
-      change(execution, identity, (status) => abandonOnPlan(status, identity, end)),
+      updatePlanStatus(execution, identity, (status) => recordAbandonedOnPlan(status, identity, end)),
   };
 }

@@ -1,6 +1,6 @@
 /**
- * What executions do to the status of their plan: take it, end on it, free it. Pure, so that a write can be computed
- * again after a conflict.
+ * The changes that executions make to their plan's status: acquiring the lock, recording completion and releasing the
+ * lock. The functions are pure, so that a write can be recomputed after a conflict.
  */
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
@@ -8,25 +8,27 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { DRPlanStatus, ExecutionRecord } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
-import { recordRow, rowOf } from './history.js';
+import { upsertHistoryEntry, findHistoryEntry } from './history.js';
 
-/** Condition that records whether a plan is executed, whatever its phase is in the meantime. */
+/** The condition that records whether a plan is executed, independently of its current phase. */
 export const EXECUTED_CONDITION = 'Executed';
 
-/** An execution, as far as its plan is concerned. */
+/** The fields of an execution that its plan's status refers to. */
 export interface ExecutionIdentity {
   name: string;
   namespace: string;
   uid: string;
   operation: 'Execute' | 'Revert';
-  /** Execute: its mode. */
+  /** The mode of an Execute. */
   mode?: string;
-  /** Revert: the execution that is undone. Its uid is known once it was looked up. */
+  /** The execution that a Revert undoes. The UID is set once the target has been looked up. */
   target?: { name: string; uid?: string };
 }
 
-/** Whether the reference is to this execution. One without a uid was written by the original controller. */
-export function holds(
+/**
+ * Whether the lock reference points to this execution. A reference without a UID was written by bcs-drplan-controller.
+ */
+export function isPlanLockHeldBy(
   holder: ObjectReference | undefined,
   execution: { name: string; uid: string },
 ): boolean {
@@ -35,20 +37,21 @@ export function holds(
 }
 
 /**
- * Gives the plan to an execution: the lock, and a history row that says Running. The caller writes it under the
- * resourceVersion it was computed from: only that makes it a lock.
+ * Returns the status with the lock assigned to the execution and a Running history entry. The result only acts as a
+ * lock if the caller writes it with the resourceVersion that it was computed from.
  *
- * @param temporal where the run is about to be started: the row keeps it for when the execution is gone
- * @returns undefined when somebody else holds it
+ * @param temporal the Temporal in which the run will start. The history entry records it in case the execution is
+ *   deleted.
+ * @returns undefined if another execution holds the lock
  */
-export function takeLock(
+export function acquirePlanLock(
   status: DRPlanStatus | undefined,
   execution: ExecutionIdentity,
   now: string,
   temporal?: TemporalIdentity,
 ): DRPlanStatus | undefined {
   const holder = status?.currentExecution;
-  if (holder !== undefined && !holds(holder, execution)) return undefined;
+  if (holder !== undefined && !isPlanLockHeldBy(holder, execution)) return undefined;
   return {
     ...status,
     currentExecution: {
@@ -58,7 +61,7 @@ export function takeLock(
       namespace: execution.namespace,
       uid: execution.uid,
     },
-    executionHistory: recordRow(status?.executionHistory, {
+    executionHistory: upsertHistoryEntry(status?.executionHistory, {
       name: execution.name,
       namespace: execution.namespace,
       uid: execution.uid,
@@ -66,7 +69,7 @@ export function takeLock(
       ...(execution.mode !== undefined && { mode: execution.mode }),
       phase: 'Running',
       ...(execution.target?.uid !== undefined && { revertOf: execution.target.uid }),
-      startTime: rowOf(status?.executionHistory, execution.uid)?.startTime ?? now,
+      startTime: findHistoryEntry(status?.executionHistory, execution.uid)?.startTime ?? now,
       ...(temporal !== undefined && {
         temporal: {
           ...(temporal.clusterId !== undefined && { clusterId: temporal.clusterId }),
@@ -85,22 +88,22 @@ export interface ExecutionEnd {
 }
 
 /**
- * Ends an execution on its plan: history row, phase, last execution, lock. Guarded by uid: an execution that does not
- * hold the plan only closes a row of its own that is still open, so a late or repeated end never changes what a newer
- * execution has written (S5.24).
+ * Records the end of an execution in its plan's status: history entry, phase, last execution and lock. Guarded by UID:
+ * an execution that does not hold the lock only closes its own open entry, so a late or repeated call never overwrites
+ * what a newer execution wrote (S5.24).
  */
-export function endOnPlan(
+export function recordEndOnPlan(
   status: DRPlanStatus | undefined,
   execution: ExecutionIdentity,
   end: ExecutionEnd,
 ): DRPlanStatus {
-  const row = rowOf(status?.executionHistory, execution.uid);
-  const isHolder = holds(status?.currentExecution, execution);
-  const isOpen = row !== undefined && !isTerminalExecution(row.phase);
+  const entry = findHistoryEntry(status?.executionHistory, execution.uid);
+  const isHolder = isPlanLockHeldBy(status?.currentExecution, execution);
+  const isOpen = entry !== undefined && !isTerminalExecution(entry.phase);
   if (!isHolder && !isOpen) return { ...status };
   const next: DRPlanStatus = {
     ...status,
-    executionHistory: recordRow(status?.executionHistory, {
+    executionHistory: upsertHistoryEntry(status?.executionHistory, {
       name: execution.name,
       namespace: execution.namespace,
       uid: execution.uid,
@@ -117,23 +120,23 @@ export function endOnPlan(
   if (end.phase !== 'Succeeded') return next;
   next.lastExecutionRef = execution.name;
   next.lastExecutionTime = end.completionTime;
-  const restored = restoredBy(next.executionHistory, execution);
+  const restored = findRestoredExecution(next.executionHistory, execution);
   if (execution.operation === 'Execute' && execution.mode === 'Delete') {
-    // What the plan has brought about is gone: it can be executed again.
+    // The plan's effects were deleted, so it can be executed again.
     delete next.executedBy;
   } else if (execution.operation === 'Execute') {
     const { name, namespace, uid } = execution;
     next.executedBy = { apiVersion: API_VERSION, kind: 'DRPlanExecution', name, namespace, uid };
   } else if (restored !== undefined) {
     next.executedBy = { apiVersion: API_VERSION, kind: 'DRPlanExecution', ...restored };
-  } else if (!isInEffect(status, execution.target?.name, execution.target?.uid ?? row?.revertOf)) {
-    // An earlier or a failed run was undone: what the newest successful one did is still there.
+  } else if (!isInEffect(status, execution.target?.name, execution.target?.uid ?? entry?.revertOf)) {
+    // An earlier or failed run was reverted. The newest successful run is still in effect.
     return next;
   } else {
     delete next.executedBy;
   }
   const executed = next.executedBy !== undefined;
-  const [reason, what] = describe(execution, restored !== undefined);
+  const [reason, what] = describeOperation(execution, restored !== undefined);
   next.conditions = setCondition(
     next.conditions,
     {
@@ -148,31 +151,31 @@ export function endOnPlan(
   return next;
 }
 
-function describe({ operation, mode }: ExecutionIdentity, restored: boolean): [string, string] {
+function describeOperation({ operation, mode }: ExecutionIdentity, restored: boolean): [string, string] {
   if (operation === 'Execute') return mode === 'Delete' ? ['Deleted', 'deleted'] : ['Executed', 'executed'];
   return restored ? ['Restored', 'deletion reverted'] : ['Reverted', 'reverted'];
 }
 
-/** Revert of a run in mode Delete: the run whose effects exist again. */
-function restoredBy(
+/** For a Revert of a run in mode Delete, returns the execution whose effects exist again. */
+function findRestoredExecution(
   history: readonly ExecutionRecord[] = [],
   { operation, uid, target }: ExecutionIdentity,
 ): { name: string; namespace?: string; uid?: string } | undefined {
   if (operation !== 'Revert') return undefined;
-  const undone = target?.uid ?? rowOf(history, uid)?.revertOf;
-  if (undone === undefined || rowOf(history, undone)?.mode !== 'Delete') return undefined;
+  const undone = target?.uid ?? findHistoryEntry(history, uid)?.revertOf;
+  if (undone === undefined || findHistoryEntry(history, undone)?.mode !== 'Delete') return undefined;
   const reverted = new Set(
     history.flatMap(({ phase, revertOf }) => (phase === 'Succeeded' && revertOf ? [revertOf] : [])),
   );
-  const row = history.find(
+  const entry = history.find(
     (candidate) =>
       candidate.operationType === 'Execute' &&
       candidate.phase === 'Succeeded' &&
       candidate.mode !== 'Delete' &&
       !reverted.has(candidate.uid ?? ''),
   );
-  if (row === undefined) return undefined;
-  const { name, namespace, uid: executed } = row;
+  if (entry === undefined) return undefined;
+  const { name, namespace, uid: executed } = entry;
   return {
     name,
     ...(namespace !== undefined && { namespace }),
@@ -181,22 +184,22 @@ function restoredBy(
 }
 
 /**
- * Removes from the plan an execution that another controller has left: the lock, and its row, which is still open.
- * Nothing else: how the execution ended is not known.
+ * Releases the lock and closes the open history entry of an execution that another controller abandoned. Nothing else
+ * changes, because the execution's result is unknown.
  *
- * @returns undefined when there is nothing to remove
+ * @returns undefined if there is nothing to change
  */
-export function abandonOnPlan(
+export function recordAbandonedOnPlan(
   status: DRPlanStatus,
   execution: ExecutionIdentity,
   end: ExecutionEnd,
 ): DRPlanStatus | undefined {
-  const isHolder = holds(status.currentExecution, execution);
-  const rows = status.executionHistory ?? [];
-  const open = rows.find(
-    (row) =>
-      !isTerminalExecution(row.phase) &&
-      (row.uid === undefined ? row.name === execution.name : row.uid === execution.uid),
+  const isHolder = isPlanLockHeldBy(status.currentExecution, execution);
+  const entries = status.executionHistory ?? [];
+  const open = entries.find(
+    (entry) =>
+      !isTerminalExecution(entry.phase) &&
+      (entry.uid === undefined ? entry.name === execution.name : entry.uid === execution.uid),
   );
   if (!isHolder && open === undefined) return undefined;
   const { currentExecution, ...rest } = status;
@@ -204,55 +207,60 @@ export function abandonOnPlan(
     ...rest,
     ...(!isHolder && currentExecution !== undefined && { currentExecution }),
     ...(open !== undefined && {
-      executionHistory: rows.map((row) =>
-        row === open
-          ? { ...row, uid: execution.uid, phase: end.phase, completionTime: end.completionTime }
-          : row,
+      executionHistory: entries.map((entry) =>
+        entry === open
+          ? { ...entry, uid: execution.uid, phase: end.phase, completionTime: end.completionTime }
+          : entry,
       ),
     }),
   };
 }
 
-/** Whether this is the run that made the plan Executed, or no such run is known. */
+/** Whether this is the run that made the plan Executed. Also true if no such run is known. */
 function isInEffect(
   status: DRPlanStatus | undefined,
   name: string | undefined,
   uid: string | undefined,
 ): boolean {
-  const executedBy = executedByOf(status);
+  const executedBy = findExecutionInEffect(status);
   if (executedBy === undefined) return true;
   return executedBy.uid === undefined || uid === undefined
     ? executedBy.name === name
     : executedBy.uid === uid;
 }
 
-/** The newest Execute that succeeded and is not reverted; in statuses without the field, as far as history shows. */
-export function executedByOf(
+/**
+ * Returns the newest successful Execute that has not been reverted. Falls back to the history if `status.executedBy` is
+ * not set.
+ */
+export function findExecutionInEffect(
   status: DRPlanStatus | undefined,
 ): { name: string; uid?: string | undefined } | undefined {
-  if (!wasExecuted(status)) return undefined;
+  if (!isPlanExecuted(status)) return undefined;
   return (
     status?.executedBy ??
-    status?.executionHistory?.find((row) => row.operationType === 'Execute' && row.phase === 'Succeeded')
+    status?.executionHistory?.find(
+      (entry) => entry.operationType === 'Execute' && entry.phase === 'Succeeded',
+    )
   );
 }
 
-/** Frees a plan whose holder is known to be over but has not written its end. */
-export function freeLock(status: DRPlanStatus, uid: string | undefined): DRPlanStatus {
+/** Clears the lock of a holder that is known to have finished but has not recorded its end. */
+export function clearPlanLock(status: DRPlanStatus, uid: string | undefined): DRPlanStatus {
   if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
   const { currentExecution: _, ...next } = status;
   return next;
 }
 
 /**
- * Whether the last successful operation was an Execute. Survives Invalid and edits: kept as a condition, and read from
- * the phase or the history in statuses that the original controller wrote.
+ * Whether the last successful operation was an Execute. This is stored as a condition, so it survives edits and the
+ * Invalid phase. For a status written by bcs-drplan-controller, it is derived from the phase or the history.
  */
-export function wasExecuted(status: DRPlanStatus | undefined): boolean {
+export function isPlanExecuted(status: DRPlanStatus | undefined): boolean {
   const condition = findCondition(status?.conditions, EXECUTED_CONDITION);
   if (condition !== undefined) return condition.status === 'True';
   if (status?.phase === 'Executed') return true;
   if (status?.phase === 'Ready') return false;
-  const last = status?.executionHistory?.find((row) => row.phase === 'Succeeded');
+  const last = status?.executionHistory?.find((entry) => entry.phase === 'Succeeded');
   return last?.operationType === 'Execute';
 }

@@ -1,14 +1,18 @@
 import type { Cacheable } from '../../../kube/informer.js';
 import type { StatusWriter } from '../../core/status-writer.js';
 import type { CachedExecution } from '../types.js';
-import { endedBetween } from './ended-between.js';
+import { findCompletedItems } from './completed-items.js';
 import type { PlanMetrics } from './plan-metrics.js';
 
 /**
- * A writer that tells the metrics what has ended with each written status of an execution, whoever writes it. Every write
- * is made under the version that it was computed from, so of all replicas and repetitions one tells each end.
+ * Wraps a status writer so that every write of an execution's status reports the newly finished items to the metrics.
+ * Each write is conditional on the resourceVersion that it was computed from, so each completion is counted once across
+ * all replicas and retries.
  */
-export function countingWriter(writer: StatusWriter, metrics: Pick<PlanMetrics, 'ended'>): StatusWriter {
+export function withCompletionMetrics(
+  writer: StatusWriter,
+  metrics: Pick<PlanMetrics, 'ended'>,
+): StatusWriter {
   return {
     metadata: (informer, ref, project, options) => writer.metadata(informer, ref, project, options),
     async status(informer, ref, project, options) {
@@ -25,7 +29,7 @@ export function countingWriter(writer: StatusWriter, metrics: Pick<PlanMetrics, 
       );
       if (result.kind === 'written') {
         const { spec, status } = result.object as unknown as CachedExecution;
-        metrics.ended(spec.operationType, endedBetween(before, status));
+        metrics.ended(spec.operationType, findCompletedItems(before, status));
       }
       return result;
     },

@@ -1,15 +1,15 @@
-/** What the executions and plans there are come to in numbers, read from the caches at each scrape. */
+/** Counts executions and plans from the caches on each scrape. */
 import { isTerminalExecution, PLAN_PHASES } from '../../../api/core/phase.js';
 import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import { findCondition } from '../../core/conditions.js';
-import { TROUBLES } from '../../core/trouble.js';
-import { holds } from '../lock/plan-state.js';
+import { TRANSIENT_PROBLEM_REASONS } from '../../core/reconcile-problem.js';
+import { isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
 
-/** How an execution that is not over stands. */
-export const STANDINGS = [
+/** The states reported for unfinished executions. */
+export const LIVE_RUN_STATES = [
   'Pending',
   'Running',
   'AwaitingApproval',
@@ -17,12 +17,15 @@ export const STANDINGS = [
   'Cancelling',
   'Stalled',
 ] as const;
-/** One of {@link STANDINGS}. The last four are runs too; `Stalled` means that nothing can go on, and nobody was asked. */
-export type Standing = (typeof STANDINGS)[number];
+/**
+ * One of {@link LIVE_RUN_STATES}. The last four also have an active run. `Stalled` means that the run cannot progress and is
+ * not waiting for a user.
+ */
+export type LiveRunState = (typeof LIVE_RUN_STATES)[number];
 
-/** Reasons for which a run stalls. Others would be counted as `Other`, so that the label stays bounded. */
-export const STALLS: ReadonlySet<string> = new Set([
-  ...TROUBLES,
+/** Known stall reasons. Any other reason is counted as `Other` to bound the label's cardinality. */
+export const STALL_REASONS: ReadonlySet<string> = new Set([
+  ...TRANSIENT_PROBLEM_REASONS,
   'NoWorker',
   'NoSiteWorker',
   'WorkersBusy',
@@ -35,17 +38,20 @@ export const STALLS: ReadonlySet<string> = new Set([
   'PlanNotObserved',
 ]);
 
-/** What the executions come to that are not over. */
-export interface LiveRuns {
-  standings: Map<Standing, number>;
-  /** By reason of condition Progressing, of those that do not go on; a pause is no stall. */
+/** Counts of unfinished executions. */
+export interface LiveRunCounts {
+  states: Map<LiveRunState, number>;
+  /** Stalled executions by the reason of their Progressing condition. A pause does not count as a stall. */
   stalls: Map<string, number>;
-  /** Actions that run, by type. */
+  /** Running actions by type. */
   running: Map<string, number>;
 }
 
-/** Follows a cache and keeps those that are not over: of a hundred thousand that have ended none is looked at. */
-export function watchLive(
+/**
+ * Tracks the unfinished executions in a cache, so that a scrape never iterates over the finished ones, which can number
+ * 100,000.
+ */
+export function trackLiveExecutions(
   executions: Pick<Informer<CachedExecution>, 'onChange'>,
 ): () => Iterable<CachedExecution> {
   const live = new Map<string, CachedExecution>();
@@ -57,25 +63,24 @@ export function watchLive(
   return () => live.values();
 }
 
-/** Counts them. */
-export function countLive(live: Iterable<CachedExecution>): LiveRuns {
-  const counted: LiveRuns = { standings: new Map(), stalls: new Map(), running: new Map() };
-  for (const standing of STANDINGS) counted.standings.set(standing, 0);
+export function countLiveExecutions(live: Iterable<CachedExecution>): LiveRunCounts {
+  const counted: LiveRunCounts = { states: new Map(), stalls: new Map(), running: new Map() };
+  for (const standing of LIVE_RUN_STATES) counted.states.set(standing, 0);
   for (const execution of live) {
     const types = runningTypes(execution);
-    for (const type of types) add(counted.running, isActionType(type) ? type : 'unknown');
-    const stall = stallOf(execution);
-    if (stall !== undefined) add(counted.stalls, stall);
-    add(counted.standings, standingOf(execution, types, stall));
+    for (const type of types) increment(counted.running, isActionType(type) ? type : 'unknown');
+    const stall = findStallReason(execution);
+    if (stall !== undefined) increment(counted.stalls, stall);
+    increment(counted.states, classifyExecution(execution, types, stall));
   }
   return counted;
 }
 
-function standingOf(
+function classifyExecution(
   { status }: CachedExecution,
   types: readonly (string | undefined)[],
   stall: string | undefined,
-): Standing {
+): LiveRunState {
   if (status?.temporal === undefined) return 'Pending';
   if (stall !== undefined) return 'Stalled';
   const reason = findCondition(status.conditions, 'Progressing')?.reason;
@@ -84,10 +89,10 @@ function standingOf(
   return types.includes('Approval') ? 'AwaitingApproval' : 'Running';
 }
 
-function stallOf({ status }: CachedExecution): string | undefined {
+function findStallReason({ status }: CachedExecution): string | undefined {
   const progressing = findCondition(status?.conditions, 'Progressing');
   if (progressing?.status !== 'False' || progressing.reason === 'Paused') return undefined;
-  return STALLS.has(progressing.reason) ? progressing.reason : 'Other';
+  return STALL_REASONS.has(progressing.reason) ? progressing.reason : 'Other';
 }
 
 const runningTypes = ({ status }: CachedExecution): (string | undefined)[] =>
@@ -99,15 +104,14 @@ const runningTypes = ({ status }: CachedExecution): (string | undefined)[] =>
         ),
   );
 
-/** What the plans come to. */
 export interface PlanCounts {
-  /** By phase; `Unchecked` for those that nobody has looked at yet. */
+  /** Plans by phase. `Unchecked` counts plans that have not been reconciled yet. */
   phases: Map<string, number>;
-  /** Plans that an execution holds: one that goes on (run), or one that is over or gone (nobody). */
+  /** Locked plans by holder: an active execution (`run`), or a finished or deleted one (`nobody`). */
   held: Map<'run' | 'nobody', number>;
 }
 
-/** Counts plans, and by whom they are held. */
+/** Counts plans by phase and by lock holder. */
 export function countPlans(
   plans: Iterable<DRPlan>,
   executions: Pick<Informer<CachedExecution>, 'get'>,
@@ -121,19 +125,19 @@ export function countPlans(
   };
   for (const { metadata, status } of plans) {
     const phase = status?.phase ?? '';
-    add(counted.phases, counted.phases.has(phase) ? phase : 'Unchecked');
+    increment(counted.phases, counted.phases.has(phase) ? phase : 'Unchecked');
     const holder = status?.currentExecution;
     if (holder === undefined) continue;
     const found = executions.get(metadata.namespace, holder.name);
     const isHeld =
       found !== undefined &&
-      holds(holder, { name: found.metadata.name, uid: found.metadata.uid ?? '' }) &&
+      isPlanLockHeldBy(holder, { name: found.metadata.name, uid: found.metadata.uid ?? '' }) &&
       !isTerminalExecution(found.status?.phase);
-    add(counted.held, isHeld ? 'run' : 'nobody');
+    increment(counted.held, isHeld ? 'run' : 'nobody');
   }
   return counted;
 }
 
-const add = <K>(counts: Map<K, number>, key: K): void => {
+const increment = <K>(counts: Map<K, number>, key: K): void => {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 };

@@ -8,84 +8,100 @@ import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/
 import { checkName } from '../../../api/plan/validate/names.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
-import { isOurs, nameTaken, nestingOf } from './objects.js';
+import { isNestedExecutionOf, executionNameTaken, buildNesting } from './objects.js';
 import type { NestedObjects } from './objects.js';
-import { executed, failed, waiting } from './outcome.js';
+import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
 
-/** Brings the Execute of a nested plan one step forward: makes its execution, waits for it, or reports its end. */
-export async function lookAtExecute(
+/**
+ * Advances the Execute of a nested plan by one step: creates its execution, reports that it is still running, or
+ * reports its outcome.
+ */
+export async function pollNestedExecute(
   objects: NestedObjects,
-  look: NestedTask,
+  request: NestedTask,
   action: Action,
   scope: RenderScope,
 ): Promise<NestedState> {
-  const { task, known } = look;
-  const how = stopOf(look);
-  const { stop } = how;
+  const { task, known } = request;
+  const stopOptions = readStopOptions(request);
+  const { stop } = stopOptions;
   const { run } = task;
   const key = idempotencyKey({ uid: run.uid, at: task.at, direction: task.direction, round: task.round });
   const name = nestedExecutionName({ executionName: run.name, actionName: task.name, key });
   const found = await objects.find(run, name);
-  if (found !== undefined && isOurs(found, run, key)) return follow(objects, run, found, how);
-  if (known?.uid !== undefined) return gone(objects, run, { ...known, uid: known.uid }, how);
-  if (found !== undefined) return failed(nameTaken(name));
+  if (found !== undefined && isNestedExecutionOf(found, run, key))
+    return followExecution(objects, run, found, stopOptions);
+  if (known?.uid !== undefined)
+    return handleDeletedExecution(objects, run, { ...known, uid: known.uid }, stopOptions);
+  if (found !== undefined) return nestedFailedState(executionNameTaken(name));
 
-  const spec = specOf(action, scope, task);
-  const uid = await objects.remembered(run, spec.planRef, name);
-  // Made by an attempt that was lost, and deleted since: a plan is never run twice for one action.
-  if (uid !== undefined) return gone(objects, run, { name, uid, plan: spec.planRef, phase: 'Unknown' }, how);
-  if (stop) return failed({ reason: 'Cancelled', message: 'no execution was made' });
-  const refusal = checkRequest(run, spec) ?? checkNesting(task, spec.planRef);
-  if (refusal !== undefined) return failed(refusal);
+  const spec = buildExecutionSpec(action, scope, task);
+  const uid = await objects.findUidInHistory(run, spec.planRef, name);
+  // A lost attempt created the execution, and it has since been deleted. An action never runs its plan twice.
+  if (uid !== undefined)
+    return handleDeletedExecution(
+      objects,
+      run,
+      { name, uid, plan: spec.planRef, phase: 'Unknown' },
+      stopOptions,
+    );
+  if (stop) return nestedFailedState({ reason: 'Cancelled', message: 'no execution was created' });
+  const refusal = checkPlanName(run, spec) ?? checkNesting(task, spec.planRef);
+  if (refusal !== undefined) return nestedFailedState(refusal);
   const parent = await objects.find(run, run.name);
   const rerun = action.plan?.rerun ?? parent?.spec.rerun;
-  const made = await objects.create(task, {
+  const created = await objects.create(task, {
     name,
     key,
     spec: { ...spec, ...(rerun !== undefined && run.operation === 'Execute' && { rerun }) },
   });
-  return 'reason' in made ? failed(made) : waiting(made);
+  return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
 }
 
-/** Whether a look is to end what it finds, and whether also a rollback in it. */
-type Stop = ReturnType<typeof stopOf>;
-const stopOf = ({ stop, force }: NestedTask): { stop: boolean; force: boolean } => ({
+/** Whether a poll should cancel the nested execution, and whether it should also abort a rollback in progress. */
+type StopOptions = ReturnType<typeof readStopOptions>;
+const readStopOptions = ({ stop, force }: NestedTask): { stop: boolean; force: boolean } => ({
   stop: stop === true,
   force: stop === true && force === true,
 });
 
-/** Ends what is to be stopped, and reports how far it is. */
-async function follow(
+/** Cancels the execution if requested, and reports its state. */
+async function followExecution(
   objects: NestedObjects,
   run: RunIdentity,
   execution: DRPlanExecution,
-  { stop, force }: Stop,
+  { stop, force }: StopOptions,
 ): Promise<NestedState> {
-  if (isTerminalExecution(execution.status?.phase)) return { kind: 'ended', outcome: executed(execution) };
+  if (isTerminalExecution(execution.status?.phase))
+    return { kind: 'ended', outcome: nestedExecuteOutcome(execution) };
   if (stop) await objects.cancel(run, execution, { force });
-  return waiting(execution);
+  return nestedWaitingState(execution);
 }
 
-/** Somebody has deleted the execution, which cancels its run; what it did can only be looked up. */
-async function gone(
+/** Handles a deleted execution. Deletion cancels the run, and its effects can only be checked manually. */
+async function handleDeletedExecution(
   objects: NestedObjects,
   run: RunIdentity,
   ref: NestedRef & { uid: string },
-  how: Stop,
+  stopOptions: StopOptions,
 ): Promise<NestedState> {
   const what = `execution "${ref.name}" of plan "${ref.plan}" was deleted`;
-  if (await objects.isOpen(run, ref, how)) {
+  if (await objects.isOpen(run, ref, stopOptions)) {
     return {
       kind: 'waiting',
       ref: { ...ref, phase: 'Deleted' },
       message: `${what}; its run has not ended yet`,
     };
   }
-  const message = `${what} before it was over, which cancelled its run; what it did cannot be undone automatically: see the history of the plan and the systems that it acts on`;
-  return failed({ reason: 'ExecutionDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
+  const message = `${what} before it finished, which cancelled its run; its changes cannot be undone automatically: check the plan's history and the systems that the plan acts on`;
+  return nestedFailedState({ reason: 'ExecutionDeleted', message }, 'Unknown', { ...ref, phase: 'Deleted' });
 }
 
-function specOf(action: Action, scope: RenderScope, task: NestedTask['task']): DRPlanExecutionSpec {
+function buildExecutionSpec(
+  action: Action,
+  scope: RenderScope,
+  task: NestedTask['task'],
+): DRPlanExecutionSpec {
   const { name = '', params = [], runMode } = action.plan ?? {};
   return {
     planRef: renderString(name, scope),
@@ -101,29 +117,31 @@ function specOf(action: Action, scope: RenderScope, task: NestedTask['task']): D
   };
 }
 
-/** A part runs in the mode of the whole; the undo of a run that had a mode rolls back. */
+/** A nested plan runs in its parent's mode. The undo of a run that had a mode uses mode Rollback. */
 function modeOf({ run, direction }: NestedTask['task']): Pick<DRPlanExecutionSpec, 'mode'> {
   const given = (run.target === undefined ? run.mode : run.target.mode) as DRPlanExecutionSpec['mode'];
   const mode = direction === 'forward' ? (run.mode as typeof given) : given && 'Rollback';
   return mode === undefined ? {} : { mode };
 }
 
-function checkRequest(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refusal | undefined {
+function checkPlanName(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refusal | undefined {
   const [problem] = checkName(planRef, 'plan.name', 'subdomain');
   if (planRef !== '' && problem === undefined) return undefined;
   return {
     reason: 'InvalidName',
-    message: `plan.name ${problem?.message ?? 'is empty'}; name a plan of namespace "${run.namespace}"`,
+    message: `plan.name ${problem?.message ?? 'is empty'}; specify a plan in namespace "${run.namespace}"`,
   };
 }
 
-/** The final check of depth and cycles: parameters may name another plan than the check of the plans saw. */
+/**
+ * The final check for depth and cycles. Parameters can select a different plan than the one that plan validation saw.
+ */
 function checkNesting(task: NestedTask['task'], plan: string): Refusal | undefined {
-  const { plans } = nestingOf(task);
+  const { plans } = buildNesting(task);
   if (plans.includes(plan)) {
     return {
       reason: 'PlanCycle',
-      message: `plan "${plan}" runs already, above this action: ${[...plans, plan].join(' → ')}; a plan cannot be part of itself`,
+      message: `plan "${plan}" is already running as an ancestor of this action: ${[...plans, plan].join(' → ')}; a plan cannot be nested in itself`,
     };
   }
   if (plans.length <= MAX_NESTING) return undefined;

@@ -1,31 +1,32 @@
-import { actionInScope, judgeWhen } from '../../../api/plan/actions/action-scope.js';
+import { resolveActionScope, evaluateActionWhen } from '../../../api/plan/actions/action-scope.js';
 import { withNamedPhases } from '../../../api/plan/snapshot/named-phases.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import type { BridgeActivities, NestedState } from '../../../workflows/plan/contract-bridge.js';
-import { lookAtExecute } from './execute.js';
-import { lookAtInverse } from './inverse.js';
+import { pollNestedExecute } from './execute.js';
+import { pollNestedUndo } from './undo.js';
 import { createNestedObjects } from './objects.js';
 import type { NestedDeps } from './objects.js';
-import { failed } from './outcome.js';
-import { createRunObjects } from './run-objects.js';
-import { lookAtRun } from './run-execute.js';
-import { lookAtRunUndo } from './run-undo.js';
+import { nestedFailedState } from './outcome.js';
+import { createNestedRunObjects } from './run-objects.js';
+import { pollTerraformAction } from './run-execute.js';
+import { pollTerraformActionUndo } from './run-undo.js';
 
 /**
- * The activity by which runs have other plans run, and workspaces: each call looks at the current state and does the next thing, so
- * that it does not matter how often, from where and after which crash it is called. It never waits.
+ * Creates the activity that runs nested plans and Terraform workspaces on behalf of a run. Each call reads the current
+ * state and performs the next step without blocking, so it is safe to call any number of times, from any replica and
+ * after any crash.
  *
- * Values of placeholders are filled in here and not in the run, so that possible secrets stay out of its history.
+ * Placeholders are rendered here and not in the workflow, which keeps possible secrets out of the workflow history.
  */
 export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nestedPlan'> {
   const objects = createNestedObjects(deps);
-  const runs = createRunObjects(deps);
+  const runs = createNestedRunObjects(deps);
 
-  /** What a task is carried out by, and the task with everything by name that it carries by position. */
-  async function read(
+  /** Resolves the task's action body, and expands the phases that the task carries by position into phases by name. */
+  async function resolveTask(
     task: ActionTask,
   ): Promise<{ body: ActionBody; task: ActionTask } | { unreadable: string }> {
     if (task.body !== undefined && task.packedPhases === undefined) return { body: task.body, task };
@@ -40,41 +41,44 @@ export function createNestedPlans(deps: NestedDeps): Pick<BridgeActivities, 'nes
   }
 
   return {
-    async nestedPlan(asked) {
-      const vouched = await deps.vouching.task(asked.task, { stop: asked.stop === true });
-      if ('reason' in vouched) return failed(vouched);
-      const found = await read(vouched.task);
+    async nestedPlan(input) {
+      const verified = await deps.verifier.task(input.task, { stop: input.stop === true });
+      if ('reason' in verified) return nestedFailedState(verified);
+      const found = await resolveTask(verified.task);
       if ('unreadable' in found)
-        return failed({ reason: 'SnapshotLost', message: found.unreadable }, 'Unknown');
+        return nestedFailedState({ reason: 'SnapshotLost', message: found.unreadable }, 'Unknown');
       const { task, body } = found;
-      const look = { ...asked, task };
-      const stranger = deps.vouching.action(task, body);
-      if (stranger !== undefined) return failed(stranger);
-      const { action, scope, custom } = actionInScope(task, body);
-      const isRun = action.type === 'Terraform';
+      const request = { ...input, task };
+      const mismatch = deps.verifier.action(task, body);
+      if (mismatch !== undefined) return nestedFailedState(mismatch);
+      const { action, scope, custom } = resolveActionScope(task, body);
+      const isTerraform = action.type === 'Terraform';
       if (task.direction === 'undo' && !custom)
-        return isRun ? lookAtRunUndo(runs, look, action) : lookAtInverse(objects, look);
+        return isTerraform
+          ? pollTerraformActionUndo(runs, request, action)
+          : pollNestedUndo(objects, request);
       try {
-        // Once the nested plan runs, it does not matter what the condition would give now.
+        // Once the nested plan is running, the condition is not evaluated again.
         const unmet =
-          action.when === undefined || look.known !== undefined || look.knownRun !== undefined
+          action.when === undefined || request.known !== undefined || request.knownRun !== undefined
             ? undefined
-            : judgeWhen(action.when, task, scope);
+            : evaluateActionWhen(action.when, task, scope);
         if (unmet !== undefined) return stateWhenUnmet(unmet);
-        return await (isRun
-          ? lookAtRun(runs, look, action, scope)
-          : lookAtExecute(objects, look, action, scope));
+        return await (isTerraform
+          ? pollTerraformAction(runs, request, action, scope)
+          : pollNestedExecute(objects, request, action, scope));
       } catch (error) {
-        if (error instanceof RenderError) return failed({ reason: error.reason, message: error.message });
+        if (error instanceof RenderError)
+          return nestedFailedState({ reason: error.reason, message: error.message });
         throw error;
       }
     },
   };
 }
 
-function stateWhenUnmet(unmet: NonNullable<ReturnType<typeof judgeWhen>>): NestedState {
+function stateWhenUnmet(unmet: NonNullable<ReturnType<typeof evaluateActionWhen>>): NestedState {
   const { kind, reason, message } = unmet;
   return kind === 'failed'
-    ? failed(unmet)
+    ? nestedFailedState(unmet)
     : { kind: 'ended', outcome: { phase: 'Skipped', reason, message } };
 }

@@ -1,4 +1,4 @@
-/** What a nested execution means for the action that it was made for. */
+/** Maps the state of a nested execution to the state of the action that created it. */
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -7,8 +7,8 @@ import { findCondition } from '../../core/conditions.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
-/** An execution as outputs show it. */
-export function nestedRef({ metadata, spec, status }: DRPlanExecution): NestedRef {
+/** Builds the reference to an execution that appears in the action's outputs. */
+export function nestedExecutionRef({ metadata, spec, status }: DRPlanExecution): NestedRef {
   return {
     apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
     kind: 'DRPlanExecution',
@@ -20,54 +20,53 @@ export function nestedRef({ metadata, spec, status }: DRPlanExecution): NestedRe
   };
 }
 
-/** An execution that has not ended. */
-export function waiting(execution: DRPlanExecution): NestedState {
+/** Builds the action state for an execution that is still running. */
+export function nestedWaitingState(execution: DRPlanExecution): NestedState {
   const { status, metadata } = execution;
   const progress = status?.summary?.progress;
   const progressing = findCondition(status?.conditions, 'Progressing');
-  const words = [
-    `${nameOf(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
+  const parts = [
+    `${formatNestedExecution(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
     pendingApprovals(status?.stageStatuses ?? []).length > 0
-      ? `it waits for an approval: drover approve ${metadata.name}`
+      ? `it is waiting for approval: drover approve ${metadata.name}`
       : '',
   ];
   return {
     kind: 'waiting',
-    ref: nestedRef(execution),
-    message: words.filter((part) => part !== '').join('; '),
+    ref: nestedExecutionRef(execution),
+    message: parts.filter((part) => part !== '').join('; '),
   };
 }
 
-/** How an Execute that has ended counts. */
-export function executed(execution: DRPlanExecution): NestedOutcome {
+/** Builds the action outcome for a finished Execute. */
+export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome {
   const { status, metadata } = execution;
-  const outputs = { planExecutionRef: nestedRef(execution) };
+  const outputs = { planExecutionRef: nestedExecutionRef(execution) };
   if (status?.phase === 'Succeeded') {
-    return { phase: 'Succeeded', message: `${nameOf(execution)} succeeded`, outputs };
+    return { phase: 'Succeeded', message: `${formatNestedExecution(execution)} succeeded`, outputs };
   }
   const cancelled = status?.phase !== 'Failed';
   const why = [status?.reason, status?.message]
     .filter((part) => part !== undefined && part !== '')
     .join(': ');
   const by = status?.cancelRequest?.requestedBy;
-  // An execution that never ran gives its own reason: PlanBusy, PlanInvalid and the like.
+  // An execution that never ran passes on its own reason, such as PlanBusy or PlanInvalid.
   const neverRan = status?.temporal === undefined;
   return {
     phase: 'Failed',
     reason: cancelled ? 'PlanCancelled' : neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed',
-    message: `${nameOf(execution)} ${cancelled ? `was cancelled${by === undefined ? '' : ` by ${by}`}` : 'failed'}: ${why}; ${lookAt(metadata)}`,
+    message: `${formatNestedExecution(execution)} ${cancelled ? `was cancelled${by === undefined ? '' : ` by ${by}`}` : 'failed'}: ${why}; ${describeCommandHint(metadata)}`,
     outputs,
     effect: hasEffects(status?.stageStatuses, status?.undone) ? 'Done' : 'None',
   };
 }
 
-/** Says how to look at an execution. */
-export const lookAt = ({ name, namespace }: { name: string; namespace?: string }): string =>
+/** Returns a hint with the command that describes an execution. */
+export const describeCommandHint = ({ name, namespace }: { name: string; namespace?: string }): string =>
   `see: drover describe ${name} -n ${namespace ?? 'default'}`;
 
-/** An outcome without success. */
-export const failed = (
+export const nestedFailedState = (
   { reason, message }: { reason: string; message: string },
   effect: Failed['effect'] = 'None',
   ref?: NestedRef,
@@ -82,6 +81,5 @@ export const failed = (
   },
 });
 
-/** An execution, for a person. */
-export const nameOf = ({ metadata, spec }: DRPlanExecution): string =>
+export const formatNestedExecution = ({ metadata, spec }: DRPlanExecution): string =>
   `execution "${metadata.name}" of plan "${spec.planRef}"`;

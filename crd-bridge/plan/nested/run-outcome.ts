@@ -1,7 +1,7 @@
-/** What the run of a workspace means for the action that it was made for (T14.1, T14.3). */
+/** Maps the state of a TerraformRun to the state of the action that created it (T14.1, T14.3). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { isGoodEnd } from '../../../api/terraform/run-ends.js';
+import { isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { RUN_STAGES } from '../../../api/terraform/schema/run.js';
@@ -12,8 +12,8 @@ import { findCondition } from '../../core/conditions.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
-/** A run as outputs show it. */
-export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
+/** Builds the reference to a run that appears in the action's outputs. */
+export function nestedRunRef({ metadata, spec, status }: TerraformRun): NestedRun {
   return {
     apiVersion: TERRAFORM_API,
     kind: 'TerraformRun',
@@ -25,34 +25,39 @@ export function runRef({ metadata, spec, status }: TerraformRun): NestedRun {
   };
 }
 
-/** A run that has not ended. */
-export function runWaiting(
+/** Builds the action state for a run that has not finished. */
+export function terraformWaitingState(
   run: TerraformRun,
   { workspace, stop }: { workspace?: Workspace | undefined; stop: boolean },
 ): NestedState {
   const { status } = run;
   const progressing = findCondition(status?.conditions, 'Progressing');
-  const isAsking = status?.phase === 'apply_pending';
+  const awaitsApproval = status?.phase === 'apply_pending';
   const isApplying = status?.stage === 'applying' || status?.stage === 'saving_state';
-  const words = [
-    `${runName(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
+  const parts = [
+    `${formatTerraformRun(run)} is ${status?.phase ?? 'pending'} (${status?.stage ?? 'pending'})`,
     progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
-    isAsking ? `it waits for ${approversOf(run, workspace)}: drover tf approve ${run.metadata.name}` : '',
-    stop && isApplying ? 'a cancel does not stop an apply: its end is waited for' : '',
+    awaitsApproval
+      ? `it is waiting for ${describeRequiredApprovals(run, workspace)}: drover tf approve ${run.metadata.name}`
+      : '',
+    stop && isApplying ? 'cancelling does not interrupt an apply; waiting for it to finish' : '',
   ];
-  return { kind: 'waiting', run: runRef(run), message: words.filter((part) => part !== '').join('; ') };
+  return { kind: 'waiting', run: nestedRunRef(run), message: parts.filter((part) => part !== '').join('; ') };
 }
 
-/** Whom a plan waits for. */
-function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | undefined): string {
+/** Describes the approvals that a Terraform plan is waiting for. */
+function describeRequiredApprovals(
+  { status, metadata }: TerraformRun,
+  workspace: Workspace | undefined,
+): string {
   const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
   const { users = [], groups = [] } = approvers ?? {};
   const named = [...users, ...groups.map((group) => `group ${group}`)].join(', ');
-  const who = named === '' ? 'somebody with the verb approve on the workspace' : named;
+  const who = named === '' ? 'a user with the approve verb on the workspace' : named;
   const given = (status?.answers ?? []).filter(({ answer }) => answer === 'approve').length;
   const requester = status?.requester ?? '';
   return [
-    quorum > 1 ? `${quorum} approvals (${given} so far) of ${who}` : `an approval of ${who}`,
+    quorum > 1 ? `${quorum} approvals (${given} so far) from ${who}` : `approval from ${who}`,
     excludeRequester === true && requester !== '' ? `not ${requester}` : '',
     metadata.namespace === undefined ? '' : `in namespace ${metadata.namespace}`,
   ]
@@ -60,13 +65,17 @@ function approversOf({ status, metadata }: TerraformRun, workspace: Workspace | 
     .join(', ');
 }
 
-/** How a run that has ended counts. */
-export function runEnded(run: TerraformRun): NestedOutcome {
+/** Builds the action outcome for a finished run. */
+export function terraformRunOutcome(run: TerraformRun): NestedOutcome {
   const { status } = run;
   const phase = status?.phase;
-  const outputs = outputsOf(run);
-  if (isGoodEnd(phase)) {
-    return { phase: 'Succeeded', message: `${runName(run)} is ${phase}: ${status?.message ?? ''}`, outputs };
+  const outputs = buildOutputs(run);
+  if (isSuccessfulRunPhase(phase)) {
+    return {
+      phase: 'Succeeded',
+      message: `${formatTerraformRun(run)} is ${phase}: ${status?.message ?? ''}`,
+      outputs,
+    };
   }
   const why = [status?.reason, status?.message]
     .filter((part) => part !== undefined && part !== '')
@@ -74,37 +83,38 @@ export function runEnded(run: TerraformRun): NestedOutcome {
   return {
     phase: 'Failed',
     reason: reasonOf(run),
-    message: `${runName(run)} is ${phase ?? ''}: ${why}; see: drover tf describe ${run.metadata.name} -n ${run.metadata.namespace ?? 'default'}`,
+    message: `${formatTerraformRun(run)} is ${phase ?? ''}: ${why}; see: drover tf describe ${run.metadata.name} -n ${run.metadata.namespace ?? 'default'}`,
     outputs,
-    effect: effectOf(run),
+    effect: failedTerraformRunEffect(run),
   };
 }
 
 function reasonOf({ status }: TerraformRun): string {
   const own = status?.reason ?? 'RunFailed';
-  // One that never ran gives its own reason, such as WorkspaceDeleted; and what a person decided is no failure of the engine.
+  // A run that never started passes on its own reason, such as WorkspaceDeleted. A user's decision is not an engine
+  // failure.
   if (status?.temporal === undefined || own === 'Rejected' || own === 'ApprovalTimeout') return own;
   if (status.phase === 'apply_unknown') return 'ApplyUnknown';
   return status.phase === 'cancelled' ? 'RunCancelled' : 'RunFailed';
 }
 
-/** Whether a run that has not ended well has changed something. */
-export function effectOf({ status, spec }: TerraformRun): Failed['effect'] {
+/** Whether an unsuccessful run changed anything. */
+export function failedTerraformRunEffect({ status, spec }: TerraformRun): Failed['effect'] {
   if (spec.type === 'plan_only' || status?.temporal === undefined) return 'None';
   if (status.phase === 'apply_unknown') return 'Unknown';
   if (status.partial === true) return 'Done';
-  // Of a run whose workflow was lost, the stage may be an older one.
+  // If the workflow was lost, the recorded stage may be out of date.
   if (status.reason === 'RunLost' || status.reason === 'RunTerminated') return 'Unknown';
   const { stage = 'pending' } = status;
   return RUN_STAGES.indexOf(stage) < RUN_STAGES.indexOf('applying') ? 'None' : 'Unknown';
 }
 
-function outputsOf(run: TerraformRun): ActionOutputs {
+function buildOutputs(run: TerraformRun): ActionOutputs {
   const { status } = run;
   const { planDigest, changesAdd, changesChange, changesDestroy } = status ?? {};
-  const tf = Object.entries(status?.outputs ?? {}).map(([name, json]) => [name, plain(json)]);
+  const tf = Object.entries(status?.outputs ?? {}).map(([name, json]) => [name, unquoteJsonString(json)]);
   return {
-    run: runRef(run),
+    run: nestedRunRef(run),
     ...(planDigest !== undefined && { planDigest }),
     ...(changesAdd !== undefined && {
       counts: { add: changesAdd, change: changesChange ?? 0, destroy: changesDestroy ?? 0 },
@@ -113,14 +123,13 @@ function outputsOf(run: TerraformRun): ActionOutputs {
   };
 }
 
-/** A text as it is; anything else as JSON. */
-function plain(json: string): string {
+/** Returns a string value without quotes, and any other value as JSON. */
+function unquoteJsonString(json: string): string {
   const value: unknown = parseJson(json);
   return typeof value === 'string' ? value : json;
 }
 
-/** An outcome without success. */
-export const failedRun = (
+export const terraformFailedState = (
   { reason, message }: Refusal,
   effect: Failed['effect'] = 'None',
   run?: NestedRun,
@@ -132,12 +141,11 @@ export const failedRun = (
   },
 });
 
-/** The refusal to take somebody else's run for one that was made here. */
-export const nameTaken = (name: string): Refusal => ({
+/** The rejection for a run that has the expected name but was not created by this action. */
+export const terraformRunNameTaken = (name: string): Refusal => ({
   reason: 'NameTaken',
-  message: `there is a run "${name}" already, which this action has not made; delete it, then try again`,
+  message: `run "${name}" already exists and was not created by this action; delete it, then try again`,
 });
 
-/** A run, for a person. */
-export const runName = ({ metadata, spec }: TerraformRun): string =>
+export const formatTerraformRun = ({ metadata, spec }: TerraformRun): string =>
   `run "${metadata.name}" of workspace "${spec.workspaceRef.name}"`;

@@ -22,12 +22,12 @@ const revision = (name: string, more: Partial<KubeMeta> = {}): KubeMeta => ({
   ...more,
 });
 
-function rig(options: {
+function setup(options: {
   revisions: KubeMeta[];
   named?: string[];
   busy?: string[];
   closed?: boolean;
-  /** Between the list of the revisions and their deletion. */
+  /** Runs between listing the revisions and deleting them. */
   meanwhile?: (revisions: KubeMeta[]) => void;
 }) {
   const { revisions, named = [], busy = [] } = options;
@@ -72,8 +72,8 @@ function rig(options: {
 
 const owners = [{ apiVersion: API_VERSION, kind: 'DRPlanExecution', name: 'x', uid: 'x' }];
 
-it('[F1] removes what was last used an hour ago and nobody names, and nothing else [S5.19]', async () => {
-  const { sweep, removed } = rig({
+it('removes only unreferenced snapshots that have been unused for an hour [S5.19]', async () => {
+  const { sweep, removed } = setup({
     revisions: [
       revision('old'),
       revision('old-1', { labels: { [LABELS.snapshot]: 'old', [LABELS.plan]: 'plan-old' } }),
@@ -92,8 +92,8 @@ it('[F1] removes what was last used an hour ago and nobody names, and nothing el
   expect(removed).toEqual(['old', 'old-1', 'unmarked']);
 });
 
-it('[F1] leaves one that a run has begun to use since it was judged', async () => {
-  const { sweep, removed } = rig({
+it('keeps a snapshot that a run started to use after it was evaluated', async () => {
+  const { sweep, removed } = setup({
     revisions: [revision('a'), revision('b')],
     meanwhile: ([first]) => {
       first!.resourceVersion = '2';
@@ -103,8 +103,8 @@ it('[F1] leaves one that a run has begun to use since it was judged', async () =
   expect(removed).toEqual(['b']);
 });
 
-it('[F1] removes nothing while nothing may be begun', async () => {
-  const { sweep, removed } = rig({ revisions: [revision('a')], closed: true });
+it('removes nothing while the start gate is closed', async () => {
+  const { sweep, removed } = setup({ revisions: [revision('a')], closed: true });
   await sweep();
   expect(removed).toEqual([]);
 });

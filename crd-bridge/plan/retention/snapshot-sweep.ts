@@ -4,39 +4,39 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta, KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
-import { pause, spread } from '../../core/pause.js';
+import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
-import { deleteJudged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 
-/** What the sweep is made of. */
 export interface SnapshotSweepOptions {
-  /** How long a snapshot that no execution names is kept after it was last used, in milliseconds. */
+  /** How long an unreferenced snapshot is kept after its last use, in milliseconds. */
   unusedMs: number;
-  /** Time between two passes, in milliseconds. */
+  /** Interval between sweeps, in milliseconds. */
   intervalMs: number;
-  /** Least time between two deletions, in milliseconds. */
+  /** Minimum time between deletions, in milliseconds. */
   paceMs: number;
-  /** Whether anything may be done; while not, passes do nothing. */
+  /** Sweeps do nothing while this returns false. */
   mayAct: () => boolean;
   now?: () => number;
 }
 
-/** Removes snapshots that nobody can use any more. */
+/** Deletes snapshots that can no longer be used. */
 export interface SnapshotSweep {
-  /** One pass. */
+  /** Runs one sweep. */
   sweep(signal: AbortSignal): Promise<void>;
-  /** Passes until the signal aborts. Never rejects. */
+  /** Sweeps periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
 /**
- * Removes snapshots that were last used long ago and that no execution names. Executions are listed after the snapshots,
- * from the API server, and each deletion is of the very version that was judged: a start marks its snapshot as used before
- * its execution names it, so that one of the two is seen. Replicas that do the same meet Conflict or NotFound.
+ * Creates the sweep that deletes snapshots that have not been used for a long time and that no execution references.
+ * Executions are listed from the API server after the snapshots, and each deletion has a precondition on the
+ * resourceVersion that was evaluated. A start marks its snapshot as used before its execution references it, so the
+ * sweep sees at least one of the two. Replicas that race get Conflict or NotFound.
  *
- * A snapshot that an earlier release has stored and nobody has used since belongs to its owners: garbage collection
- * removes it with the last of them.
+ * A snapshot that an earlier release stored and that has not been used since is left to its owners: it is
+ * garbage-collected with the last of them.
  */
 export function createSnapshotSweep(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'log'>,
@@ -49,19 +49,19 @@ export function createSnapshotSweep(
     if (!options.mayAct()) return;
     const unused = await findUnused(kube, now() - options.unusedMs, signal);
     for (const [namespace, revisions] of unused) {
-      const named = await namedIn(kube, namespace, signal);
-      const busy = busyIn(caches.plans.list(), namespace);
+      const referenced = await listReferencedSnapshots(kube, namespace, signal);
+      const busy = listLockedPlans(caches.plans.list(), namespace);
       let removed = 0;
       for (const revision of revisions) {
         if (signal.aborted || !options.mayAct()) return;
         const { [LABELS.snapshot]: digest = '', [LABELS.plan]: plan = '' } = revision.labels ?? {};
-        if (named.has(digest) || busy.has(plan)) continue;
-        if (!(await deleteJudged(kube, REVISION_TYPE, revision))) continue;
+        if (referenced.has(digest) || busy.has(plan)) continue;
+        if (!(await deleteIfUnchanged(kube, REVISION_TYPE, revision))) continue;
         removed += 1;
-        await pause(options.paceMs, signal);
+        await sleepUnlessAborted(options.paceMs, signal);
       }
       if (removed > 0) {
-        log.info({ namespace, revisions: removed }, 'removed snapshots that no execution names any more');
+        log.info({ namespace, revisions: removed }, 'removed snapshots that no execution references');
       }
     }
   }
@@ -70,10 +70,10 @@ export function createSnapshotSweep(
     sweep,
     async run(signal) {
       while (!signal.aborted) {
-        await pause(spread(options.intervalMs), signal);
+        await sleepUnlessAborted(addJitter(options.intervalMs), signal);
         if (signal.aborted) return;
         await sweep(signal).catch((error: unknown) => {
-          if (!signal.aborted) log.warn({ err: error }, 'could not remove unused snapshots; trying again');
+          if (!signal.aborted) log.warn({ err: error }, 'could not remove unused snapshots; retrying');
         });
       }
     },
@@ -81,9 +81,9 @@ export function createSnapshotSweep(
 }
 
 /**
- * Snapshots that were last used before a moment, by namespace.
+ * Returns the snapshots that were last used before the given time, by namespace.
  *
- * @param before in milliseconds since the epoch
+ * @param before milliseconds since the Unix epoch
  */
 async function findUnused(
   kube: KubeClient,
@@ -95,7 +95,7 @@ async function findUnused(
   for await (const { items } of listPages<KubeObject>(kube, REVISION_TYPE, selection)) {
     for (const { metadata } of items) {
       if (!isUnused(metadata, before)) continue;
-      const kept = judgedPart(metadata);
+      const kept = pickDeletionMetadata(metadata);
       found.set(kept.namespace, [...(found.get(kept.namespace) ?? []), kept]);
     }
   }
@@ -111,8 +111,8 @@ function isUnused(
   return Date.parse(used ?? creationTimestamp ?? '') <= before;
 }
 
-/** The part of the metadata that a deletion needs: thousands may be kept until their turn. */
-function judgedPart({
+/** Keeps only the metadata that a deletion needs, because thousands of entries may be held in memory. */
+function pickDeletionMetadata({
   name,
   namespace = '',
   uid,
@@ -128,23 +128,27 @@ function judgedPart({
   };
 }
 
-/** Values of label `snapshot` that executions of a namespace name. */
-async function namedIn(kube: KubeClient, namespace: string, signal: AbortSignal): Promise<Set<string>> {
-  const named = new Set<string>();
+/** Returns the `snapshot` label values that the executions in a namespace reference. */
+async function listReferencedSnapshots(
+  kube: KubeClient,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<Set<string>> {
+  const referenced = new Set<string>();
   const type = { apiVersion: API_VERSION, kind: 'DRPlanExecution' };
   for await (const { items } of listPages<DRPlanExecution>(kube, type, { namespace, signal })) {
     for (const { status } of items) {
-      if (status?.snapshotRef !== undefined) named.add(snapshotLabel(status.snapshotRef.digest));
+      if (status?.snapshotRef !== undefined) referenced.add(snapshotLabel(status.snapshotRef.digest));
     }
   }
-  return named;
+  return referenced;
 }
 
 /**
- * Values of label `plan` of the plans that are locked: the execution that holds one may have been removed by force, while
- * its run goes on and still reads the snapshot.
+ * Returns the `plan` label values of locked plans. The lock holder may have been force-deleted while its run is still
+ * active and reading the snapshot.
  */
-const busyIn = (plans: readonly DRPlan[], namespace: string): Set<string> =>
+const listLockedPlans = (plans: readonly DRPlan[], namespace: string): Set<string> =>
   new Set(
     plans
       .filter(

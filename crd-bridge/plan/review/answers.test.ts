@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { ApprovalState } from '../../../api/plan/actions/approval-answers.js';
-import { readAnswers } from '../status/answers.js';
+import { parseRecordedAnswers } from '../status/answers.js';
 import { stampAnswer } from './answers.js';
 import type { ReviewRequest } from '../../core/review.js';
 
@@ -60,10 +60,10 @@ function review(
 }
 
 const recordOf = (result: ReturnType<typeof review>) =>
-  'stamps' in result ? readAnswers(result.stamps[approvals]) : [];
+  'stamps' in result ? parseRecordedAnswers(result.stamps[approvals]) : [];
 
 describe('an answer to an approval', () => {
-  it('becomes a record of who gave it, and leaves room for the next', () => {
+  it('is recorded with its author, and its annotation is cleared for the next answer', () => {
     const result = review({ [approve]: '0/0/0 fine' });
     expect(result).toMatchObject({ stamps: { [approve]: undefined, [reject]: undefined } });
     expect(recordOf(result)).toMatchObject([
@@ -80,19 +80,19 @@ describe('an answer to an approval', () => {
     ]);
   });
 
-  it('is refused at once when it cannot count, saying why', () => {
+  it('is rejected immediately, with the reason, if it cannot count', () => {
     expect(review({ [approve]: '' }, { user: 'mallory' })).toEqual({
       refused: 'mallory is not among the approvers (bob, group ops)',
     });
     expect(review({ [approve]: '' }, { user: 'alice', groups: ['ops'] })).toHaveProperty('refused');
     expect(review({ [approve]: '' }, { phase: 'Succeeded' })).toEqual({
-      refused: 'no action of this execution waits for an approval',
+      refused: 'no action of this execution is waiting for approval',
     });
     expect(review({ [approve]: '1/0/0' })).toHaveProperty('refused');
     expect(review({ [approve]: '', [reject]: '' })).toHaveProperty('refused');
   });
 
-  it('cannot be forged or taken away', () => {
+  it('cannot be forged or removed', () => {
     const forged = JSON.stringify([{ id: 'x', user: 'bob' }]);
     expect(review({ [approvals]: forged })).toEqual({ isNew: false, stamps: { [approvals]: undefined } });
     const before = { [approvals]: '[]' };
@@ -102,7 +102,7 @@ describe('an answer to an approval', () => {
     });
   });
 
-  it('that was there before is not given again', () => {
+  it('is not recorded again if its annotation was already present', () => {
     expect(review({}, { before: { [approve]: 'old' } })).toEqual({
       isNew: false,
       stamps: { [approvals]: undefined },
@@ -110,9 +110,9 @@ describe('an answer to an approval', () => {
   });
 });
 
-it('reads no records but its own', () => {
-  expect(readAnswers('no json')).toEqual([]);
-  expect(readAnswers('{"a":1}')).toEqual([]);
+it('reads only well-formed, verified records', () => {
+  expect(parseRecordedAnswers('no json')).toEqual([]);
+  expect(parseRecordedAnswers('{"a":1}')).toEqual([]);
   const good = {
     id: 'i',
     at: '0/0/0',
@@ -123,6 +123,6 @@ it('reads no records but its own', () => {
     verified: true,
   };
   expect(
-    readAnswers(JSON.stringify([good, { ...good, verified: false }, { ...good, decision: 'x' }, 1])),
+    parseRecordedAnswers(JSON.stringify([good, { ...good, verified: false }, { ...good, decision: 'x' }, 1])),
   ).toEqual([good]);
 });

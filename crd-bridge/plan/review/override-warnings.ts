@@ -1,27 +1,28 @@
 import { accountUser } from '../../../api/core/service-account.js';
 import { isObject } from '../../../api/core/json.js';
-import { feedKey, needsTarget } from '../../../api/plan/actions/override-effect.js';
+import { feedKey, needsOverrideTarget } from '../../../api/plan/actions/override-effect.js';
 import type { OverrideSources } from '../../../api/plan/actions/override-effect.js';
 import type { Problem } from '../../../api/core/problem.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { checkOverridePaths, writtenOverrides } from '../../../api/plan/validate/index.js';
+import { checkOverridePaths, listPlanOverrides } from '../../../api/plan/validate/index.js';
 import type { WrittenOverride } from '../../../api/plan/validate/index.js';
 import { readOverrideSources } from '../../../activities/plan/actions/clusternet/override-sources.js';
-import { accountOf } from '../start/account.js';
-import { Refused } from '../start/refused.js';
+import { resolvePlanServiceAccount } from '../start/account.js';
+import { StartRejectedError } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 
-/** Time for all reads of one review together; warnings that would come later are left out. */
+/** Time budget for all reads of one review. Warnings that would take longer are omitted. */
 const BUDGET_MS = 500;
-/** Most feeds that are looked up for one review. */
+/** Maximum number of feeds to look up in one review. */
 const MAX_FEEDS = 20;
 
 /**
- * Warns of JSON patches whose path does not exist in what is deployed now. It never refuses and never takes long: what
- * cannot be read in time is judged when the action runs. It reads as the account of the plan, which the requester must
- * be allowed to use: nobody learns more than they could through the plan.
+ * Returns warnings for JSON patches whose path does not exist in the currently deployed object. It never rejects and
+ * never takes long: anything that cannot be read in time is checked when the action runs. It reads as the plan's
+ * service account, which the requester must be allowed to use, so it reveals nothing that they could not learn by
+ * running the plan.
  */
-export async function overrideWarnings(
+export async function findOverrideWarnings(
   {
     kube,
     caches,
@@ -38,15 +39,17 @@ export async function overrideWarnings(
     controller.abort();
   }, BUDGET_MS);
   try {
-    const written = writtenOverrides(plan, (at, name) => caches.workflows.get(at, name), execution);
+    const written = listPlanOverrides(plan, (at, name) => caches.workflows.get(at, name), execution);
     const wanted = new Map(
       written
-        .filter(({ spec }) => isObject(spec.feed) && spec.feed.kind !== 'HelmChart' && needsTarget(spec))
-        .map((one) => [keyOf(one), one]),
+        .filter(
+          ({ spec }) => isObject(spec.feed) && spec.feed.kind !== 'HelmChart' && needsOverrideTarget(spec),
+        )
+        .map((override) => [keyOf(override), override]),
     );
     if (wanted.size === 0) return [];
     const { name, namespace = 'default' } = plan.metadata;
-    const account = accountOf({ name, spec: plan.spec }, settings);
+    const account = resolvePlanServiceAccount({ name, spec: plan.spec }, settings);
     const user = account === undefined ? undefined : accountUser(namespace, account);
     const client = user === undefined ? kube : kube.as({ user });
     const found = new Map<string, OverrideSources>();
@@ -56,14 +59,15 @@ export async function overrideWarnings(
       const sources = await readOverrideSources(client, query, { signal: controller.signal });
       if (!controller.signal.aborted) found.set(key, sources);
     };
-    // The signal ends a request that waits for its answer, but not all of what may come before it.
-    const late = new Promise((resolve) => {
+    // The signal aborts a request that is waiting for its response, but not every step that precedes the request.
+    const timedOut = new Promise((resolve) => {
       controller.signal.addEventListener('abort', resolve, { once: true });
     });
-    await Promise.race([Promise.allSettled([...wanted].slice(0, MAX_FEEDS).map(read)), late]);
-    return checkOverridePaths(written, (one) => found.get(keyOf(one)));
+    await Promise.race([Promise.allSettled([...wanted].slice(0, MAX_FEEDS).map(read)), timedOut]);
+    return checkOverridePaths(written, (override) => found.get(keyOf(override)));
   } catch (error) {
-    if (!(error instanceof Refused)) log.debug({ err: error }, 'could not look at what overrides change');
+    if (!(error instanceof StartRejectedError))
+      log.debug({ err: error }, 'could not check the targets of overrides');
     return [];
   } finally {
     clearTimeout(timer);

@@ -4,31 +4,33 @@ import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { Requester } from '../../core/admission-stamp.js';
 import { executionStamps } from '../start/admission-stamp.js';
-import { checkRestored, UID } from '../start/checks.js';
+import { checkRestored, UID_PATTERN } from '../start/checks.js';
 import type { DrDeps } from '../types.js';
-import { actingOf } from './acting.js';
+import { resolveRequiredAccess } from './required-access.js';
 import { stampAnswer } from './answers.js';
 import { subjectOf } from '../../core/access.js';
-import type { Authority } from './authority.js';
-import type { Lookups } from './lookups.js';
+import type { PlanAuthorizer } from './authorizer.js';
+import type { ReviewLookups } from './lookups.js';
 import { writeRequester } from '../../core/requester.js';
-import { refusedBy } from '../../core/review.js';
+import { forbiddenResponse } from '../../core/review.js';
 import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
-/** What the stamps need. */
-export interface StampDeps {
+export interface ExecutionStampDeps {
   dr: Pick<DrDeps, 'kube' | 'snapshots' | 'settings' | 'sealer'>;
-  authority: Authority;
-  lookups: Pick<Lookups, 'plan'>;
+  authority: PlanAuthorizer;
+  lookups: Pick<ReviewLookups, 'plan'>;
 }
 
 /**
- * Records on an execution who asked for it, as whom it may act, who asked for its cancel, and who answered its
- * approvals (S5.1), and that it is part of no other unless the bridge has made it so. Whatever an object
- * claims about these itself is replaced: on a create by the user of the request, on an update by what was recorded
- * before. Cancels and answers of people who may not give them are refused.
+ * Mutates an execution to record who requested it, the identity it may run as, who requested its cancellation and who
+ * answered its approvals (S5.1). Only the bridge can mark an execution as nested. Any values that the request itself
+ * supplies for these annotations are replaced: on create with the requesting user, on update with the previously
+ * recorded values. Cancellations and answers from unauthorized users are rejected.
  */
-export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<ReviewResponse> {
+export async function stampExecution(
+  deps: ExecutionStampDeps,
+  request: ReviewRequest,
+): Promise<ReviewResponse> {
   const { object, oldObject, user } = request;
   if (object === undefined || request.kind !== 'DRPlanExecution') return { allowed: true, warnings: [] };
   const { annotations } = object.metadata;
@@ -36,15 +38,20 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   const isCreate = request.operation === 'CREATE';
   const isCancelNew = annotations?.[ANNOTATIONS.cancel] !== before?.[ANNOTATIONS.cancel];
   const canceller = annotations?.[ANNOTATIONS.cancel] === undefined ? undefined : user;
-  // A backup is restored with all its marks by who may write status anyway: it is a record, and never starts (S5.60).
-  if (isCreate && isRecord(object) && (await deps.authority.mayWriteStatus(subjectOf(request), request)))
+  // A user who may write status anyway can restore a backup with all of its annotations. It is only a record and never
+  // starts (S5.60).
+  if (
+    isCreate &&
+    isRestoredRecord(object) &&
+    (await deps.authority.mayWriteStatus(subjectOf(request), request))
+  )
     return { allowed: true, warnings: [] };
   const answered = stampAnswer(request, object);
   if ('refused' in answered) return answered.refused;
 
   const warnings: string[] = [];
   const needed = [
-    // Whoever asked for a run may also stop it.
+    // The user who requested a run may also cancel it.
     ...(!isCreate && isCancelNew && canceller !== undefined && before?.[ANNOTATIONS.requestedBy] !== user
       ? (['cancel'] as const)
       : []),
@@ -53,7 +60,7 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   for (const verb of needed) {
     const refusal = await deps.authority.onPlan(subjectOf(request), [verb], planOf(request, object));
     if (refusal === undefined) continue;
-    if (deps.authority.mode === 'Enforce') return refusedBy(refusal);
+    if (deps.authority.mode === 'Enforce') return forbiddenResponse(refusal);
     warnings.push(`would be refused with --authorization=Enforce: ${refusal.message}`);
   }
 
@@ -65,18 +72,18 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
         ? undefined
         : writeRequester(subjectOf(request)),
     [ANNOTATIONS.authorizedAs]: isCreate
-      ? await authorizedAs(deps, request, object)
+      ? await resolveAuthorizedAs(deps, request, object)
       : before?.[ANNOTATIONS.authorizedAs],
   };
-  const admitted = isCreate ? admission(deps, request, object, requester) : undefined;
+  const admitted = isCreate ? buildAdmissionStamp(deps, request, object, requester) : undefined;
   const wanted: Record<string, string | undefined> = {
     ...answered.stamps,
     ...requester,
     [ANNOTATIONS.admission]: isCreate ? admitted?.stamp : before?.[ANNOTATIONS.admission],
-    // A bridge writes this when the execution ends, or at its start where there is no admission.
+    // The bridge writes this when the execution ends, or when it starts if admission is not in use.
     [ANNOTATIONS.stamp]: isCreate ? admitted?.copy : before?.[ANNOTATIONS.stamp],
     [ANNOTATIONS.cancelRequestedBy]: isCancelNew ? canceller : before?.[ANNOTATIONS.cancelRequestedBy],
-    // Only the bridge writes these, and its own requests do not come here.
+    // Only the bridge writes these, and its own requests bypass the webhook.
     [ANNOTATIONS.nestedIn]: before?.[ANNOTATIONS.nestedIn],
     [ANNOTATIONS.key]: before?.[ANNOTATIONS.key],
   };
@@ -89,18 +96,18 @@ export async function stamp(deps: StampDeps, request: ReviewRequest): Promise<Re
   }
   if (annotations === undefined && patch.length > 0)
     patch.unshift({ op: 'add', path: '/metadata/annotations', value: {} });
-  if (admitted?.stamp !== undefined) patch.push(...ownership(object));
+  if (admitted?.stamp !== undefined) patch.push(...buildOwnershipPatch(object));
   return { allowed: true, warnings, patch };
 }
 
 /**
- * The stamp of a new object, or the mark of a copy: what arrives with our finalizer or stamps, or with the label of a
- * restore tool, was an execution before, and is let in as a record that never starts. The API server must therefore ask
- * only once. The review checks nobody's right to run the plan for a record like this, so it must not start without its
- * label either.
+ * Returns the stamp for a new object, or the marker for a copy. An object that arrives with Drover's finalizer or
+ * stamps, or with the label of a restore tool, is a copy of an earlier execution and is admitted as a record that never
+ * starts. The API server must therefore call the webhook only once (no reinvocation). The review does not check
+ * permission to run the plan for such a record, so it must not start even if its label is removed.
  */
-function admission(
-  { dr }: StampDeps,
+function buildAdmissionStamp(
+  { dr }: ExecutionStampDeps,
   { namespace }: ReviewRequest,
   object: ReviewedObject,
   requester: Requester,
@@ -112,18 +119,18 @@ function admission(
     finalizers?.includes(FINALIZERS.execution) === true ||
     checkRestored(object as unknown as DRPlanExecution) !== undefined;
   if (isMarked) {
-    const origin = isRecord(object) ? annotations?.[ANNOTATIONS.stamp] : undefined;
+    const origin = isRestoredRecord(object) ? annotations?.[ANNOTATIONS.stamp] : undefined;
     return { copy: origin ?? COPY_STAMP };
   }
   return { stamp: executionStamps(dr.sealer).write(object, { namespace, requester, now: new Date() }) };
 }
 
-/** Whether an object that arrives says of which execution it is a copy; its own uid it cannot know yet. */
-const isRecord = ({ metadata }: ReviewedObject): boolean =>
-  UID.test(metadata.annotations?.[ANNOTATIONS.stamp] ?? '');
+/** Whether an incoming object names the execution that it is a copy of. A new object cannot know its own UID yet. */
+const isRestoredRecord = ({ metadata }: ReviewedObject): boolean =>
+  UID_PATTERN.test(metadata.annotations?.[ANNOTATIONS.stamp] ?? '');
 
-/** Finalizer and label of an execution that is let in: its start has nothing to write on it. */
-function ownership(object: ReviewedObject): JsonPatch {
+/** Adds the finalizer and label to an admitted execution, so that the start does not need a metadata write. */
+function buildOwnershipPatch(object: ReviewedObject): JsonPatch {
   const { labels, finalizers } = object.metadata;
   const { planRef } = (object.spec ?? {}) as Partial<DRPlanExecution['spec']>;
   const label = labelValue(typeof planRef === 'string' ? planRef : '');
@@ -138,7 +145,7 @@ function ownership(object: ReviewedObject): JsonPatch {
   return patch;
 }
 
-/** The old object shows the plan of an execution: its spec cannot change. */
+/** Reads the plan from the old object if there is one, because the spec is immutable. */
 function planOf(
   { oldObject, namespace }: ReviewRequest,
   object: ReviewedObject,
@@ -147,9 +154,12 @@ function planOf(
   return { namespace, name: typeof spec?.planRef === 'string' ? spec.planRef : '' };
 }
 
-/** Whom the run will act as, by the present plan; the review refuses where the requester may not use it. */
-async function authorizedAs(
-  { dr, authority, lookups }: StampDeps,
+/**
+ * Returns the identity that the run will use according to the current plan. The validating review rejects the request
+ * if the requester may not use it.
+ */
+async function resolveAuthorizedAs(
+  { dr, authority, lookups }: ExecutionStampDeps,
   request: ReviewRequest,
   object: ReviewedObject,
 ): Promise<string | undefined> {
@@ -157,6 +167,6 @@ async function authorizedAs(
   const { namespace, name } = planOf(request, object);
   const plan = name === '' ? undefined : await lookups.plan(namespace, name);
   if (plan === undefined) return undefined;
-  const acting = await actingOf(dr, object as unknown as DRPlanExecution, plan);
+  const acting = await resolveRequiredAccess(dr, object as unknown as DRPlanExecution, plan);
   return acting && accountUser(namespace, acting.account);
 }

@@ -1,20 +1,24 @@
 import { expect, it } from 'vitest';
-import { accountOf } from './account.js';
-import { Refused } from './refused.js';
+import { resolvePlanServiceAccount } from './account.js';
+import { StartRejectedError } from './start-rejected.js';
 
 const plan = (serviceAccountName?: string) => ({ name: 'p', spec: { serviceAccountName } });
 const settings = { controllerIdentity: false };
 
-it('is the plan’s, else the default of the bridge, else the controller’s where that is allowed [S1.5]', () => {
-  expect(accountOf(plan('own'), { ...settings, defaultServiceAccount: 'default' })).toBe('own');
-  expect(accountOf(plan(), { ...settings, defaultServiceAccount: 'default' })).toBe('default');
-  expect(accountOf(plan(), { controllerIdentity: true })).toBeUndefined();
-  expect(() => accountOf(plan(), settings)).toThrow(Refused);
+it('uses the account of the plan, then the default account, then the controller identity if allowed [S1.5]', () => {
+  expect(resolvePlanServiceAccount(plan('own'), { ...settings, defaultServiceAccount: 'default' })).toBe(
+    'own',
+  );
+  expect(resolvePlanServiceAccount(plan(), { ...settings, defaultServiceAccount: 'default' })).toBe(
+    'default',
+  );
+  expect(resolvePlanServiceAccount(plan(), { controllerIdentity: true })).toBeUndefined();
+  expect(() => resolvePlanServiceAccount(plan(), settings)).toThrow(StartRejectedError);
 });
 
-it('is for a revert the one that acted, whatever the plan says now', () => {
-  expect(accountOf(plan('new'), settings, { serviceAccountName: 'old' })).toBe('old');
-  expect(accountOf(plan('new'), settings, {})).toBe('new');
+it('uses the account of the target run for a revert, even if the plan has changed', () => {
+  expect(resolvePlanServiceAccount(plan('new'), settings, { serviceAccountName: 'old' })).toBe('old');
+  expect(resolvePlanServiceAccount(plan('new'), settings, {})).toBe('new');
 });
 
 it.each([
@@ -31,8 +35,10 @@ it.each([
   '-a',
   '{{ .params.x }}',
   'a'.repeat(254),
-])('is nobody for the name %j, whatever the installation allows [SEC1]', (name) => {
-  const generous = { controllerIdentity: true, defaultServiceAccount: 'default' };
-  expect(() => accountOf(plan(name), generous)).toThrow(Refused);
-  expect(() => accountOf(plan(), generous, { serviceAccountName: name })).toThrow(Refused);
+])('rejects the account name %j, regardless of the settings [SEC1]', (name) => {
+  const permissive = { controllerIdentity: true, defaultServiceAccount: 'default' };
+  expect(() => resolvePlanServiceAccount(plan(name), permissive)).toThrow(StartRejectedError);
+  expect(() => resolvePlanServiceAccount(plan(), permissive, { serviceAccountName: name })).toThrow(
+    StartRejectedError,
+  );
 });

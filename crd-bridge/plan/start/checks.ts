@@ -1,77 +1,80 @@
 /**
- * What keeps an execution from starting by accident, late or twice (docs/dev/contracts/plans.md#start): decided from the object
- * and its plan's history alone.
+ * Checks that prevent an execution from starting accidentally, late or twice (docs/dev/contracts/plans/5-executions.md#starting-an-execution). They
+ * use only the object and its plan's history.
  */
 import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { isGitOps, restoreKey, trackingKey } from '../../core/foreign-marks.js';
+import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../core/foreign-marks.js';
 import { checkRequestTime, requestTooOld } from '../../core/request-time.js';
 
-/** Reason of an execution that another controller has begun and not ended. */
-export const ABANDONED = 'AbandonedByPreviousController';
+/** The reason for an execution that another controller started but did not finish. */
+export const ABANDONED_REASON = 'AbandonedByPreviousController';
 
 /** Default of `spec.startDeadlineSeconds`. */
 export const START_DEADLINE_SECONDS = 900;
 
-/** Last moment that a Date can hold: more seconds than that mean no deadline. */
-const LAST_MOMENT = 8.64e15;
+/** The latest time that a Date can represent. A later deadline means no deadline. */
+const MAX_DATE_MS = 8.64e15;
 
-/** The moment after which an execution never starts: the earlier of its creation and its request, plus its deadline. */
+/**
+ * Returns the time after which an execution never starts: the earlier of its creation and request times, plus its
+ * deadline.
+ */
 export function startDeadline({ metadata, spec }: DRPlanExecution): Date {
   const ms = (spec.startDeadlineSeconds ?? START_DEADLINE_SECONDS) * 1000;
   const created = Date.parse(metadata.creationTimestamp ?? '') + ms;
-  const asked = spec.requestedAt === undefined ? created : Date.parse(spec.requestedAt) + ms;
-  return new Date(Math.min(created, asked, LAST_MOMENT));
+  const requested = spec.requestedAt === undefined ? created : Date.parse(spec.requestedAt) + ms;
+  return new Date(Math.min(created, requested, MAX_DATE_MS));
 }
 
-/** A copy of an execution that another cluster, or this one in the past, has run already. */
+/** Rejects a copy of an execution that has already run, in another cluster or earlier in this one. */
 export function checkRestored({ metadata, status }: DRPlanExecution): Refusal | undefined {
   const restored = (why: string): Refusal => restoredCopy(why, status);
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
-  const key = restoreKey(metadata);
-  if (key !== undefined) return restored(`it carries "${key}", which a restore tool has set`);
+  const key = findRestoreKey(metadata);
+  if (key !== undefined) return restored(`it has "${key}", which was set by a restore tool`);
   if (stamp === COPY_STAMP)
-    return restored('it arrived with marks that only an execution of before can have');
+    return restored('it was created with metadata that only an earlier execution can have');
   return stamp === undefined || stamp === metadata.uid
     ? undefined
-    : restored(`it carries the stamp of execution ${stamp}, and its own uid is ${metadata.uid}`);
+    : restored(`it has the stamp of execution ${stamp}, but its own UID is ${metadata.uid}`);
 }
 
-/** Characters of a uid that the id of a run ends in. */
+/** Number of UID characters at the end of a run's workflow ID. */
 const RUN_ID_DIGITS = 8;
 
 /**
- * The uid of the execution that this one is a copy of, restored with its status: what that one has done, and what was kept
- * for its undo, carries that uid (S5.60). It stands in the stamp, and counts only where the recorded run is of that uid:
- * annotations may be anybody's, the status is not.
+ * For a copy that was restored with its status, returns the UID of the original execution. The original's effects and
+ * its saved undo data carry that UID (S5.60). The UID comes from the stamp and is only trusted if the recorded run
+ * matches it, because any user can write annotations but not status.
  */
-export function originOf({ metadata, status }: DRPlanExecution): string | undefined {
+export function findOriginalExecutionUid({ metadata, status }: DRPlanExecution): string | undefined {
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
-  if (stamp === undefined || stamp === metadata.uid || !UID.test(stamp)) return undefined;
+  if (stamp === undefined || stamp === metadata.uid || !UID_PATTERN.test(stamp)) return undefined;
   return status?.temporal?.workflowId.endsWith(`/${stamp.slice(0, RUN_ID_DIGITS)}`) === true
     ? stamp
     : undefined;
 }
 
-/** A uid as the API server makes them. */
-export const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+/** Matches a UID generated by the API server. */
+export const UID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 function restoredCopy(why: string, status: DRPlanExecution['status']): Refusal {
-  // Of a copy with a status: the original ran when it was backed up, and may have gone on.
+  // For a copy with a status: the original was running at backup time and may have continued.
   const run = isTerminalExecution(status?.phase) ? undefined : status?.temporal?.workflowId;
   const more =
     run === undefined
       ? ''
-      : `; when it was backed up, it ran as "${run}", and what that run has done since is not known here: see to it in its Temporal before this is reverted`;
+      : `; at backup time it was running as "${run}", and that run's later progress is unknown here: check the run in its Temporal before reverting this execution`;
   return {
     reason: 'RestoredCopy',
-    message: `not started: this is a copy of an execution, ${why}${more}; to run the plan on purpose, create a new execution without these labels and annotations`,
+    message: `not started: this is a copy of an execution, ${why}${more}; to run the plan intentionally, create a new execution without these labels and annotations`,
   };
 }
 
-/** An execution that another controller has begun: it carries none of our stamps, but a phase already. */
+/** Rejects an execution that another controller started: it has a phase but none of Drover's stamps. */
 export function checkAbandoned(execution: DRPlanExecution): Refusal | undefined {
   const phase = execution.status?.phase;
   if (
@@ -84,30 +87,30 @@ export function checkAbandoned(execution: DRPlanExecution): Refusal | undefined 
     return undefined;
   }
   return {
-    reason: ABANDONED,
-    message: `another controller left this execution in phase ${phase}, and how far it came is not known; check what it has done, then create a new execution to run the plan on purpose`,
+    reason: ABANDONED_REASON,
+    message: `another controller left this execution in phase ${phase}, and its progress is unknown; check what it has done, then create a new execution to run the plan intentionally`,
   };
 }
 
 /**
- * The run would act as another account than its requester was checked for: the plan, or the installation, was changed
- * in between.
+ * Rejects a run that would use a different account than the one its requester was authorized for, because the plan or
+ * the installation has changed since admission.
  */
 export function checkAuthorizedAs({ metadata }: DRPlanExecution, actsAs: string): Refusal | undefined {
   const recorded = metadata.annotations?.[ANNOTATIONS.authorizedAs];
   if (recorded === undefined || recorded === actsAs) return undefined;
   return {
     reason: 'AccountChanged',
-    message: `not started: it was authorised to act as ${recorded}, and would now act as ${actsAs}; look at the plan's serviceAccountName, then create a new execution`,
+    message: `not started: it was authorized to run as ${recorded}, but would now run as ${actsAs}; check the plan's serviceAccountName, then create a new execution`,
   };
 }
 
-/** What executions that a GitOps tool keeps must state: when they were asked for, or nothing. */
+/** Whether executions managed by a GitOps tool must set `spec.requestedAt`. */
 export type GitOpsExecutions = 'RequestedAt' | 'AsBefore';
 
 /**
- * An execution that was asked for at another time than it was created: a hub that is rebuilt from Git creates again
- * what is kept there, and must not begin an earlier failover again.
+ * Checks the time at which an execution was requested, which can differ from its creation time. A hub that is rebuilt
+ * from Git recreates the executions stored there, and must not repeat an earlier failover.
  */
 export function checkRequestedAt(
   execution: DRPlanExecution,
@@ -118,17 +121,17 @@ export function checkRequestedAt(
   if (requestedAt === undefined) {
     if (gitOps === 'AsBefore' || !isGitOps(execution.metadata)) return undefined;
     return requestTooOld(
-      `"${trackingKey(execution.metadata) ?? ''}" says that a GitOps tool keeps this execution, and it does not say when it was asked for`,
-      AGAIN,
+      `"${findGitOpsTrackingKey(execution.metadata) ?? ''}" shows that a GitOps tool manages this execution, but it has no request time`,
+      RERUN_HINT,
     );
   }
-  return checkRequestTime({ requestedAt, seconds: startDeadlineSeconds }, { now, again: AGAIN });
+  return checkRequestTime({ requestedAt, seconds: startDeadlineSeconds }, { now, again: RERUN_HINT });
 }
 
-/** What to do with a request that came too late. */
-const AGAIN = 'to run the plan now, create an execution';
+/** The fix suggested for an expired request. */
+const RERUN_HINT = 'to run the plan now, create an execution';
 
-/** An execution that came too late. */
+/** Rejects an execution that has missed its start deadline. */
 export function checkDeadline(execution: DRPlanExecution, now: Date): Refusal | undefined {
   const deadline = startDeadline(execution);
   if (Number.isNaN(deadline.getTime()) || now <= deadline) return undefined;
@@ -140,21 +143,21 @@ export function checkDeadline(execution: DRPlanExecution, now: Date): Refusal | 
 }
 
 /**
- * An execution that a GitOps tool has made again under a name that has run before. A row without a uid was written by
- * the original controller, which kept none: its run is older than this bridge, and so another one.
+ * Rejects an execution that a GitOps tool has recreated under a name that has already run. A history entry without a
+ * UID was written by bcs-drplan-controller. Its run predates this bridge, so it is a different run.
  */
 export function checkNameReused(
   { metadata }: DRPlanExecution,
   plan: DRPlanStatus | undefined,
 ): Refusal | undefined {
-  const tracked = trackingKey(metadata);
+  const tracked = findGitOpsTrackingKey(metadata);
   if (tracked === undefined) return undefined;
   const earlier = plan?.executionHistory?.find(
-    (row) => row.name === metadata.name && row.uid !== metadata.uid,
+    (entry) => entry.name === metadata.name && entry.uid !== metadata.uid,
   );
   if (earlier === undefined) return undefined;
   return {
     reason: 'NameReused',
-    message: `not started: an execution named "${metadata.name}" has run before (${earlier.phase}, ${earlier.uid === undefined ? 'under the previous controller' : `uid ${earlier.uid}`}), and "${tracked}" says that a GitOps tool has applied this one again; to run the plan on purpose, use a new name`,
+    message: `not started: an execution named "${metadata.name}" has run before (${earlier.phase}, ${earlier.uid === undefined ? 'under the previous controller' : `uid ${earlier.uid}`}), and "${tracked}" shows that a GitOps tool has reapplied it; to run the plan intentionally, use a new name`,
   };
 }

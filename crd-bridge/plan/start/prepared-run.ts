@@ -1,4 +1,4 @@
-/** A run that may begin: starts it, and records it in the status of its execution. Both can be repeated. */
+/** Starts a run that has passed all checks, and records it in its execution's status. Both steps are idempotent. */
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunDescription, RunMemo } from '../../../client/runs/runs.js';
@@ -9,39 +9,40 @@ import { refOf } from '../../core/object-ref.js';
 import type { WriteResult } from '../../core/status-writer.js';
 import { startDeadline } from './checks.js';
 import { startedStatus } from '../status/projection.js';
-import { memoOf, vouchedMemo } from './run-memo.js';
-import { sealInput } from './seal-input.js';
+import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';
+import { sealRunInput } from './seal-input.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import type { Work } from './work.js';
+import type { RunWork } from './work.js';
 
 const LARGE_RUN_ACTIONS = 1000;
 
-/** A run that may begin. */
-export interface RunToBegin {
+/** A run that has passed all checks. */
+export interface RunToStart {
   execution: CachedExecution;
   run: RunIdentity;
-  work: Work;
-  /** Whether values of parameters were looked up: another replica may have started the run with other ones. */
+  work: RunWork;
+  /**
+   * Whether any parameter values were looked up. If so, another replica may have started the run with different values.
+   */
   isLookedUp: boolean;
-  /** Id of the key that the run is sealed under; absent for a run that a release without seals has begun. */
+  /** ID of the key that seals the run. Undefined for a run started by a release without seals. */
   sealKey: string | undefined;
   /** Ends the execution without a run. */
   refuse: (refusal: Refusal) => Promise<void>;
 }
 
-/** Puts the start of a run and its record together. */
-export function prepareRun(deps: DrDeps, begin: RunToBegin): PreparedRun {
-  const memo = memoOf(begin.run, begin.sealKey, deps.sealer);
+export function prepareRun(deps: DrDeps, toStart: RunToStart): PreparedRun {
+  const memo = buildSealedMemo(toStart.run, toStart.sealKey, deps.sealer);
   return {
-    start: () => startRun(deps, begin, memo),
-    adopt: (found) => adoptRun(deps, begin, found),
-    record: ({ runId }) => recordRun(deps, begin, runId),
+    start: () => startRun(deps, toStart, memo),
+    adopt: (found) => adoptRun(deps, toStart, found),
+    record: ({ runId }) => recordRun(deps, toStart, runId),
   };
 }
 
 function startRun(
   deps: DrDeps,
-  { execution, run, work }: RunToBegin,
+  { execution, run, work }: RunToStart,
   memo: RunMemo,
 ): ReturnType<PreparedRun['start']> {
   const workflowId = runWorkflowId(run);
@@ -62,7 +63,7 @@ function startRun(
         DrPhase: 'Running',
       },
     }),
-    input: sealInput(
+    input: sealRunInput(
       {
         run,
         startDeadline: startDeadline(execution).toISOString(),
@@ -77,30 +78,33 @@ function startRun(
   });
 }
 
-/** Whoever reaches Temporal may start something under the id before the bridge does. */
+/**
+ * Adopts an existing workflow only if a bridge started it. Anyone with access to Temporal could take the workflow ID
+ * first.
+ */
 async function adoptRun(
   { sealer }: Pick<DrDeps, 'sealer'>,
-  { run, refuse }: RunToBegin,
+  { run, refuse }: RunToStart,
   found: RunDescription,
 ): Promise<boolean> {
-  if ((await vouchedMemo(found, run.uid, sealer)) !== undefined) return true;
+  if ((await readVerifiedMemo(found, run.uid, sealer)) !== undefined) return true;
   await refuse({
     reason: 'WorkflowIdTaken',
-    message: `a workflow "${found.workflowId}" is there already, and no bridge has started it: nothing was done; look who may start workflows in this namespace of Temporal, then create a new execution`,
+    message: `workflow "${found.workflowId}" already exists and was not started by a bridge, so no actions were run; check who can start workflows in this Temporal namespace, then create a new execution`,
   });
   return false;
 }
 
-async function recordRun(deps: DrDeps, begin: RunToBegin, runId: string): Promise<void> {
-  const { execution, run, isLookedUp, work, sealKey } = begin;
+async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Promise<void> {
+  const { execution, run, isLookedUp, work, sealKey } = toStart;
   const workflowId = runWorkflowId(run);
-  const started = { ...run, snapshot: isLookedUp ? await startedSnapshot(deps, run) : run.snapshot };
+  const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
-    // Another replica was faster: its record is newer.
+    // Another replica was faster, and its status is newer.
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
       ? undefined
       : startedStatus(status, {
-          // This time shows which run came later, whichever replica wrote it.
+          // Use the API server's clock, so that start times order runs correctly across replicas.
           startTime: new Date(deps.kube.now()).toISOString(),
           generation: metadata.generation,
           stages: work.statuses,
@@ -116,39 +120,46 @@ async function recordRun(deps: DrDeps, begin: RunToBegin, runId: string): Promis
           message: `run "${workflowId}" was started`,
         }),
   );
-  await stopUnwanted(deps, workflowId, result);
-  if (result.kind === 'written') tellStart(deps, execution, run);
+  await cancelIfOrphaned(deps, workflowId, result);
+  if (result.kind === 'written') recordStartEvent(deps, execution, run);
 }
 
-/** Replicas that looked values up at different moments may have made different snapshots: this is the one that runs. */
-async function startedSnapshot(
+/**
+ * Returns the snapshot that the run actually uses. Replicas that looked up values at different times may have built
+ * different snapshots.
+ */
+async function findStartedSnapshot(
   { runs, sealer }: Pick<DrDeps, 'runs' | 'sealer'>,
   run: RunIdentity,
 ): Promise<SnapshotRef> {
-  const memo = await vouchedMemo(await runs.describe(runWorkflowId(run)), run.uid, sealer);
+  const memo = await readVerifiedMemo(await runs.describe(runWorkflowId(run)), run.uid, sealer);
   return memo === undefined || memo.snapshot.digest === run.snapshot.digest ? run.snapshot : memo.snapshot;
 }
 
-/** Cancels a run that was started while its execution was ended or deleted. */
-async function stopUnwanted(
+/** Cancels a run whose execution was ended or deleted while the run was starting. */
+async function cancelIfOrphaned(
   { runs }: Pick<DrDeps, 'runs'>,
   workflowId: string,
   result: WriteResult<CachedExecution>,
 ): Promise<void> {
   if (result.kind === 'gone' || result.object.metadata.deletionTimestamp !== undefined) {
-    // Another replica may have let the execution go, believing that it never started.
+    // Another replica may have removed the finalizer, assuming that the execution never started.
     await runs.signalCancel(workflowId, { via: 'Delete', reason: 'the execution was deleted' });
   } else if (result.kind === 'unchanged' && result.object.status?.temporal === undefined) {
-    // Another replica has ended the execution while this one started its run.
+    // Another replica ended the execution while this one was starting its run.
     await runs.signalCancel(workflowId, { reason: `the execution is ${result.object.status?.phase ?? ''}` });
   }
 }
 
-function tellStart({ events }: Pick<DrDeps, 'events'>, execution: CachedExecution, run: RunIdentity): void {
+function recordStartEvent(
+  { events }: Pick<DrDeps, 'events'>,
+  execution: CachedExecution,
+  run: RunIdentity,
+): void {
   const isExecute = run.operation === 'Execute';
   const subject = isExecute
     ? `started plan "${run.plan.name}"`
-    : `started to revert execution "${run.target?.name ?? ''}"`;
+    : `started reverting execution "${run.target?.name ?? ''}"`;
   events.record(execution, {
     type: 'Normal',
     reason: isExecute ? 'ExecutionStarted' : 'RevertStarted',

@@ -1,17 +1,17 @@
-/** Looks up the values of parameters that are taken from objects, once, before a run starts (S1.23). */
+/** Resolves parameters that take their values from cluster objects, once, before a run starts (S1.23). */
 import { modeText } from '../../../api/plan/order/hooks.js';
 import type { ResolvedValue, Snapshot } from '../../../api/plan/snapshot/snapshot.js';
 import { RenderError, renderString } from '../../../api/plan/template/render.js';
-import { isPending } from '../../../api/plan/template/value-from.js';
+import { hasValueFrom } from '../../../api/plan/template/value-from.js';
 import type { ManifestRef } from '../../../api/plan/template/value-from.js';
 import type { Parameter, Scalar, Stage } from '../../../api/plan/types.js';
 import { lookUpValue } from './look-up-value.js';
 import type { FoundValue, LookupContext } from './look-up-value.js';
-import { refuse } from './refused.js';
+import { rejectStart } from './start-rejected.js';
 
-/** Who looks, and for which execution. */
+/** The client and the execution that values are resolved for. */
 export interface ResolveContext extends LookupContext {
-  /** Where objects are looked up whose reference names no namespace. */
+  /** The default namespace for references that do not specify one. */
   namespace: string;
   executionName: string;
 }
@@ -19,26 +19,26 @@ export interface ResolveContext extends LookupContext {
 type Values = Record<string, Scalar>;
 
 /**
- * A snapshot whose parameters are all plain values, used for the run, its retries and its revert. An entry that a
- * higher level overrides is not looked up. Placeholders in a reference see the plain values of plan and execution, and
- * what has been looked up for lower levels.
+ * Returns a snapshot in which every parameter has a literal value. The run, its retries and its revert all use it. An
+ * entry that a higher level overrides is not looked up. Placeholders in a reference can use the literal values of the
+ * plan and the execution, and the values already resolved for lower levels.
  *
- * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid`, `ValueForbidden`; `KubeError` when trying
- * again may help
+ * @throws {@link Refused} `ValueNotFound`, `ValueAmbiguous`, `ValueInvalid` or `ValueForbidden`; `KubeError` if a retry
+ *   may succeed
  */
-export async function resolveValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {
-  if (!hasPending(snapshot)) return snapshot;
+export async function resolveParameterValues(snapshot: Snapshot, context: ResolveContext): Promise<Snapshot> {
+  if (!hasUnresolvedValues(snapshot)) return snapshot;
   const { spec } = snapshot.plan;
   const { globalParams = [] } = spec;
-  const given = new Set(snapshot.params.filter(givesValue).map(({ name }) => name));
+  const given = new Set(snapshot.params.filter(suppliesValue).map(({ name }) => name));
   const resolver = createResolver(snapshot, context);
 
-  const global = await resolver.plain(globalParams, {
+  const global = await resolver.resolveLevel(globalParams, {
     path: 'plan.spec.globalParams',
     values: { ...literals(globalParams), ...literals(snapshot.params) },
     overridden: given,
   });
-  const params = await resolver.plain(snapshot.params, {
+  const params = await resolver.resolveLevel(snapshot.params, {
     path: 'execution.spec.params',
     values: { ...literals(global), ...literals(snapshot.params) },
   });
@@ -48,7 +48,7 @@ export async function resolveValues(snapshot: Snapshot, context: ResolveContext)
     for (const [w, use] of stage.workflows.entries()) {
       const own =
         use.params &&
-        (await resolver.plain(use.params, {
+        (await resolver.resolveLevel(use.params, {
           path: `plan.spec.stages[${s}].workflows[${w}].params`,
           values: { ...literals(global), ...literals(use.params), ...literals(params) },
           overridden: given,
@@ -68,31 +68,30 @@ export async function resolveValues(snapshot: Snapshot, context: ResolveContext)
   };
 }
 
-/** Whether a value has to be looked up. */
-export const hasPending = ({ plan, params }: Snapshot): boolean =>
+export const hasUnresolvedValues = ({ plan, params }: Snapshot): boolean =>
   [
     ...params,
     ...(plan.spec.globalParams ?? []),
     ...plan.spec.stages.flatMap(({ workflows }) => workflows.flatMap((use) => use.params ?? [])),
-  ].some(isPending);
+  ].some(hasValueFrom);
 
-/** Looks values up for one snapshot. */
+/** Resolves the values of one snapshot. */
 interface Resolver {
   /**
-   * The entries of one level as plain values.
+   * Resolves the entries of one level to literal values.
    *
-   * @param level.values what placeholders in references see
-   * @param level.overridden names whose entries do not count, as a higher level gives them a value
+   * @param level.values the values available to placeholders in references
+   * @param level.overridden the names to skip because a higher level supplies their value
    */
-  plain(
+  resolveLevel(
     entries: readonly Parameter[],
     level: { path: string; values: Values; overridden?: ReadonlySet<string> },
   ): Promise<Parameter[]>;
-  /** Where each value came from, in the order of looking. */
+  /** The source of each value, in lookup order. */
   readonly sources: readonly ResolvedValue[];
 }
 
-/** A resolver that looks each reference up once, however many entries have it. */
+/** Creates a resolver that looks up each distinct reference only once. */
 function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   const { plan, operation, mode } = snapshot;
   const scope = {
@@ -105,8 +104,8 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   const lookups = new Map<string, Promise<FoundValue>>();
   const sources: ResolvedValue[] = [];
 
-  /** The reference with its placeholders filled in. */
-  function render(ref: ManifestRef, params: Values, who: string): ManifestRef {
+  /** Renders the placeholders in a reference. */
+  function render(ref: ManifestRef, params: Values, paramLabel: string): ManifestRef {
     const text = (template = ''): string => renderString(template, { ...scope, params }).trim();
     try {
       return {
@@ -117,20 +116,20 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
       };
     } catch (error) {
       if (!(error instanceof RenderError)) throw error;
-      return refuse(error.reason, `${who}: ${error.message}`);
+      return rejectStart(error.reason, `${paramLabel}: ${error.message}`);
     }
   }
 
-  function lookUp(ref: ManifestRef, who: string): Promise<FoundValue> {
+  function lookUp(ref: ManifestRef, paramLabel: string): Promise<FoundValue> {
     const key = JSON.stringify(ref);
-    const looking = lookups.get(key) ?? lookUpValue(ref, context, who);
-    lookups.set(key, looking);
-    return looking;
+    const lookup = lookups.get(key) ?? lookUpValue(ref, context, paramLabel);
+    lookups.set(key, lookup);
+    return lookup;
   }
 
   return {
     sources,
-    async plain(entries, { path, values, overridden }) {
+    async resolveLevel(entries, { path, values, overridden }) {
       const result: Parameter[] = [];
       for (const [index, { valueFrom, ...rest }] of entries.entries()) {
         const { name } = rest;
@@ -150,14 +149,14 @@ function createResolver(snapshot: Snapshot, context: ResolveContext): Resolver {
   };
 }
 
-const givesValue = (entry: Parameter): boolean =>
-  isPending(entry) || (entry.value ?? entry.default ?? undefined) !== undefined;
+const suppliesValue = (entry: Parameter): boolean =>
+  hasValueFrom(entry) || (entry.value ?? entry.default ?? undefined) !== undefined;
 
 function literals(entries: readonly Parameter[]): Values {
   const values = Object.create(null) as Values;
   for (const entry of entries) {
     const value = entry.value ?? entry.default;
-    if (!isPending(entry) && value !== undefined && value !== null) values[entry.name] = value;
+    if (!hasValueFrom(entry) && value !== undefined && value !== null) values[entry.name] = value;
   }
   return values;
 }

@@ -2,7 +2,12 @@ import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { FINALIZERS } from '../../../api/core/group.js';
-import { checkNewest, checkStays, checkTarget, openRevertsOf } from './revert-target.js';
+import {
+  checkTargetIsNewest,
+  checkTargetNotTerminating,
+  checkRevertTarget,
+  listOpenReverts,
+} from './revert-target.js';
 import type { CachedExecution } from '../types.js';
 
 const target = (
@@ -27,13 +32,13 @@ describe('the target of a revert', () => {
   it.each([
     ['Succeeded', target(), undefined],
     ['Failed', target({ phase: 'Failed' }), undefined],
-    ['cancelled, in the spelling of the original', target({ phase: 'Canceled' }), undefined],
-    ['not there', undefined, 'TargetNotFound'],
+    ['Canceled, as bcs-drplan-controller spells it', target({ phase: 'Canceled' }), undefined],
+    ['missing', undefined, 'TargetNotFound'],
     ['running', target({ phase: 'Running' }), 'TargetNotFinished'],
     ['reverted', target({ revertedBy: { name: 'x' } }), 'AlreadyReverted'],
     ['without a snapshot', target({ snapshotRef: undefined }), 'NoSnapshot'],
     [
-      'of another plan',
+      'from another plan',
       { ...target(), spec: { planRef: 'q', operationType: 'Execute' as const } },
       'TargetOfAnotherPlan',
     ],
@@ -42,23 +47,23 @@ describe('the target of a revert', () => {
       { ...target(), spec: { planRef: 'p', operationType: 'Revert' as const } },
       'TargetNotAnExecute',
     ],
-  ])('that is %s [S1.3] [S5.45]', (_, object, reason) => {
-    expect(checkTarget(revert(), object)?.reason).toBe(reason);
+  ])('is validated when it is %s [S1.3] [S5.45]', (_, object, reason) => {
+    expect(checkRevertTarget(revert(), object)?.reason).toBe(reason);
   });
 
-  it('is not on its way out', () => {
-    expect(checkStays(target())).toBeUndefined();
+  it('must not be terminating', () => {
+    expect(checkTargetNotTerminating(target())).toBeUndefined();
     const { metadata, ...rest } = target();
-    const going = { ...rest, metadata: { ...metadata, deletionTimestamp: '2026-01-03T00:00:00Z' } };
-    expect(checkStays(going)?.reason).toBe('TargetBeingDeleted');
+    const terminating = { ...rest, metadata: { ...metadata, deletionTimestamp: '2026-01-03T00:00:00Z' } };
+    expect(checkTargetNotTerminating(terminating)?.reason).toBe('TargetBeingDeleted');
   });
 
-  it('is needed by its reverts that have not ended', () => {
+  it('is needed by its unfinished reverts', () => {
     const { metadata } = revert();
     const deletionTimestamp = '2026-01-03T00:00:00Z';
     const held = { ...metadata, deletionTimestamp, finalizers: [FINALIZERS.execution] };
     const of = (part: Partial<DRPlanExecution>): number =>
-      openRevertsOf(target(), [{ ...revert(), ...part }]).length;
+      listOpenReverts(target(), [{ ...revert(), ...part }]).length;
     expect(of({})).toBe(1);
     expect(of({ status: { phase: 'Running' } })).toBe(1);
     expect(of({ status: { phase: 'Running' }, metadata: held })).toBe(1);
@@ -66,26 +71,30 @@ describe('the target of a revert', () => {
     expect(of({ status: { phase: 'Failed' } })).toBe(0);
     expect(of({ metadata: { ...metadata, namespace: 'other' } })).toBe(0);
     expect(of({ spec: { ...revert().spec, revertExecutionRef: 'another' } })).toBe(0);
-    expect(openRevertsOf(target(), [target({ phase: 'Running' }, 'run')])).toEqual([]);
+    expect(listOpenReverts(target(), [target({ phase: 'Running' }, 'run')])).toEqual([]);
   });
 
-  it('is the newest run that still has effects, unless forced [S5.45]', () => {
+  it('must be the latest run that still has effects, unless forced [S5.45]', () => {
     const newer: CachedExecution = {
       ...target({ startTime: '2026-01-02T00:00:00Z' }, 'new'),
       stub: { hasEffects: true },
     };
-    expect(checkNewest(revert(), target(), [target(), newer])).toMatchObject({ reason: 'NotNewest' });
-    expect(checkNewest(revert({ force: true }), target(), [target(), newer])).toBeUndefined();
+    expect(checkTargetIsNewest(revert(), target(), [target(), newer])).toMatchObject({ reason: 'NotNewest' });
+    expect(checkTargetIsNewest(revert({ force: true }), target(), [target(), newer])).toBeUndefined();
     expect(
-      checkNewest(revert(), newer, [{ ...target(), stub: { hasEffects: true } }, newer]),
+      checkTargetIsNewest(revert(), newer, [{ ...target(), stub: { hasEffects: true } }, newer]),
     ).toBeUndefined();
-    expect(checkNewest(revert(), target(), [{ ...newer, stub: { hasEffects: false } }])).toBeUndefined();
     expect(
-      checkNewest(revert(), target(), [{ ...newer, status: { ...newer.status, revertedBy: { name: 'r' } } }]),
+      checkTargetIsNewest(revert(), target(), [{ ...newer, stub: { hasEffects: false } }]),
+    ).toBeUndefined();
+    expect(
+      checkTargetIsNewest(revert(), target(), [
+        { ...newer, status: { ...newer.status, revertedBy: { name: 'r' } } },
+      ]),
     ).toBeUndefined();
   });
 
-  it('is refused by the name of the newest run after it, in whatever order they are known [F24]', () => {
+  it('is rejected with the name of the latest later run, regardless of list order', () => {
     const run = (name: string, day: number): CachedExecution => ({
       ...target({ startTime: `2026-01-0${day}T00:00:00Z` }, name),
       stub: { hasEffects: true },
@@ -94,32 +103,36 @@ describe('the target of a revert', () => {
       [run('middle', 2), run('newest', 3)],
       [run('newest', 3), run('middle', 2)],
     ]) {
-      expect(checkNewest(revert(), target(), [target(), ...runs])?.message).toContain('"newest"');
+      expect(checkTargetIsNewest(revert(), target(), [target(), ...runs])?.message).toContain('"newest"');
     }
     const row = { operationType: 'Execute', phase: 'Succeeded', startTime: '2026-01-04T00:00:00Z' };
     const deleted = { ...row, name: 'deleted', uid: 'deleted' };
-    expect(checkNewest(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain('"deleted"');
+    expect(checkTargetIsNewest(revert(), target(), [run('middle', 2)], [deleted])?.message).toContain(
+      '"deleted"',
+    );
   });
 
-  it('is not older than a successful run whose record was deleted, unless that was reverted or it is forced', () => {
+  it('must not predate a successful run that was deleted, unless that run was reverted or the revert is forced', () => {
     const row = { name: 'new', uid: 'new', operationType: 'Execute', phase: 'Succeeded' };
     const later = { ...row, startTime: '2026-01-02T00:00:00Z' };
-    expect(checkNewest(revert(), target(), [target()], [later])).toMatchObject({
+    expect(checkTargetIsNewest(revert(), target(), [target()], [later])).toMatchObject({
       reason: 'NotNewest',
       message: expect.stringContaining('"new"') as string,
     });
-    expect(checkNewest(revert({ force: true }), target(), [target()], [later])).toBeUndefined();
+    expect(checkTargetIsNewest(revert({ force: true }), target(), [target()], [later])).toBeUndefined();
     const back = { name: 'b', uid: 'b', operationType: 'Revert', phase: 'Succeeded', revertOf: 'new' };
-    expect(checkNewest(revert(), target(), [target()], [back, later])).toBeUndefined();
-    expect(checkNewest(revert(), target(), [target()], [{ ...back, phase: 'Failed' }, later])?.reason).toBe(
-      'NotNewest',
-    );
+    expect(checkTargetIsNewest(revert(), target(), [target()], [back, later])).toBeUndefined();
+    expect(
+      checkTargetIsNewest(revert(), target(), [target()], [{ ...back, phase: 'Failed' }, later])?.reason,
+    ).toBe('NotNewest');
     const earlier = { ...row, startTime: '2025-12-31T00:00:00Z' };
-    expect(checkNewest(revert(), target(), [target()], [earlier])).toBeUndefined();
-    expect(checkNewest(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }])).toBeUndefined();
-    // The execution's own object counts more.
+    expect(checkTargetIsNewest(revert(), target(), [target()], [earlier])).toBeUndefined();
+    expect(
+      checkTargetIsNewest(revert(), target(), [target()], [{ ...later, phase: 'Cancelled' }]),
+    ).toBeUndefined();
+    // The execution object takes precedence over its history row.
     const present: CachedExecution = { ...target({}, 'new'), stub: { hasEffects: false } };
-    expect(checkNewest(revert(), target(), [target(), present], [later])).toBeUndefined();
+    expect(checkTargetIsNewest(revert(), target(), [target(), present], [later])).toBeUndefined();
   });
 });
 
@@ -138,7 +151,7 @@ describe('effects', () => {
     },
   ];
 
-  it('are left by what succeeded and by what may have', () => {
+  it('come from actions that succeeded or may have succeeded', () => {
     expect(hasEffects(stages({ phase: 'Succeeded' }))).toBe(true);
     expect(hasEffects(stages({ phase: 'Failed', effect: 'Unknown' }))).toBe(true);
     expect(hasEffects(stages({ phase: 'Failed', effect: 'None' }, { phase: 'Skipped' }))).toBe(false);

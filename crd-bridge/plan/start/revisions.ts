@@ -1,4 +1,4 @@
-/** ControllerRevisions that are named after their content: written once, then only marked as used. */
+/** Content-addressed ControllerRevisions. Each is written once and afterward only marked as used. */
 import { isDeepStrictEqual } from 'node:util';
 import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -6,38 +6,39 @@ import { isAlreadyExists, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { OnWrite } from '../../core/status-writer.js';
 
-/** The type of the objects that hold snapshots. */
+/** The type of the objects that store snapshots. */
 export const REVISION_TYPE = { apiVersion: 'apps/v1', kind: 'ControllerRevision' } as const;
 
-/** A ControllerRevision. The API server never lets its `data` change. */
+/** A ControllerRevision. The API server treats its `data` as immutable. */
 export type Revision = KubeObject & { data?: unknown };
 
-/** What revisions are written through. */
 export interface RevisionWrites {
   kube: KubeClient;
   onWrite: OnWrite;
 }
 
-const KEEP_ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 /**
- * Stores a revision, or marks the stored one as used by giving it the new one's annotations. May be repeated.
+ * Creates a revision or, if it exists, marks it as used by copying the new annotations to it. Idempotent.
  *
- * @throws Error when it is removed again after every attempt
+ * @throws Error if the revision is deleted again after every attempt
  */
-export async function keepRevision(writes: RevisionWrites, revision: Revision): Promise<void> {
-  // The name is the digest: a revision of that name has the same content, written for another run. The sweep, or garbage
-  // collection of what an earlier release has written, may come between the two steps.
-  for (let attempt = 1; attempt <= KEEP_ATTEMPTS; attempt += 1) {
-    if ((await create(writes, revision)) || (await renew(writes, revision)) === 'kept') return;
+export async function ensureRevision(writes: RevisionWrites, revision: Revision): Promise<void> {
+  // The name contains the digest, so an existing revision has the same content and was written for another run. The
+  // sweep, or the garbage collection of an earlier release's revision, can delete it between the two steps.
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+    if ((await create(writes, revision)) || (await markUsed(writes, revision)) === 'kept') return;
   }
-  throw new Error(`ControllerRevision ${revision.metadata.name} is created and removed again and again`);
+  throw new Error(
+    `ControllerRevision ${revision.metadata.name} was deleted again after every attempt to store it`,
+  );
 }
 
-/** @returns false when a revision of that name exists */
+/** @returns false if a revision with this name exists */
 async function create(writes: RevisionWrites, revision: Revision): Promise<boolean> {
   try {
-    await counted(writes, 'create', () => writes.kube.create(revision));
+    await withWriteMetrics(writes, 'create', () => writes.kube.create(revision));
     return true;
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
@@ -46,17 +47,18 @@ async function create(writes: RevisionWrites, revision: Revision): Promise<boole
 }
 
 /**
- * Marks a stored revision as used now, and removes the owners that earlier releases have set: garbage collection must not
- * take it away from whoever names it now. A merge patch leaves the bytes of `data` as they are stored; a strategic one
- * writes them anew, in another order, which the API server refuses as a change.
+ * Marks a stored revision as used now. Also removes the owner references that earlier releases set, so that it is not
+ * garbage-collected while a new execution references it. A merge patch leaves the stored bytes of `data` unchanged. A
+ * strategic merge patch would reserialize them in a different order, which the API server rejects as a change.
  *
- * @returns `kept` when it exists and holds the content; `gone` also when it was removed so that it can be written anew
+ * @returns `kept` if the revision exists with the expected content; `gone` if it does not exist or was deleted so that
+ *   it can be recreated
  */
-async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept' | 'gone'> {
+async function markUsed(writes: RevisionWrites, revision: Revision): Promise<'kept' | 'gone'> {
   const { kube } = writes;
   const { annotations } = revision.metadata;
   try {
-    const kept = await counted(writes, 'patch', () =>
+    const kept = await withWriteMetrics(writes, 'patch', () =>
       kube.patch<Revision>(
         keyOf(revision),
         { metadata: { annotations, ownerReferences: null } },
@@ -66,20 +68,20 @@ async function renew(writes: RevisionWrites, revision: Revision): Promise<'kept'
     if (isDeepStrictEqual(kept.data, revision.data)) return 'kept';
   } catch (error) {
     if (isNotFound(error)) return 'gone';
-    // Somebody else stored it in a form that every patch changes.
+    // Another writer stored it in a form that any patch would change.
     if (!(error instanceof KubeError) || error.reason !== 'Invalid') throw error;
   }
   const found = await kube.get(keyOf(revision));
   const { uid, resourceVersion } = found?.metadata ?? {};
   if (uid === undefined || resourceVersion === undefined) return 'gone';
-  await counted(writes, 'delete', () =>
+  await withWriteMetrics(writes, 'delete', () =>
     kube.delete(keyOf(revision), { uid, resourceVersion, propagationPolicy: 'Background' }),
   );
   return 'gone';
 }
 
-/** Reports the result of a request for the metrics. */
-async function counted<T>(
+/** Reports the result of a request to the metrics. */
+async function withWriteMetrics<T>(
   { onWrite }: RevisionWrites,
   verb: 'create' | 'patch' | 'delete',
   request: () => Promise<T>,

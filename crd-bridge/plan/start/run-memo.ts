@@ -5,10 +5,12 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 
 const RELEASE = packageVersion();
 
-const sealed = ({ seal: _, ...memo }: RunMemo): Omit<RunMemo, 'seal'> => memo;
+const withoutSeal = ({ seal: _, ...memo }: RunMemo): Omit<RunMemo, 'seal'> => memo;
 
-/** The memo kept beside a run in Temporal, by which a bridge knows what another one has begun and not recorded. */
-export function memoOf(
+/**
+ * Builds the Temporal memo of a run. It lets a bridge recognize a run that another replica started but did not record.
+ */
+export function buildSealedMemo(
   { namespace, name, uid, snapshot }: RunIdentity,
   sealKey: string | undefined,
   sealer: Pick<Sealer, 'seal'>,
@@ -25,16 +27,16 @@ export function memoOf(
 }
 
 /**
- * The memo of a run that a bridge has begun; undefined for any other, whatever its id: that something runs under the id
- * of an execution does not show what it is to run.
+ * Returns the memo of a run that a bridge started, or undefined for any other workflow. A matching workflow ID alone
+ * does not prove what the workflow runs.
  */
-export async function vouchedMemo(
+export async function readVerifiedMemo(
   found: RunDescription | undefined,
   uid: string,
   sealer: Pick<Sealer, 'verify'>,
 ): Promise<RunMemo | undefined> {
   const memo = found?.memo;
   if (memo?.uid !== uid) return undefined;
-  const checked = await sealer.verify('memo', sealed(memo), memo.seal);
+  const checked = await sealer.verify('memo', withoutSeal(memo), memo.seal);
   return checked.kind === 'sealed' ? memo : undefined;
 }

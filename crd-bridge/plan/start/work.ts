@@ -1,4 +1,4 @@
-/** What an execution is to do: from the plan as it is, or from what its target has recorded. */
+/** Determines the work of an execution, from the current plan or, for a revert, from what its target recorded. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
@@ -12,16 +12,16 @@ import { shareViews } from '../../../api/plan/undo/shared-views.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, StageStatus } from '../../../api/plan/types.js';
 import { planUndo } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity, RunInput, SnapshotRef } from '../../../workflows/plan/contract.js';
-import { originOf } from './checks.js';
+import { findOriginalExecutionUid } from './checks.js';
 import { nothingToUndo } from './plan-checks.js';
-import { refusalOf, refuse, Refused, throwIf } from './refused.js';
-import { checkNewest, checkStays, checkTarget } from './revert-target.js';
-import { sealBytes } from './seal-input.js';
+import { problemsToRefusal, rejectStart, StartRejectedError, throwIfRejected } from './start-rejected.js';
+import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from './revert-target.js';
+import { estimateSealBytes } from './seal-input.js';
 import { expandStages, hasLostOutputs } from '../status/size-guard.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
-/** The stages to execute or to undo, and what status shows of them at first. */
-export interface Work {
+/** The stages to execute or undo, and their initial statuses. */
+export interface RunWork {
   input: Pick<
     RunInput,
     'stages' | 'undo' | 'undoStatuses' | 'failurePolicy' | 'onFailure' | 'maxConcurrentStages'
@@ -29,29 +29,29 @@ export interface Work {
   statuses: StageStatus[];
   actions: number;
   target?: RunIdentity['target'];
-  /** What the input of a revert takes, in bytes, where that was measured already: it may be large. */
+  /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
 }
 
-/** A snapshot, and for a Revert the execution that is undone. */
+/** A snapshot and, for a Revert, the execution to undo. */
 export interface WorkSource {
   snapshot: Snapshot;
   target?: DRPlanExecution;
 }
 
 /**
- * Finds what is to be run.
+ * Finds the snapshot to run.
  *
- * @param recorded the snapshot of a run that an interrupted attempt has started already: then this is the one to run
+ * @param recorded the snapshot of a run that an interrupted attempt already started. If given, it is used.
  * @throws {@link Refused}
  */
-export async function findWork(
+export async function findWorkSource(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
   execution: DRPlanExecution,
   plan: DRPlan,
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
-  if (execution.spec.operationType === 'Revert') return findUndo(deps, execution, plan, recorded);
+  if (execution.spec.operationType === 'Revert') return findRevertWork(deps, execution, plan, recorded);
   if (recorded !== undefined) return { snapshot: await readSnapshot(deps, recorded) };
   const { snapshot, missing } = takeSnapshot({
     plan,
@@ -63,11 +63,11 @@ export async function findWork(
 }
 
 /**
- * Compares the workflows of a snapshot with what the API server has: the watch of workflows may be behind that of
- * executions, and somebody who has just corrected a workflow must not see the uncorrected one run. Newer workflows go
- * into the cache, for the next attempt.
+ * Compares the workflows in a snapshot with those on the API server. The workflow watch can lag behind the execution
+ * watch, and a user who has just fixed a workflow must not see the old version run. Newer workflows are added to the
+ * cache for the next attempt.
  *
- * @throws {@link Refused} when one is gone
+ * @throws {@link Refused} if a workflow has been deleted
  */
 export async function areWorkflowsOutdated(
   { kube, caches }: Pick<DrDeps, 'kube' | 'caches'>,
@@ -87,28 +87,30 @@ export async function areWorkflowsOutdated(
 }
 
 const refuseMissing = (plan: string, missing: readonly string[]): never =>
-  refuse(
+  rejectStart(
     'WorkflowNotFound',
     `plan "${plan}" uses DRWorkflows that do not exist: ${missing.join(', ')}; create them or correct the references`,
   );
 
-async function findUndo(
+async function findRevertWork(
   deps: Pick<DrDeps, 'kube' | 'caches' | 'snapshots'>,
   execution: DRPlanExecution,
   plan: DRPlan,
   recorded: SnapshotRef | undefined,
 ): Promise<WorkSource> {
   const target = await findTarget(deps, execution);
-  throwIf(checkTarget(execution, target));
+  throwIfRejected(checkRevertTarget(execution, target));
   if (target?.status?.snapshotRef === undefined) throw new Error('unreachable: the target was checked');
-  if (recorded === undefined) throwIf(checkStays(target));
-  throwIf(checkNewest(execution, target, deps.caches.executions.list(), plan.status?.executionHistory));
+  if (recorded === undefined) throwIfRejected(checkTargetNotTerminating(target));
+  throwIfRejected(
+    checkTargetIsNewest(execution, target, deps.caches.executions.list(), plan.status?.executionHistory),
+  );
   const snapshot = await readSnapshot(
     deps,
     recorded ?? { ...target.status.snapshotRef, namespace: execution.metadata.namespace ?? 'default' },
   );
   const { params = [] } = execution.spec;
-  // Own parameters of a revert win over those that the target was run with.
+  // A revert's own parameters override those that the target ran with.
   const own = new Set(params.map((parameter) => parameter.name));
   return {
     snapshot:
@@ -125,7 +127,7 @@ async function readSnapshot(
 ): Promise<Snapshot> {
   return deps.snapshots.read(ref).catch((error: unknown) => {
     if (error instanceof Error && error.name !== 'KubeError') {
-      return refuse(
+      return rejectStart(
         'SnapshotUnreadable',
         `${error.message}; without it the execution cannot be undone automatically`,
       );
@@ -141,7 +143,7 @@ async function findTarget(
   const { namespace } = execution.metadata;
   const name = execution.spec.revertExecutionRef;
   if (name === undefined || name === '') return undefined;
-  // Live: the cache keeps no stages of what has ended.
+  // Read from the API server, because the cache drops the stages of finished executions.
   return deps.kube.get<CachedExecution>({
     apiVersion: API_VERSION,
     kind: 'DRPlanExecution',
@@ -151,13 +153,13 @@ async function findTarget(
 }
 
 /**
- * Compiles what was found.
+ * Compiles a snapshot into the input of a run, or of a revert if there is a target.
  *
  * @throws {@link Refused}
  */
-export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined): Work {
+export function compileWork(snapshot: Snapshot, target: DRPlanExecution | undefined): RunWork {
   const compiled = compileRun({ snapshot });
-  if (!compiled.ok) throw new Refused(refusalOf(compiled.problems));
+  if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
   const { stages, failurePolicy, onFailure, maxConcurrentStages } = compiled;
   const plan = { failurePolicy, onFailure, maxConcurrentStages };
   const actions = countActions(stages);
@@ -167,13 +169,13 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
   }
   const { undone = [], phase, temporal } = target.status ?? {};
   const sealKey = temporal?.sealKey;
-  const origin = originOf(target);
+  const origin = findOriginalExecutionUid(target);
   const stageStatuses = expandStages(target);
   const undo = planUndo({ stages, statuses: stageStatuses, undone }).map((stage) =>
     withSteps(stage, withLostOutputs),
   );
   if (phase !== 'Succeeded' && !hasEffects(stageStatuses, undone)) {
-    throw new Refused(nothingToUndo(target.metadata.name, phase));
+    throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
   }
   const steps = new Map(undo.map((stage) => [stage.index, stage.status]));
   const at = new Date().toISOString();
@@ -186,13 +188,13 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
     ...plan,
     stages: [],
     undo,
-    // The workflow lays the stages to undo over these, so that they travel only once.
+    // The workflow overlays the stages to undo on these, so that they are sent only once.
     undoStatuses: statuses.map((status, index) =>
       steps.has(index) ? { name: status.name, phase: status.phase } : status,
     ),
   };
   return {
-    ...fitted(input),
+    ...fitRevertInput(input),
     statuses,
     actions,
     target: {
@@ -205,15 +207,16 @@ export function workOf(snapshot: Snapshot, target: DRPlanExecution | undefined):
   };
 }
 
-/** The input of a revert, made smaller where Temporal would not accept it. */
-function fitted(input: Work['input']): Pick<Work, 'input' | 'bytes'> {
+/** Shrinks the input of a revert if it exceeds Temporal's payload limit. */
+function fitRevertInput(input: RunWork['input']): Pick<RunWork, 'input' | 'bytes'> {
   const bytes = sizeOf(input);
   if (bytes <= MAX_INPUT_BYTES) return { input, bytes };
   const shared = { ...input, undo: input.undo.map(shareViews) };
-  const less = sizeOf(shared);
-  if (less <= MAX_INPUT_BYTES) return { input: shared, bytes: less };
-  // Created objects are found again by their marks. That takes longer, but is better than no undo.
-  return { input: { ...shared, undo: shared.undo.map((stage) => withSteps(stage, asUnanswered)) } };
+  const sharedBytes = sizeOf(shared);
+  if (sharedBytes <= MAX_INPUT_BYTES) return { input: shared, bytes: sharedBytes };
+  // Drop the outputs. The undo then finds created objects by their ownership metadata, which is slower but better than
+  // no undo.
+  return { input: { ...shared, undo: shared.undo.map((stage) => withSteps(stage, asUnknownOutcome)) } };
 }
 
 const withSteps = (stage: UndoStageInput, change: (step: UndoStep) => UndoStep): UndoStageInput => ({
@@ -222,27 +225,31 @@ const withSteps = (stage: UndoStageInput, change: (step: UndoStep) => UndoStep):
 });
 
 const withLostOutputs = (step: UndoStep): UndoStep =>
-  hasLostOutputs({ ...step.forward, type: step.input.type }) ? asUnanswered(step) : step;
+  hasLostOutputs({ ...step.forward, type: step.input.type }) ? asUnknownOutcome(step) : step;
 
-/** An action whose outputs are not known is undone like one that ended without an answer: by its marks. */
-function asUnanswered(step: UndoStep): UndoStep {
+/**
+ * An action with unknown outputs is undone like one that never returned a result: its objects are found by their
+ * ownership metadata.
+ */
+function asUnknownOutcome(step: UndoStep): UndoStep {
   const { outputs: _, ...forward } = step.forward;
   return { ...step, forward: { ...forward, phase: 'Failed', effect: 'Unknown' } };
 }
 
-const sizeOf = (input: Work['input']): number => Buffer.byteLength(JSON.stringify(input)) + sealBytes(input);
+const sizeOf = (input: RunWork['input']): number =>
+  Buffer.byteLength(JSON.stringify(input)) + estimateSealBytes(input);
 
-/** Temporal accepts 2 MiB for one input; the rest is for what every run carries beside its stages. */
+/** Temporal accepts 2 MiB per input. The remainder is reserved for the fields that every run has besides its stages. */
 export const MAX_INPUT_BYTES = 2 * 1024 * 1024 - 64 * 1024;
 
 /**
- * Whether Temporal accepts the run.
+ * Checks that the run's input fits within Temporal's payload limit.
  *
- * @param options.isForeseen the target has not run yet: this checks whether it could be reverted
+ * @param options.isForeseen the target has not run yet, and this checks in advance that it could be reverted
  * @param options.more bytes that will be added to the input
  */
-export function checkInputSize(
-  { input, target, bytes }: Work,
+export function checkRunInputSize(
+  { input, target, bytes }: RunWork,
   options: { isForeseen?: boolean; more?: number } = {},
 ): Refusal | undefined {
   const size = (bytes ?? sizeOf(input)) + (options.more ?? 0);
@@ -250,12 +257,12 @@ export function checkInputSize(
   const isRevert = target !== undefined;
   const what =
     isRevert && options.isForeseen !== true
-      ? `undo execution "${target.name}" by hand, newest action first, and split the plan before it is run again`
+      ? `undo execution "${target.name}" manually, newest action first, and split the plan before running it again`
       : 'split the plan, or shorten names, conditions and the parameters that they use';
   const run = isRevert && options.isForeseen === true ? 'a revert of the run' : 'the run';
   return {
     reason: 'PlanTooLarge',
-    message: `${run} would take ${kib(size)} KiB to start, and Temporal takes ${kib(MAX_INPUT_BYTES)} KiB; ${what}`,
+    message: `${run} would need ${kib(size)} KiB of input, but Temporal accepts at most ${kib(MAX_INPUT_BYTES)} KiB; ${what}`,
   };
 }
 

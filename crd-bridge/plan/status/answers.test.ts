@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { answersOf } from './answers.js';
+import { findApprovalAnswers } from './answers.js';
 
 const approval = {
   message: 'go?',
@@ -39,30 +39,30 @@ const record = {
   verified: true,
 };
 
-it('believes the records of admission only while admission is there', () => {
+it('trusts approval records only while admission is enabled', () => {
   const carried = execution({
     [ANNOTATIONS.approvals]: JSON.stringify([record]),
     [ANNOTATIONS.approve]: 'x',
   });
-  expect(answersOf(carried, { verified: true, allowUnverified: true })).toEqual({
+  expect(findApprovalAnswers(carried, { verified: true, allowUnverified: true })).toEqual({
     answers: [record],
     unverified: false,
   });
-  expect(answersOf(carried, { verified: false, allowUnverified: false })).toEqual({
+  expect(findApprovalAnswers(carried, { verified: false, allowUnverified: false })).toEqual({
     answers: [],
     unverified: true,
   });
 });
 
-it('tells a claimed record only while what it is for still waits', () => {
+it('reports an unverified record only while its action is still waiting', () => {
   const none = { verified: false, allowUnverified: false };
   const claimed = execution({ [ANNOTATIONS.approvals]: JSON.stringify([record]) });
-  expect(answersOf(claimed, none)).toEqual({ answers: [], unverified: true });
-  expect(answersOf({ ...claimed, status: {} }, none)).toEqual({ answers: [], unverified: false });
+  expect(findApprovalAnswers(claimed, none)).toEqual({ answers: [], unverified: true });
+  expect(findApprovalAnswers({ ...claimed, status: {} }, none)).toEqual({ answers: [], unverified: false });
 });
 
-it('lets anybody answer where the installation says so, and calls it not verified', () => {
-  const found = answersOf(execution({ [ANNOTATIONS.reject]: 'no' }), {
+it('accepts an answer from any user if the installation allows it, and marks it as unverified', () => {
+  const found = findApprovalAnswers(execution({ [ANNOTATIONS.reject]: 'no' }), {
     verified: false,
     allowUnverified: true,
   });

@@ -1,39 +1,40 @@
-import { findPending, readAnswer } from '../../../api/plan/actions/approval-answers.js';
+import { findPendingApproval, parseApprovalAnnotation } from '../../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 
-/** What an installation wants to know of whoever answers an approval. */
+/** The installation's requirements for authenticating users who answer an approval. */
 export interface AnswerTrust {
-  /** Whether admission verifies who answers, so that its records can be believed. */
+  /** Whether admission authenticates the users who answer, so that its records can be trusted. */
   verified: boolean;
-  /** Whether an answer counts although nobody has verified who gave it. */
+  /** Whether an answer from an unauthenticated user is accepted. */
   allowUnverified: boolean;
 }
 
-/** Answers to approvals that an execution carries, and whether there is one that nobody vouches for. */
-export function answersOf(
+/** Returns the approval answers on an execution, and whether any answer was ignored because it is not authenticated. */
+export function findApprovalAnswers(
   execution: DRPlanExecution,
   trust: AnswerTrust,
 ): { answers: ApprovalAnswer[]; unverified: boolean } {
   const { annotations = {} } = execution.metadata;
-  if (trust.verified) return { answers: readAnswers(annotations[ANNOTATIONS.approvals]), unverified: false };
+  if (trust.verified)
+    return { answers: parseRecordedAnswers(annotations[ANNOTATIONS.approvals]), unverified: false };
   const given = [
     [annotations[ANNOTATIONS.approve], 'Approve'] as const,
     [annotations[ANNOTATIONS.reject], 'Reject'] as const,
   ].filter(([text]) => text !== undefined);
   if (!trust.allowUnverified) {
     const stages = execution.status?.stageStatuses ?? [];
-    // A claimed record for something that still waits would have counted with admission.
-    const claimed = readAnswers(annotations[ANNOTATIONS.approvals]).some(
-      ({ at }) => !('problem' in findPending(stages, at)),
+    // An unverified record for a pending approval would have been accepted with admission enabled.
+    const claimed = parseRecordedAnswers(annotations[ANNOTATIONS.approvals]).some(
+      ({ at }) => !('problem' in findPendingApproval(stages, at)),
     );
     return { answers: [], unverified: given.length > 0 || claimed };
   }
   const answers = given.flatMap(([text = '', decision]): ApprovalAnswer[] => {
-    const { at, comment } = readAnswer(text);
-    const pending = findPending(execution.status?.stageStatuses ?? [], at);
+    const { at, comment } = parseApprovalAnnotation(text);
+    const pending = findPendingApproval(execution.status?.stageStatuses ?? [], at);
     if ('problem' in pending) return [];
     return [
       {
@@ -51,8 +52,8 @@ export function answersOf(
   return { answers, unverified: false };
 }
 
-/** The records of admission; anything else in the list is left out. */
-export function readAnswers(text: string | undefined): ApprovalAnswer[] {
+/** Parses the answers recorded by admission. Other entries in the list are ignored. */
+export function parseRecordedAnswers(text: string | undefined): ApprovalAnswer[] {
   if (text === undefined) return [];
   const list = parseJson(text);
   return Array.isArray(list) ? (list as unknown[]).filter(isAnswer) : [];

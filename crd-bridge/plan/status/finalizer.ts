@@ -1,31 +1,32 @@
 /**
- * The finalizer of executions: present while a run may go on, and while a revert needs what its target has kept; never
- * on what is over, so that an installation whose bridge is gone leaves nothing hanging (S5.39).
+ * Manages the finalizer of executions. It is present while the run may be active and while a revert needs the
+ * execution's saved data. It is removed from finished executions, so that deletions do not hang after the bridge is
+ * uninstalled (S5.39).
  */
 import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { pause } from '../../core/pause.js';
+import { sleepUnlessAborted } from '../../core/pause.js';
 import type { MetadataFields } from '../../core/status-writer.js';
 import { refOf } from '../../core/object-ref.js';
-import { checkStays, checkTarget, openRevertsOf } from '../start/revert-target.js';
+import { checkTargetNotTerminating, checkRevertTarget, listOpenReverts } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { fieldsOf } from '../log-fields.js';
+import { executionLogFields } from '../log-fields.js';
 
 type Deps = Pick<DrDeps, 'writer' | 'caches'>;
 
 /**
- * Takes the finalizer off an execution that has ended, and sets the uid stamp that reveals a copy of it. One write,
- * none where both are as they should be. Leaves alone what a revert still needs: a revert that has just begun may not
- * be in this replica's cache yet, but it has left its uid on the object.
+ * Removes the finalizer from a finished execution, and sets the UID stamp that identifies later copies of it. Makes one
+ * write, or none if both are already correct. Skips an execution that a revert still needs: a new revert may not be in
+ * this replica's cache yet, but it has recorded its UID on the object.
  *
- * @param execution as it was read or written last
- * @param options.after uid of the revert that has ended, if that is why the execution is let go
- * @param options.isForeign its marks are evidence of its origin: only the finalizer is removed
+ * @param execution the execution as last read or written
+ * @param options.after the UID of the finished revert, if that is why the execution is released
+ * @param options.isForeign its metadata is evidence of its origin, so only the finalizer is removed
  */
-export async function letGo(
+export async function releaseFinishedExecution(
   { writer, caches }: Deps,
   execution: CachedExecution,
   { isForeign = false, after }: { isForeign?: boolean; after?: string } = {},
@@ -37,52 +38,55 @@ export async function letGo(
       if (!isTerminalExecution(current.status?.phase)) return undefined;
       const heldFor = current.metadata.annotations?.[ANNOTATIONS.heldFor];
       if (heldFor !== undefined && heldFor !== after) return undefined;
-      if (openRevertsOf(current, caches.executions.list()).length > 0) return undefined;
-      return released(current, isForeign);
+      if (listOpenReverts(current, caches.executions.list()).length > 0) return undefined;
+      return buildReleasedMetadata(current, isForeign);
     },
     { known: execution },
   );
 }
 
-function released({ metadata, spec }: CachedExecution, isForeign: boolean): MetadataFields | undefined {
+function buildReleasedMetadata(
+  { metadata, spec }: CachedExecution,
+  isForeign: boolean,
+): MetadataFields | undefined {
   const finalizers = metadata.finalizers ?? [];
-  const kept = finalizers.filter((name) => !isOurs(name));
-  if (isForeign) return kept.length === finalizers.length ? undefined : { finalizers: kept };
+  const remaining = finalizers.filter((name) => !isOwnFinalizer(name));
+  if (isForeign) return remaining.length === finalizers.length ? undefined : { finalizers: remaining };
   const { [ANNOTATIONS.heldFor]: _, ...annotations } = metadata.annotations ?? {};
   return {
     labels: { ...metadata.labels, [LABELS.plan]: labelValue(spec.planRef) },
-    // A copy keeps the stamp of its original: what that has done carries its uid (S5.60).
+    // A copy keeps the stamp of its original, because the original's effects carry that UID (S5.60).
     annotations: {
       ...annotations,
       [ANNOTATIONS.stamp]: annotations[ANNOTATIONS.stamp] ?? metadata.uid ?? '',
     },
-    ...(kept.length !== finalizers.length && { finalizers: kept }),
+    ...(remaining.length !== finalizers.length && { finalizers: remaining }),
   };
 }
 
-const isOurs = (name: string): boolean =>
+const isOwnFinalizer = (name: string): boolean =>
   name === FINALIZERS.execution || name === FINALIZERS.legacyExecution;
 
 /**
- * Puts the finalizer back on the target of a revert, before the revert takes the plan: what the target has kept must not
- * go while it is needed. Always a write: the end of the target's own run may be about to take the finalizer off, and one of
- * the two writes then finds another resourceVersion and looks again.
+ * Adds the finalizer back to the target of a revert before the revert acquires the plan lock, so that the target's
+ * saved data is not deleted while it is needed. This always writes: the target's own completion may be about to remove
+ * the finalizer, and one of the two writes then gets a conflict and is recomputed.
  *
- * @returns why the target cannot be held, if it cannot
+ * @returns a rejection if the target cannot be held
  */
-export async function holdTarget(
+export async function holdRevertTarget(
   { writer, caches }: Deps,
   revert: DRPlanExecution,
   target: CachedExecution,
 ): Promise<Refusal | undefined> {
-  let going: Refusal | undefined;
+  let refusal: Refusal | undefined;
   const result = await writer.metadata(
     caches.executions,
     refOf(target),
     (current) => {
-      going = checkStays(current);
+      refusal = checkTargetNotTerminating(current);
       const { finalizers = [], annotations } = current.metadata;
-      if (going !== undefined) return undefined;
+      if (refusal !== undefined) return undefined;
       return {
         annotations: { ...annotations, [ANNOTATIONS.heldFor]: revert.metadata.uid ?? '' },
         ...(!finalizers.includes(FINALIZERS.execution) && {
@@ -92,29 +96,32 @@ export async function holdTarget(
     },
     { known: target },
   );
-  return result.kind === 'gone' ? checkTarget(revert, undefined) : going;
+  return result.kind === 'gone' ? checkRevertTarget(revert, undefined) : refusal;
 }
 
-/** Removes finalizers that a crash, or an earlier release, has left. */
+/** Removes finalizers left behind by a crash or an earlier release. */
 export interface FinalizerSweep {
-  /** Sweeps at once and then at intervals until the signal aborts. Never rejects. */
+  /** Sweeps immediately and then periodically until the signal aborts. Never rejects. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** An execution that has just ended is let go by whoever writes its end. */
+/** An execution that ended within this time is released by the replica that recorded its end. */
 const FRESH_MS = 5_000;
 
-/** A time in the future comes from another clock, and would stay fresh for as long as that clock is ahead. */
+/**
+ * A future timestamp comes from a skewed clock. It does not count as fresh, because it would stay so for as long as
+ * that clock is ahead.
+ */
 function isFresh(completionTime: string | undefined): boolean {
   const age = Date.now() - Date.parse(completionTime ?? '');
   return age >= 0 && age < FRESH_MS;
 }
 
 /**
- * Takes finalizers off executions that are over and that nobody has let go: a bridge was stopped between two writes, or an
- * earlier release left them there.
+ * Creates the sweep that removes leftover finalizers from finished executions. They remain if a bridge stopped between
+ * two writes, or if an earlier release left them.
  *
- * @param options.paceMs least time between two writes
+ * @param options.paceMs minimum time between writes
  */
 export function createFinalizerSweep(
   deps: Deps & Pick<DrDeps, 'log'>,
@@ -122,15 +129,15 @@ export function createFinalizerSweep(
 ): FinalizerSweep {
   const { caches, log } = deps;
 
-  const isLeft = ({ metadata, status }: CachedExecution): boolean =>
+  const hasLeftoverFinalizer = ({ metadata, status }: CachedExecution): boolean =>
     metadata.finalizers?.includes(FINALIZERS.execution) === true &&
     metadata.deletionTimestamp === undefined &&
     isTerminalExecution(status?.phase) &&
     !isFresh(status?.completionTime);
 
-  // A revert that this cache does not show yet may have just begun: only a finalizer that two sweeps find counts as
-  // left over.
-  let unheld = new Set<string>();
+  // A revert may have just started and not be in this cache yet, so a finalizer that is held for a revert only counts
+  // as left over once two sweeps have seen it.
+  let staleHolds = new Set<string>();
 
   async function sweep(signal: AbortSignal): Promise<void> {
     const all = caches.executions.list();
@@ -140,23 +147,26 @@ export function createFinalizerSweep(
     const needed = new Set(
       open.map(({ metadata, spec }) => `${metadata.namespace ?? ''}/${spec.revertExecutionRef ?? ''}`),
     );
-    const seen = unheld;
-    unheld = new Set();
-    for (const execution of all.filter(isLeft)) {
+    const seen = staleHolds;
+    staleHolds = new Set();
+    for (const execution of all.filter(hasLeftoverFinalizer)) {
       if (signal.aborted) return;
       const { namespace = '', name, uid = '', annotations } = execution.metadata;
       if (needed.has(`${namespace}/${name}`)) continue;
       const after = annotations?.[ANNOTATIONS.heldFor];
       if (after !== undefined && !seen.has(uid)) {
-        unheld.add(uid);
+        staleHolds.add(uid);
         continue;
       }
       try {
-        await letGo(deps, execution, { ...(after !== undefined && { after }) });
+        await releaseFinishedExecution(deps, execution, { ...(after !== undefined && { after }) });
       } catch (error) {
-        log.warn({ ...fieldsOf(execution), err: error }, 'could not let an ended execution go');
+        log.warn(
+          { ...executionLogFields(execution), err: error },
+          'could not remove the finalizer of a finished execution',
+        );
       }
-      await pause(options.paceMs, signal);
+      await sleepUnlessAborted(options.paceMs, signal);
     }
   }
 
@@ -164,7 +174,7 @@ export function createFinalizerSweep(
     async run(signal) {
       while (!signal.aborted) {
         if (options.mayAct()) await sweep(signal);
-        await pause(options.intervalMs, signal);
+        await sleepUnlessAborted(options.intervalMs, signal);
       }
     },
   };

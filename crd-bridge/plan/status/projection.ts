@@ -1,10 +1,10 @@
 /**
- * Writes a run's state into an execution's status. Pure functions from status to status: late, lost, repeated and
- * reordered updates all end in the same place (S6.5).
+ * Projects a run's state onto an execution's status. These are pure functions from status to status. Late, lost,
+ * duplicate and reordered updates all converge to the same result (S6.5).
  */
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { between, closeStage, summarize } from '../../../api/plan/progress.js';
+import { formatElapsed, closeStage, summarizeStages } from '../../../api/plan/progress.js';
 import type {
   ActionStatus,
   DRPlanExecutionStatus,
@@ -21,13 +21,12 @@ import type {
 } from '../../../workflows/plan/contract-updates.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
-import { interrupt } from './interrupted-stage.js';
-import { alsoRuns, fullyReverted } from './revert-end.js';
+import { closeInterruptedStage } from './interrupted-stage.js';
+import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
-import { ENDS_WITH_NEWS } from './standstill.js';
-import { stopUnconfirmed, unconfirmedPlaces } from './stop-unconfirmed.js';
+import { REASONS_CLEARED_BY_UPDATE } from './stall.js';
+import { buildStopUnconfirmedCondition, listUnconfirmedLocations } from './stop-unconfirmed.js';
 
-/** Sets several conditions at once. */
 function withConditions(
   status: DRPlanExecutionStatus,
   updates: readonly Omit<ConditionUpdate, 'observedGeneration'>[],
@@ -45,7 +44,7 @@ function withConditions(
   return { ...status, ...(conditions !== undefined && { conditions }) };
 }
 
-/** Status of an execution that waits for something before it can start. */
+/** Builds the status of an execution that is waiting to start. */
 export function waitingStatus(
   status: DRPlanExecutionStatus | undefined,
   input: { reason: string; message: string; generation: number | undefined },
@@ -66,7 +65,7 @@ export function waitingStatus(
   );
 }
 
-/** Status of an execution whose run has just been started. */
+/** Builds the status of an execution whose run has just started. */
 export function startedStatus(
   status: DRPlanExecutionStatus | undefined,
   input: {
@@ -85,7 +84,7 @@ export function startedStatus(
       phase: 'Running',
       startTime,
       stageStatuses: stages,
-      summary: summarize(stages),
+      summary: summarizeStages(stages),
       ...(input.generation !== undefined && { observedGeneration: input.generation }),
       temporal,
       snapshotRef: { name: run.snapshot.name, digest: run.snapshot.digest },
@@ -101,7 +100,7 @@ export function startedStatus(
   return fitStatus(next);
 }
 
-/** Status of an execution that ends without having run. */
+/** Builds the status of an execution that ends without having run. */
 export function refusedStatus(
   status: DRPlanExecutionStatus | undefined,
   refusal: Refusal & { phase: 'Failed' | 'Cancelled'; generation: number | undefined },
@@ -114,10 +113,10 @@ export function refusedStatus(
       reason: refusal.reason,
       message: refusal.message,
       completionTime: now,
-      // Stages that status still holds from before were never carried to an end.
+      // Any stages left in status from earlier never finished.
       unfinished: {
         running: { reason: 'Interrupted', message: refusal.message },
-        pending: { reason: refusal.reason, message: 'the execution ended before this began' },
+        pending: { reason: refusal.reason, message: 'the execution ended before this started' },
       },
     },
   );
@@ -132,7 +131,9 @@ interface Ending {
   unfinished: { running: { reason: string; message: string }; pending: { reason: string; message: string } };
 }
 
-/** Terminal means: every item has ended, counters add up, times and conditions are there (S5.22). */
+/**
+ * In a terminal status, every item has ended, the counters add up, and all timestamps and conditions are set (S5.22).
+ */
 function endedStatus(status: DRPlanExecutionStatus, ending: Ending): DRPlanExecutionStatus {
   const { phase, reason, message, completionTime } = ending;
   const startTime = status.startTime ?? ending.startTime;
@@ -146,10 +147,10 @@ function endedStatus(status: DRPlanExecutionStatus, ending: Ending): DRPlanExecu
       phase,
       reason,
       message,
-      ...(startTime !== undefined && { startTime, duration: between(startTime, completionTime) }),
+      ...(startTime !== undefined && { startTime, duration: formatElapsed(startTime, completionTime) }),
       completionTime,
       ...(status.stageStatuses !== undefined && { stageStatuses: stages }),
-      summary: summarize(stages),
+      summary: summarizeStages(stages),
     },
     [
       { type: 'Succeeded', status: succeeded ? 'True' : 'False', reason, message },
@@ -170,10 +171,10 @@ const isClosed = (item: { phase: string; completionTime?: string | undefined }):
   isTerminalItem(item.phase) && item.completionTime !== undefined;
 
 /**
- * Writes progress into status. It drops everything after the end, a lower sequence of the same speaker, and anything
- * about a stage that has ended.
+ * Applies a progress update to status. It ignores updates after the end, updates with an older sequence number from the
+ * same source, and updates to a finished stage.
  *
- * @returns undefined when the update contains nothing new
+ * @returns undefined if the update contains nothing new
  */
 export function applyMirror(
   status: DRPlanExecutionStatus,
@@ -188,14 +189,14 @@ export function applyMirror(
   const next: DRPlanExecutionStatus = {
     ...status,
     stageStatuses,
-    summary: summarize(stageStatuses),
+    summary: summarizeStages(stageStatuses),
     ...(update.from === 'run' && { sequence: update.sequence }),
     ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
     ...(update.message !== undefined && { message: update.message }),
   };
-  const unconfirmed = stopUnconfirmed(next, stageStatuses);
-  const told = unconfirmed === undefined ? next : withConditions(next, [unconfirmed], now);
-  return fitStatus(mirrorConditions(told, update, now));
+  const unconfirmed = buildStopUnconfirmedCondition(next, stageStatuses);
+  const withUnconfirmed = unconfirmed === undefined ? next : withConditions(next, [unconfirmed], now);
+  return fitStatus(mirrorConditions(withUnconfirmed, update, now));
 }
 
 function mirrorConditions(
@@ -205,7 +206,7 @@ function mirrorConditions(
 ): DRPlanExecutionStatus {
   const progressing = findCondition(status.conditions, 'Progressing');
   if (update.paused !== undefined) {
-    const message = `stage "${update.paused.stage}" waits for a decision (retry, skip or abort): ${update.paused.message}`;
+    const message = `stage "${update.paused.stage}" is waiting for a decision (retry, skip or abort): ${update.paused.message}`;
     return withConditions(status, [{ type: 'Progressing', status: 'False', reason: 'Paused', message }], now);
   }
   if (update.cancelRequest !== undefined && progressing?.reason !== 'Cancelling') {
@@ -216,17 +217,18 @@ function mirrorConditions(
       now,
     );
   }
-  // A stage that sends an update is not waiting: neither for a person, if it was the one that did, nor for a worker.
-  const speaker = update.from === 'run' ? undefined : status.stageStatuses?.[update.from]?.name;
+  // A stage that sends an update is no longer waiting for a worker, nor for a user if it was the paused stage. The
+  // paused stage is recognized by the `stage "NAME" ` prefix of the stored message.
+  const source = update.from === 'run' ? undefined : status.stageStatuses?.[update.from]?.name;
   const resumed =
     (progressing?.reason === 'Paused' &&
-      speaker !== undefined &&
-      progressing.message.startsWith(`stage "${speaker}" `)) ||
-    ENDS_WITH_NEWS.has(progressing?.reason ?? '');
+      source !== undefined &&
+      progressing.message.startsWith(`stage "${source}" `)) ||
+    REASONS_CLEARED_BY_UPDATE.has(progressing?.reason ?? '');
   if (!resumed) return status;
   return withConditions(
     status,
-    [{ type: 'Progressing', status: 'True', reason: 'Running', message: 'the run goes on' }],
+    [{ type: 'Progressing', status: 'True', reason: 'Running', message: 'the run is progressing' }],
     now,
   );
 }
@@ -251,22 +253,22 @@ function mergeStages(
 function mergeStage(
   known: StageStatus | undefined,
   entry: StageUpdate,
-  speaker: Pick<MirrorUpdate, 'from' | 'sequence'>,
+  source: Pick<MirrorUpdate, 'from' | 'sequence'>,
   now: string,
 ): StageStatus | undefined {
   if (known !== undefined && isTerminalItem(known.phase)) return undefined;
-  const own = speaker.from === entry.index;
+  const own = source.from === entry.index;
   const sequence = known?.sequence ?? 0;
-  if (own && speaker.sequence <= sequence) return undefined;
-  // What the run reports about a stage in progress is older than what the stage itself has reported.
+  if (own && source.sequence <= sequence) return undefined;
+  // For a stage in progress, the run's report is older than the stage's own.
   if (!own && sequence > 0 && !isTerminalItem(entry.status.phase)) return undefined;
-  const numbered = own ? speaker.sequence : sequence;
-  const merged = detailOf(known, entry, now);
+  const numbered = own ? source.sequence : sequence;
+  const merged = mergeStageDetails(known, entry, now);
   return { ...merged, ...(numbered > 0 && { sequence: numbered }) };
 }
 
-function detailOf(known: StageStatus | undefined, entry: StageUpdate, now: string): StageStatus {
-  if (entry.interrupted === true) return interrupt(known, entry, now);
+function mergeStageDetails(known: StageStatus | undefined, entry: StageUpdate, now: string): StageStatus {
+  if (entry.interrupted === true) return closeInterruptedStage(known, entry, now);
   const workflows = known?.workflowExecutions;
   if (entry.told === true) return { ...entry.status, ...(workflows && { workflowExecutions: workflows }) };
   if (entry.changes === undefined) return entry.status;
@@ -287,9 +289,9 @@ function withChanges(
 }
 
 /**
- * Writes the final update of a run into status.
+ * Applies the final update of a run to status.
  *
- * @returns undefined when the execution has ended already
+ * @returns undefined if the execution has already ended
  */
 export function applyFinish(
   status: DRPlanExecutionStatus,
@@ -306,7 +308,7 @@ export function applyFinish(
       stageStatuses: [...stages],
       sequence: update.sequence,
       snapshotRef: { name: update.run.snapshot.name, digest: update.run.snapshot.digest },
-      // Somebody has reset the run, and it ended before the bridge looked.
+      // The run was reset, and it ended before the bridge noticed.
       ...(update.runId !== undefined &&
         status.temporal !== undefined && { temporal: { ...status.temporal, runId: update.runId } }),
       ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
@@ -317,21 +319,21 @@ export function applyFinish(
       ...update,
       unfinished: {
         running: { reason: 'Interrupted', message: 'the run ended while this was running' },
-        pending: { reason: 'Interrupted', message: 'the run ended before this began' },
+        pending: { reason: 'Interrupted', message: 'the run ended before this started' },
       },
     },
   );
   const conditions: Omit<ConditionUpdate, 'observedGeneration'>[] = [];
-  const unconfirmed = stopUnconfirmed(ended, stages, update.rolledBack?.stopUnconfirmed);
+  const unconfirmed = buildStopUnconfirmedCondition(ended, stages, update.rolledBack?.stopUnconfirmed);
   if (unconfirmed !== undefined) conditions.push(unconfirmed);
-  if (revert) conditions.push(fullyReverted(update, unconfirmedPlaces(stages)));
+  if (revert) conditions.push(buildFullyRevertedCondition(update, listUnconfirmedLocations(stages)));
   if (update.rolledBack !== undefined) {
     const { complete, message } = update.rolledBack;
     conditions.push({
       type: 'RolledBack',
       status: complete ? 'True' : 'False',
       reason: complete ? 'RolledBack' : 'RollbackIncomplete',
-      message: `${message}${complete ? alsoRuns(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
+      message: `${message}${complete ? formatUnconfirmedSuffix(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
     });
   }
   return fitStatus(withConditions(ended, conditions, update.completionTime));
@@ -354,15 +356,15 @@ function rolledBackPositions(update: FinishUpdate, stages: readonly StageStatus[
 
 /** A failed action, to be recorded as an event. */
 export interface FailedAction {
-  /** Position and round: distinguishes two failures, but not repetitions of one. */
+  /** Position and round. Distinguishes different failures, but not repeated reports of the same one. */
   key: string;
   stage: string;
   workflow: string;
   action: ActionStatus;
 }
 
-/** Actions that have failed between two states of a status. */
-export function newFailures(
+/** Returns the actions that failed between two versions of a status. */
+export function findNewFailures(
   before: DRPlanExecutionStatus | undefined,
   after: DRPlanExecutionStatus,
 ): FailedAction[] {
@@ -372,8 +374,9 @@ export function newFailures(
     if (old === stage) return;
     stage.workflowExecutions?.forEach((workflow, w) => {
       workflow.actionStatuses?.forEach((action, a) => {
-        const was = old?.workflowExecutions?.[w]?.actionStatuses?.[a];
-        if (action.phase !== 'Failed' || (was?.phase === 'Failed' && was.round === action.round)) return;
+        const previous = old?.workflowExecutions?.[w]?.actionStatuses?.[a];
+        if (action.phase !== 'Failed' || (previous?.phase === 'Failed' && previous.round === action.round))
+          return;
         failures.push({
           key: `${positionOf({ stage: s, workflow: w, action: a })}/${action.round ?? 0}`,
           stage: stage.name,

@@ -1,4 +1,4 @@
-/** What the end of a revert writes on the revert itself and on its target. */
+/** The status changes that a finished revert makes to itself and to its target. */
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
@@ -6,12 +6,12 @@ import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 
 /**
- * The condition `FullyReverted`.
+ * Builds the `FullyReverted` condition.
  *
- * @param unconfirmed where something that was removed may still run: it counts as undone, and the message names these
- * places
+ * @param unconfirmed the locations where a removed workload may still be running. It counts as undone, and the message
+ *   lists these locations.
  */
-export function fullyReverted(
+export function buildFullyRevertedCondition(
   update: Omit<RevertEnd, 'run'>,
   unconfirmed: readonly string[],
 ): Omit<ConditionUpdate, 'observedGeneration'> {
@@ -22,20 +22,20 @@ export function fullyReverted(
     status: complete ? 'True' : 'False',
     reason: complete ? 'FullyReverted' : 'NotFullyReverted',
     message: complete
-      ? `everything that the execution did was undone${alsoRuns(unconfirmed)}`
+      ? `everything that the execution did was undone${formatUnconfirmedSuffix(unconfirmed)}`
       : left.length > 0
         ? `not undone (stage/workflow/action): ${left.join(', ')}`
         : update.message,
   };
 }
 
-/** The end of a message about what was undone, where something of it may still run. */
-export const alsoRuns = (places: readonly string[]): string =>
-  places.length === 0
+/** Returns the suffix for an undo message that lists where removed workloads may still be running. */
+export const formatUnconfirmedSuffix = (locations: readonly string[]): string =>
+  locations.length === 0
     ? ''
-    : `; what was removed may still run in ${places.map((place) => `"${place}"`).join(', ')} (condition StopUnconfirmed)`;
+    : `; removed workloads may still be running in ${locations.map((location) => `"${location}"`).join(', ')} (condition StopUnconfirmed)`;
 
-/** How a revert ended, as far as its target is concerned. */
+/** The parts of a revert's result that affect its target. */
 export interface RevertEnd extends Pick<
   FinishUpdate,
   'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted'
@@ -43,7 +43,7 @@ export interface RevertEnd extends Pick<
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
 }
 
-/** What a revert writes into the status of its target. Safe to repeat. */
+/** Applies the result of a revert to its target's status. Idempotent. */
 export function applyRevertToTarget(
   target: DRPlanExecutionStatus,
   update: RevertEnd,
@@ -67,7 +67,7 @@ export function applyRevertToTarget(
     conditions: setCondition(
       target.conditions,
       {
-        ...fullyReverted(update, unconfirmed),
+        ...buildFullyRevertedCondition(update, unconfirmed),
         ...(observedGeneration !== undefined && { observedGeneration }),
       },
       update.completionTime,

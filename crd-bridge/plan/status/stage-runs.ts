@@ -1,55 +1,55 @@
-/** The stages of a run that was ended from outside: they are workflows of their own, and end a while after it. */
+/** Inspects the stages of an externally ended run. They are child workflows, and end some time after the run. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus } from '../../../api/plan/types.js';
-import { undoneOf } from '../../../api/plan/undo/undo.js';
+import { listUndonePositions } from '../../../api/plan/undo/undo.js';
 import type { RunDescription, Runs } from '../../../client/runs/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
-import type { Operation } from '../../../workflows/plan/contract.js';
+import type { PlanOperation } from '../../../workflows/plan/contract.js';
 import type { StageUpdate } from '../../../workflows/plan/contract-updates.js';
 
 /** The state of the stages of a closed run. */
 export interface StageRuns {
-  /** Those that still act. */
+  /** The stages that are still running. */
   open: RunDescription[];
-  /** Those that have ended without a result, and cannot say what they had begun. */
-  torn: TornStage[];
-  /** Final statuses of those that have ended without status showing it. */
+  /** The stages that closed without a result and cannot report which actions they started. */
+  torn: InterruptedStage[];
+  /** Final statuses of stages that have completed but are not yet shown as finished in status. */
   stages: StageUpdate[];
-  /** Execute: what a rollback inside the run has undone. */
+  /** For an Execute, the actions that a rollback within the run has undone. */
   undone: string[];
 }
 
-/** A stage, or its rollback, that was ended from outside. */
-export interface TornStage {
+/** A stage workflow or rollback workflow that was ended externally. */
+export interface InterruptedStage {
   workflowId: string;
   runId: string;
   index: number;
-  /** Whether it is what status shows as the stage; a rollback inside a run is not. */
+  /** Whether this workflow is the one that status shows as the stage. False for a rollback within an Execute. */
   isShown: boolean;
 }
 
 const CONCURRENCY = 10;
 
 /**
- * Looks at the stages of a run that has closed without a final update, and at nobody else's workflows under their ids. They are asked to cancel when it closes, settle
- * what they have begun, and may take minutes for that.
+ * Inspects the stages of a run that closed without a final update, ignoring unrelated workflows that use their IDs.
+ * When the run closes, its stages are canceled and settle their interrupted actions, which can take minutes.
  */
 export async function inspectStageRuns(
   runs: Pick<Runs, 'describeChild' | 'stageResult'>,
   { workflowId, runId }: { workflowId: string; runId?: string },
-  run: { operation: Operation; stages: readonly StageStatus[] },
+  run: { operation: PlanOperation; stages: readonly StageStatus[] },
 ): Promise<StageRuns> {
   const found: StageRuns = { open: [], torn: [], stages: [], undone: [] };
   const isRevert = run.operation === 'Revert';
 
-  async function look(
-    stage: Omit<TornStage, 'runId'>,
-    take: (state: RunDescription) => Promise<void>,
+  async function classify(
+    stage: Omit<InterruptedStage, 'runId'>,
+    onCompleted: (state: RunDescription) => Promise<void>,
   ): Promise<void> {
     const described = await runs.describeChild({ workflowId, runId }, stage.workflowId);
     if (described === undefined) return;
     if (described.state === 'Running') found.open.push(described);
-    else if (described.state === 'Completed') await take(described);
+    else if (described.state === 'Completed') await onCompleted(described);
     else found.torn.push({ ...stage, runId: described.runId });
   }
 
@@ -61,14 +61,14 @@ export async function inspectStageRuns(
     const own = { workflowId: stageWorkflowId(workflowId, index), index, isShown: true };
     const rollback = { workflowId: rollbackWorkflowId(workflowId, index), index, isShown: isRevert };
     if (isRevert) {
-      if (!isTerminalItem(status.phase)) await look(rollback, takeStatus);
+      if (!isTerminalItem(status.phase)) await classify(rollback, takeStatus);
       return;
     }
-    if (!isTerminalItem(status.phase)) await look(own, takeStatus);
-    // A stage is rolled back after it has ended.
+    if (!isTerminalItem(status.phase)) await classify(own, takeStatus);
+    // A stage is only rolled back after it has ended.
     if (status.phase === 'Pending') return;
-    await look(rollback, async (stage) => {
-      found.undone.push(...undoneOf(index, (await runs.stageResult(stage)).status));
+    await classify(rollback, async (stage) => {
+      found.undone.push(...listUndonePositions(index, (await runs.stageResult(stage)).status));
     });
   }
 

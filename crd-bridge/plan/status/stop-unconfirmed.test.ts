@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { setCondition } from '../../core/conditions.js';
-import { newlyUnconfirmed, stopUnconfirmed } from './stop-unconfirmed.js';
+import { findChangedStopUnconfirmed, buildStopUnconfirmedCondition } from './stop-unconfirmed.js';
 
 const stages = (...clusters: string[]): StageStatus[] => [
   {
@@ -21,17 +21,20 @@ const stages = (...clusters: string[]): StageStatus[] => [
 ];
 const now = '2026-01-01T00:00:00Z';
 
-/** The status with what is asked for. */
-function told(status: DRPlanExecutionStatus, ...args: [StageStatus[], string[]?]): DRPlanExecutionStatus {
-  const update = stopUnconfirmed(status, ...args);
+/** Returns the status with the resulting condition applied. */
+function withCondition(
+  status: DRPlanExecutionStatus,
+  ...args: [StageStatus[], string[]?]
+): DRPlanExecutionStatus {
+  const update = buildStopUnconfirmedCondition(status, ...args);
   return update === undefined
     ? status
     : { ...status, conditions: setCondition(status.conditions, update, now) };
 }
 
 describe('StopUnconfirmed', () => {
-  it('names cluster, action and stage, and what to do', () => {
-    expect(stopUnconfirmed({}, stages('ns-b/site-b'))).toEqual({
+  it('names the cluster, the action and the stage, and what to do', () => {
+    expect(buildStopUnconfirmedCondition({}, stages('ns-b/site-b'))).toEqual({
       type: 'StopUnconfirmed',
       status: 'True',
       reason: 'ClusterDidNotConfirm',
@@ -40,19 +43,21 @@ describe('StopUnconfirmed', () => {
     });
   });
 
-  it('is not there when everything stopped', () => {
-    expect(stopUnconfirmed({}, stages())).toBeUndefined();
-    expect(newlyUnconfirmed(undefined, {})).toBeUndefined();
+  it('is absent if everything stopped', () => {
+    expect(buildStopUnconfirmedCondition({}, stages())).toBeUndefined();
+    expect(findChangedStopUnconfirmed(undefined, {})).toBeUndefined();
   });
 
-  it('keeps every cluster that was ever named, also when a later attempt says nothing of it', () => {
-    const first = told({}, stages('ns-b/site-b'));
-    expect(stopUnconfirmed(first, stages())).toBeUndefined();
-    const second = told(first, stages('ns-b/site'), ['ns-c/site-c']);
+  it('keeps every cluster that it ever listed, even if a later attempt omits it', () => {
+    const first = withCondition({}, stages('ns-b/site-b'));
+    expect(buildStopUnconfirmedCondition(first, stages())).toBeUndefined();
+    const second = withCondition(first, stages('ns-b/site'), ['ns-c/site-c']);
     expect(second.conditions?.[0]?.message).toMatch(
       /in "ns-b\/site-b" \(removed by action "move" in stage "switch"\), "ns-b\/site" \(.*\), "ns-c\/site-c" \(removed by the rollback\); make sure/,
     );
-    expect(newlyUnconfirmed(first, second)).toBe(second.conditions?.[0]);
-    expect(newlyUnconfirmed(second, told(second, stages('ns-b/site-b', 'ns-b/site')))).toBeUndefined();
+    expect(findChangedStopUnconfirmed(first, second)).toBe(second.conditions?.[0]);
+    expect(
+      findChangedStopUnconfirmed(second, withCondition(second, stages('ns-b/site-b', 'ns-b/site'))),
+    ).toBeUndefined();
   });
 });

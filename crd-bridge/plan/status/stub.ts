@@ -1,13 +1,15 @@
-/** What the cache keeps of executions: all of one that goes on, a few fields of one that has ended. */
+/**
+ * Trims executions for the cache: an active execution is kept in full, and a finished one is reduced to a few fields.
+ */
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { ManagedFields } from '../../../kube/object.js';
 import { findCondition } from '../../core/conditions.js';
-import { trackingKey } from '../../core/foreign-marks.js';
+import { findGitOpsTrackingKey } from '../../core/foreign-marks.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
-import type { CachedExecution, KeptFor } from '../types.js';
+import type { CachedExecution, RetentionReason } from '../types.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -15,18 +17,18 @@ const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
   ANNOTATIONS.forceDelete,
   ANNOTATIONS.heldFor,
 ]);
-/** Shared by thousands of executions. */
+/** One array shared by thousands of cached executions. */
 const OWN_FINALIZER = [FINALIZERS.execution];
 
 /**
- * Keeps all of an execution while it goes on, and a stub once it has ended, so that memory hardly grows with ended
- * executions. What a stub lacks is not known to be absent, so nothing is written from it.
+ * Keeps an active execution in full and reduces a finished one to a stub, so that finished executions use little
+ * memory. A field that is missing from a stub may exist on the object, so a stub is never the basis for a write.
  */
 export function trimExecution(execution: CachedExecution): CachedExecution {
   const { managedFields: _, ...metadata } = execution.metadata;
   const { apiVersion, kind, spec, status } = execution;
   if (status === undefined || !isTerminalExecution(status.phase)) return { ...execution, metadata };
-  const kept = keptFor(execution, status);
+  const kept = findRetentionReason(execution, status);
   return {
     ...(apiVersion !== undefined && { apiVersion }),
     ...(kind !== undefined && { kind }),
@@ -86,12 +88,15 @@ function stubStatus({
   };
 }
 
-function keptFor({ metadata }: CachedExecution, status: DRPlanExecutionStatus): KeptFor | undefined {
+function findRetentionReason(
+  { metadata }: CachedExecution,
+  status: DRPlanExecutionStatus,
+): RetentionReason | undefined {
   if (findCondition(status.conditions, 'Finished')?.status !== 'True') return 'Foreign';
   if (findCondition(status.conditions, STOP_UNCONFIRMED)?.status === 'True') return 'StopUnconfirmed';
   const managers = (metadata.managedFields ?? []) as ManagedFields[];
   const isApplied =
     metadata.annotations?.[LAST_APPLIED] !== undefined ||
     managers.some(({ operation, subresource }) => operation === 'Apply' && (subresource ?? '') === '');
-  return isApplied || trackingKey(metadata) !== undefined ? 'Declared' : undefined;
+  return isApplied || findGitOpsTrackingKey(metadata) !== undefined ? 'Declared' : undefined;
 }

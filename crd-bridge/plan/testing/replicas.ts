@@ -1,4 +1,4 @@
-/** Two or more replicas over one world: a test decides what each of their caches has seen. */
+/** Bridge replicas that share one set of fake servers. The test controls what each replica's caches have seen. */
 import { API_VERSION } from '../../../api/core/group.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { createSealer, newSealKey, parseSealKeys } from '../../../api/core/seal.js';
@@ -11,62 +11,60 @@ import { sealedRun } from '../../../workflows/plan/sealed.js';
 import type { RunKind } from '../../core/kind.js';
 import { createMirrorEndpoint } from '../../core/mirror-endpoint.js';
 import { createKeyedMutex } from '../../core/mutex.js';
-import { createRunController } from '../../core/run-controller.js';
-import { createStartRoom } from '../../core/start-room.js';
+import { createRunReconciler } from '../../core/run-reconciler.js';
+import { createStartLimiter } from '../../core/start-limiter.js';
 import { createStatusWriter } from '../../core/status-writer.js';
 import { createExecutionKind } from '../kinds/dr-plan-execution.js';
 import { createPlanKind } from '../kinds/dr-plan.js';
 import { createWorkflowKind } from '../kinds/dr-workflow.js';
-import { createStarts } from '../start/starts.js';
+import { createExecutionStarts } from '../start/starts.js';
 import { createSnapshotStore } from '../start/snapshot-store.js';
-import { createBridgeVouching } from '../start/vouching.js';
-import { createMirror } from '../status/mirror.js';
-import { createMirrorRow } from '../status/mirror-row.js';
+import { createCallerVerifier } from '../start/caller-verifier.js';
+import { createPlanMirror } from '../status/mirror.js';
+import { createPlanMirrorHandler } from '../status/mirror-handler.js';
 import { trimExecution } from '../status/stub.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { NAMESPACE } from './world.js';
-import type { World } from './world.js';
+import type { PlanTestWorld } from './world.js';
 
-/**
- * One replica. Its caches know what it has written itself and what `sync` has shown them; at first, that is everything.
- */
-export interface Replica {
+/** One replica. Its caches hold its own writes and whatever `sync` has loaded. By default they start up to date. */
+export interface InMemoryReplica {
   deps: DrDeps;
   clock: { now: number };
   kind: RunKind<CachedExecution>;
-  mirror: FormerMirror;
-  /** Shows the caches what the API server has. */
+  mirror: LegacyMirror;
+  /** Loads the current objects from the API server into the caches. */
   sync(): void;
-  /** Looks at the execution as the cache has it. */
+  /** Reconciles the cached copy of the execution. */
   reconcile(): Promise<number | undefined>;
   reconcilePlan(): Promise<number | undefined>;
   cached(): CachedExecution;
 }
 
-/** A replica; caches that are `empty` have not even seen the objects that existed before. */
-export function createReplica(
-  world: World,
+/** Creates a replica. With `empty`, its caches start without the existing objects. */
+export function createInMemoryReplica(
+  world: PlanTestWorld,
   temporal: Partial<DrDeps['temporal']> = {},
   options: { empty?: boolean } = {},
-): Replica {
-  const deps = depsOf(world, temporal);
+): InMemoryReplica {
+  const deps = createDeps(world, temporal);
   const { caches } = deps;
-  const kind = createExecutionKind(deps, createStarts(deps));
+  const kind = createExecutionKind(deps, createExecutionStarts(deps));
   const clock = { now: Date.now() };
-  const controller = createRunController({
+  const controller = createRunReconciler({
     kind,
     runs: deps.runs,
     temporal: deps.temporal,
-    times: { silenceMs: 60_000, firstLookMs: 30_000, deleteWaitMs: 120_000 },
+    times: { silenceMs: 60_000, firstDescribeMs: 30_000, deleteWaitMs: 120_000 },
     log: deps.log,
-    onStart: ignore,
-    room: createStartRoom({ places: 1000, holdMs: 60_000, wake: ignore }),
+    onStart: noop,
+    limiter: createStartLimiter({ maxSlots: 1000, holdMs: 60_000, enqueue: noop }),
     now: () => clock.now,
   });
   const plans = createPlanKind(deps, createWorkflowKind(deps));
   const cached = (): CachedExecution => {
     const execution = caches.executions.get(NAMESPACE, 'e');
-    if (execution === undefined) throw new Error('the cache does not know the execution');
+    if (execution === undefined) throw new Error('the execution is not in the cache');
     return execution;
   };
   const sync = (): void => {
@@ -84,23 +82,23 @@ export function createReplica(
     deps,
     clock,
     kind,
-    mirror: speaksItself(deps),
+    mirror: createLegacyMirror(deps),
     sync,
     reconcile: () => controller.reconcile(cached()),
     reconcilePlan: () => {
       const plan = caches.plans.get(NAMESPACE, 'p');
-      if (plan === undefined) throw new Error('the cache does not know the plan');
+      if (plan === undefined) throw new Error('the plan is not in the cache');
       return plans.reconcile(plan);
     },
     cached,
   };
 }
 
-/** All replicas hold it. */
+/** Shared by all replicas. */
 const SEAL_KEY = newSealKey(new Date());
-const ignore = (): void => undefined;
+const noop = (): void => undefined;
 
-function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
+function createDeps(world: PlanTestWorld, temporal: Partial<DrDeps['temporal']>): DrDeps {
   const { kube } = world;
   const where = { namespace: 'default', namespaceId: 'here', searchAttributes: false, ...temporal };
   const informer = { kube, apiVersion: API_VERSION };
@@ -108,15 +106,15 @@ function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
   return {
     pace: () => ({ beginMs: 0, intervalMs: 0 }),
     kube,
-    log: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+    log: { debug: noop, info: noop, warn: noop, error: noop },
     tracing: NO_TRACING,
-    events: { record: ignore, flush: () => Promise.resolve() },
-    writer: createStatusWriter(kube, ignore),
+    events: { record: noop, flush: () => Promise.resolve() },
+    writer: createStatusWriter(kube, noop),
     mutex: createKeyedMutex(),
-    // Which Temporal answers depends on the replica that asks.
-    runs: { ...world.runs, where: () => Promise.resolve(where) },
-    sealer: createSealer({ current: () => keys, again: () => Promise.resolve(keys) }),
-    snapshots: createSnapshotStore(kube, ignore),
+    // Each replica can be connected to a different Temporal.
+    runs: { ...world.runs, readIdentity: () => Promise.resolve(where) },
+    sealer: createSealer({ current: () => keys, reload: () => Promise.resolve(keys) }),
+    snapshots: createSnapshotStore(kube, noop),
     caches: {
       workflows: createInformer<DRWorkflow>({ ...informer, kind: 'DRWorkflow' }),
       plans: createInformer<DRPlan>({ ...informer, kind: 'DRPlan' }),
@@ -145,24 +143,24 @@ function depsOf(world: World, temporal: Partial<DrDeps['temporal']>): DrDeps {
   };
 }
 
-/** How runs of the previous release report: without an envelope, with everything in the update itself. */
-export interface FormerMirror {
+/** The update format of the previous release, which has no envelope. */
+export interface LegacyMirror {
   mirror(update: MirrorUpdate): Promise<unknown>;
   finish(update: FinishUpdate): Promise<void>;
 }
 
-/** The activities by which runs write to status, called by the run's own workflow with what the bridge has sealed. */
-export function speaksItself(deps: DrDeps): FormerMirror {
-  const asking = { workflowId: '', runId: 'r1' };
-  const vouching = createBridgeVouching({ ...deps, caller: () => asking, show: () => Promise.resolve() });
-  const row = createMirrorRow({ mirror: createMirror(deps), vouching });
+/** Creates the mirror activities, called as the run's own workflow with an identity that the bridge has sealed. */
+export function createLegacyMirror(deps: DrDeps): LegacyMirror {
+  const caller = { workflowId: '', runId: 'r1' };
+  const verifier = createCallerVerifier({ ...deps, caller: () => caller, show: () => Promise.resolve() });
+  const mirrorController = createPlanMirrorHandler({ mirror: createPlanMirror(deps), verifier });
   const { mirror, finish } = createMirrorEndpoint({
-    rows: [{ ...row, heard: () => undefined }],
+    handlers: [{ ...mirrorController, noteUpdate: () => undefined }],
     onUpdate: () => undefined,
   });
   const sealed = <T extends { run: RunIdentity }>(update: T): T => {
     const workflowId = runWorkflowId(update.run);
-    asking.workflowId = workflowId;
+    caller.workflowId = workflowId;
     const run = { ...update.run, workflowId };
     return { ...update, run: { ...run, seal: deps.sealer.seal('run', sealedRun(run)) } };
   };

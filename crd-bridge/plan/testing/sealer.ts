@@ -1,9 +1,9 @@
 import { createSealer, newSealKey, parseSealKeys } from '../../../api/core/seal.js';
 import type { Sealer } from '../../../api/core/seal.js';
 
-/** Seals under a key that nobody else holds. */
+/** Creates a sealer with a new, unshared key. */
 export function createTestSealer(): Sealer {
   const { id, value } = newSealKey(new Date());
   const keys = parseSealKeys({ [id]: value });
-  return createSealer({ current: () => keys, again: () => Promise.resolve(keys) });
+  return createSealer({ current: () => keys, reload: () => Promise.resolve(keys) });
 }

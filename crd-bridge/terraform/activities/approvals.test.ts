@@ -3,9 +3,14 @@ import type { KubeClient } from '../../../kube/client.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { RequestRecord } from '../../core/requests.js';
-import { acksFor, approvalsOf, changedSince, judgeAnswer } from './approvals.js';
+import {
+  listRequiredAcks,
+  collectValidApprovals,
+  findChangedWorkspaceFields,
+  validatePlanReview,
+} from './approvals.js';
 import type { PendingPlan } from './approvals.js';
-import { pendingPlan } from './confirm.js';
+import { loadPendingPlan } from './confirm.js';
 
 const planDigest = 'a1b2c3d4e5f60718'.padEnd(64, '0');
 const plan = (more: Partial<PendingPlan> = {}): PendingPlan => ({
@@ -22,49 +27,49 @@ const approve: Extract<IacRequest, { verb: 'approve' }> = {
   acknowledged: [],
 };
 const alice = { user: 'alice', groups: ['leads'] };
-const reasonOf = (...given: Parameters<typeof judgeAnswer>) => judgeAnswer(...given)?.reason;
+const reasonOf = (...given: Parameters<typeof validatePlanReview>) => validatePlanReview(...given)?.reason;
 let n = 0;
 const record = (user: string, text: string, verb = 'approve'): RequestRecord => {
   n += 1;
   return { id: `r${n}`, verb, text, user, groups: [], at: `2026-11-01T00:00:${String(n).padStart(2, '0')}Z` };
 };
 
-describe('an answer to a plan [T6.5]', () => {
-  it('counts for the plan that waits, from whoever may give it', () => {
+describe('an approval or rejection of a plan [T6.5]', () => {
+  it('counts only for the pending plan', () => {
     expect(reasonOf(approve, alice, plan())).toBeUndefined();
     expect(reasonOf(approve, alice, plan({ phase: 'running' }))).toBe('NotApplyPending');
     expect(reasonOf({ ...approve, digest: 'a1b2c3d4e5f7' }, alice, plan())).toBe('PlanDigestMismatch');
   });
 
-  it('counts from named approvers alone', () => {
+  it('counts only from the listed approvers', () => {
     const approval = { approvers: { users: ['bob'], groups: ['leads'] } };
     expect(reasonOf(approve, alice, plan({ approval }))).toBeUndefined();
     expect(reasonOf(approve, { user: 'bob', groups: [] }, plan({ approval }))).toBeUndefined();
-    expect(judgeAnswer(approve, { user: 'eve', groups: [] }, plan({ approval }))).toEqual({
+    expect(validatePlanReview(approve, { user: 'eve', groups: [] }, plan({ approval }))).toEqual({
       reason: 'NotApprover',
-      message: 'eve is no approver of this workspace; allowed are bob, group leads',
+      message: 'eve is not an approver of this workspace; approvers: bob, group leads',
     });
     expect(reasonOf(approve, alice, plan({ approval: { approvers: {} } }))).toBe('NotApprover');
   });
 
-  it('the requester may be excluded from approving, not from rejecting', () => {
+  it('can exclude the requester from approving, but not from rejecting', () => {
     const excluded = plan({ approval: { excludeRequester: true }, requester: 'alice' });
     expect(reasonOf(approve, alice, excluded)).toBe('RequesterMayNotApprove');
     expect(reasonOf({ verb: 'reject', digest: approve.digest }, alice, excluded)).toBeUndefined();
   });
 
-  it('says that it has seen what it must, in the words to type', () => {
-    const acks = acksFor({ changed: ['variables'], inDoubt: ['a.b', 'a.c', 'a.d', 'a.e'] });
-    const judged = judgeAnswer({ ...approve, acknowledged: ['InDoubt'] }, alice, plan({ acks }));
-    expect(judged?.reason).toBe('Acknowledge');
-    expect(judged?.message).toContain('another variables');
-    expect(judged?.message).toContain('a1b2c3d4e5f6 ack=WorkspaceChanged,InDoubt');
+  it('must include the required acknowledgments, and the error shows what to type', () => {
+    const acks = listRequiredAcks({ changed: ['variables'], inDoubt: ['a.b', 'a.c', 'a.d', 'a.e'] });
+    const rejection = validatePlanReview({ ...approve, acknowledged: ['InDoubt'] }, alice, plan({ acks }));
+    expect(rejection?.reason).toBe('Acknowledge');
+    expect(rejection?.message).toContain("the workspace's variables changed");
+    expect(rejection?.message).toContain('a1b2c3d4e5f6 ack=WorkspaceChanged,InDoubt');
     const whole = { ...approve, acknowledged: ['InDoubt' as const, 'WorkspaceChanged' as const] };
     expect(reasonOf(whole, alice, plan({ acks }))).toBeUndefined();
-    expect(acksFor({ changed: [], inDoubt: [] })).toEqual([]);
+    expect(listRequiredAcks({ changed: [], inDoubt: [] })).toEqual([]);
   });
 
-  it('of one user counts once; what does not count is passed over', () => {
+  it('counts once per user, and invalid requests are ignored', () => {
     const requests = [
       record('alice', 'a1b2c3d4e5f6 fine'),
       record('bob', 'ffffffffffff'),
@@ -73,14 +78,14 @@ describe('an answer to a plan [T6.5]', () => {
       record('dave', 'a1b2c3d4e5f6'),
       record('eve', 'nonsense'),
     ];
-    expect(approvalsOf(requests, plan()).map(({ user, comment }) => [user, comment])).toEqual([
+    expect(collectValidApprovals(requests, plan()).map(({ user, comment }) => [user, comment])).toEqual([
       ['alice', 'fine'],
       ['dave', undefined],
     ]);
   });
 });
 
-it('what is in doubt is read from the workspace, whatever the run says of itself [T6.5] [T8.9]', async () => {
+it('reads the changes in doubt from the workspace, regardless of what the run reports [T6.5] [T8.9]', async () => {
   const spec = { configuration: { files: { 'a.tf': '' } } };
   const metadata = { name: 'app', namespace: 'ns', uid: 'w' };
   const inDoubt = [
@@ -110,16 +115,16 @@ it('what is in doubt is read from the workspace, whatever the run says of itself
       driftedCount: 0,
     },
   };
-  const { acks } = await pendingPlan({ kube }, pin, { made, phase: 'apply_pending', inDoubt: [] });
+  const { acks } = await loadPendingPlan({ kube }, pin, { made, phase: 'apply_pending', inDoubt: [] });
   expect(acks).toMatchObject([{ word: 'InDoubt', why: expect.stringContaining('a.b') as string }]);
   expect(acks[0]?.why).not.toContain('a.c');
 });
 
-it('a workspace has changed when what decides a plan is another, not when it has another approval [T6.5]', () => {
+it("a workspace counts as changed if the plan's inputs differ, but not its approval settings [T6.5]", () => {
   const spec = { configuration: { files: { 'a.tf': '' } }, variables: [{ key: 'a', value: '1' }] };
-  expect(changedSince(spec, { ...spec, approval: { quorum: 2 }, locked: true })).toEqual([]);
+  expect(findChangedWorkspaceFields(spec, { ...spec, approval: { quorum: 2 }, locked: true })).toEqual([]);
   expect(
-    changedSince(spec, {
+    findChangedWorkspaceFields(spec, {
       ...spec,
       variables: [{ key: 'a', value: '2' }],
       executionMode: 'agent',

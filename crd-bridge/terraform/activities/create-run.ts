@@ -1,4 +1,6 @@
-/** Runs that the bridge creates by deterministic names, with a stamp of admission that it makes itself. */
+/**
+ * Creates runs on behalf of the bridge, with deterministic names and an admission stamp that the bridge signs itself.
+ */
 import { createHash } from 'node:crypto';
 import { parseJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
@@ -10,38 +12,36 @@ import type { KubeMeta } from '../../../kube/object.js';
 import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js';
 import type { Subject } from '../../core/access.js';
 import { writeRequester } from '../../core/requester.js';
-import { runStamps } from '../start/run-stamps.js';
+import { createRunStamps } from '../start/run-stamps.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
-/** An object that another one goes with. */
 export type OwnerReference = NonNullable<KubeMeta['ownerReferences']>[number];
 
-/** A run to be created. */
-export interface NewRun {
+export interface NewTfRun {
   namespace: string;
   name: string;
   spec: TerraformRunSpec;
   origin: RunOrigin;
-  /** For whom; whose rights were asked. */
+  /** The user on whose behalf the run is created, and whose permissions were checked. */
   requester: Subject;
-  /** With whom it goes. */
+  /** The run is garbage collected with its owner. */
   owner?: OwnerReference;
   labels?: Record<string, string>;
 }
 
-/** Who asks for what nobody has asked for. */
-export const DROVER: Subject = { user: 'system:drover' };
+/** The requester of runs that no user requested. */
+export const SYSTEM_REQUESTER: Subject = { user: 'system:drover' };
 
 const MAX_NAME = 253;
 
-/** A name that fits: of a long one the end, which tells it from others, stays. */
-export const nameWith = (name: string, suffix: string): string =>
+/** Appends a suffix, truncating the name if needed. The suffix is kept because it makes the name unique. */
+export const appendNameSuffix = (name: string, suffix: string): string =>
   `${name.slice(0, MAX_NAME - suffix.length)}${suffix}`;
 
-/** Creates a run; one of that name which is for the same is that run. */
-export async function createRun(
+/** Creates a run. Idempotent: an existing run with the same name and origin counts as created. */
+export async function createStampedTfRun(
   deps: Pick<IacDeps, 'kube' | 'sealer' | 'now'>,
-  run: NewRun,
+  run: NewTfRun,
 ): Promise<CreatedRun> {
   const { kube, sealer, now } = deps;
   const { namespace, name, spec, requester, owner, labels } = run;
@@ -51,7 +51,7 @@ export async function createRun(
     [IAC_ANNOTATIONS.requester]: writeRequester(requester),
     [IAC_ANNOTATIONS.origin]: origin,
   };
-  const stamp = runStamps(sealer).write(
+  const stamp = createRunStamps(sealer).write(
     { metadata: { name, annotations }, spec },
     { namespace, requester: annotations, now: new Date(Math.max(kube.now(), now().getTime())) },
   );
@@ -76,23 +76,27 @@ export async function createRun(
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     const key = { apiVersion: TERRAFORM_API, kind: 'TerraformRun', namespace, name };
-    const there = await kube.get<CachedRun>(key);
-    if (there?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
-      return created(there.metadata.uid ?? '');
-    const message = `run "${namespace}/${name}" is there already, and is another one`;
+    const existing = await kube.get<CachedRun>(key);
+    if (existing?.metadata.annotations?.[IAC_ANNOTATIONS.origin] === origin)
+      return created(existing.metadata.uid ?? '');
+    const message = `run "${namespace}/${name}" already exists and was created for another purpose`;
     return { kind: 'refused', reason: 'NameTaken', message };
   }
 }
 
-/** Why a run was created; undefined of one that a person has created. */
-export function originOf({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {
+/** Returns why a run was created, or undefined if a user created it. */
+export function readRunOrigin({ metadata }: Pick<CachedRun, 'metadata'>): RunOrigin | undefined {
   const origin = parseJson(metadata.annotations?.[IAC_ANNOTATIONS.origin] ?? '');
   return (origin ?? undefined) as RunOrigin | undefined;
 }
 
-/** Ten digits that stand for some words. */
-export const digitsOf = (...words: string[]): string =>
-  createHash('sha256').update(words.join('\n')).digest('hex').slice(0, 10);
+/** Returns a ten-digit hex hash of the parts. */
+export const shortHashOfParts = (...parts: string[]): string =>
+  createHash('sha256').update(parts.join('\n')).digest('hex').slice(0, 10);
 
-/** A run that is not created, and why. */
-export const skipped = ({ reason, message }: Refusal): CreatedRun => ({ kind: 'skipped', reason, message });
+/** The result for a run that is not created, with the reason. */
+export const toSkippedRun = ({ reason, message }: Refusal): CreatedRun => ({
+  kind: 'skipped',
+  reason,
+  message,
+});

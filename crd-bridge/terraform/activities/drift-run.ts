@@ -1,18 +1,18 @@
-/** A check for drift, or why there is none (T13.2). */
+/** Creates drift check runs (T13.2). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { SlotView } from '../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js';
 import { refOf } from '../../core/object-ref.js';
-import { liveRuns } from '../kinds/workspace-look.js';
+import { listUnfinishedRuns } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { typeOf } from '../status/terms.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { normalizeRunType } from '../status/run-properties.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { createRun, DROVER, nameWith, skipped } from './create-run.js';
-import { refused } from './pin.js';
+import { createStampedTfRun, SYSTEM_REQUESTER, appendNameSuffix, toSkippedRun } from './create-run.js';
+import { toRefusedResult } from './pin.js';
 
-/** Creates the check, or shows why not. */
+/** Creates a drift check, or records in the workspace's status why it was skipped. */
 export async function createDriftRun(
   deps: IacDeps,
   server: IacServer,
@@ -20,51 +20,56 @@ export async function createDriftRun(
 ): Promise<CreatedRun> {
   const { namespace = '', name, uid = '' } = workspace.metadata;
   const time = Date.parse(at);
-  if (Number.isNaN(time)) return refused({ reason: 'BadRequest', message: `${at} is no time` });
+  if (Number.isNaN(time))
+    return toRefusedResult({ reason: 'BadRequest', message: `${at} is not a valid timestamp` });
   const moment = new Date(time).toISOString();
   const suffix = `-drift-${moment.replaceAll(/\D/g, '').slice(0, 12)}`;
   const runs = deps.runIndex.of(namespace, name);
-  const isThere = runs.some((run) => run.metadata.name === nameWith(name, suffix));
-  const why = isThere
+  const exists = runs.some((run) => run.metadata.name === appendNameSuffix(name, suffix));
+  const skipReason = exists
     ? undefined
-    : whyNot(workspace, { slot: await server.slot(uid), runs, live: liveRuns(deps.runIndex, workspace) });
-  if (why !== undefined) {
-    await show(deps, workspace, why);
-    return skipped(why);
+    : findDriftSkipReason(workspace, {
+        slot: await server.slot(uid),
+        runs,
+        live: listUnfinishedRuns(deps.runIndex, workspace),
+      });
+  if (skipReason !== undefined) {
+    await recordSkippedCheck(deps, workspace, skipReason);
+    return toSkippedRun(skipReason);
   }
-  return createRun(deps, {
+  return createStampedTfRun(deps, {
     namespace,
-    name: nameWith(name, suffix),
-    spec: { workspaceRef: { name }, type: 'drift_check', description: `check for drift of ${moment}` },
+    name: appendNameSuffix(name, suffix),
+    spec: { workspaceRef: { name }, type: 'drift_check', description: `drift check for ${moment}` },
     origin: { kind: 'drift', at: moment },
-    requester: DROVER,
+    requester: SYSTEM_REQUESTER,
   });
 }
 
-/** Pure. */
-export function whyNot(
+/** Returns the reason to skip a drift check, if any. Pure. */
+export function findDriftSkipReason(
   { metadata, spec, status }: Workspace,
   { slot, runs, live }: { slot: SlotView; runs: readonly CachedRun[]; live: readonly CachedRun[] },
 ): Refusal | undefined {
   if (metadata.deletionTimestamp !== undefined)
-    return { reason: 'WorkspaceDeleted', message: 'it is being deleted' };
-  if (slot.state === undefined) return { reason: 'NeverApplied', message: 'nothing was applied yet' };
+    return { reason: 'WorkspaceDeleted', message: 'the workspace is being deleted' };
+  if (slot.state === undefined) return { reason: 'NeverApplied', message: 'nothing has been applied yet' };
   if (spec.locked === true) return { reason: 'Locked', message: 'the workspace is locked' };
   const [run] = live;
-  if (run !== undefined) return { reason: 'RunLive', message: `run "${run.metadata.name}" has not ended` };
+  if (run !== undefined) return { reason: 'RunLive', message: `run "${run.metadata.name}" has not finished` };
   const { hasDrift, lastCheckAt = '' } = status?.drift ?? {};
-  const isOlder = !runs.some(
+  const noRunSinceCheck = !runs.some(
     (each) =>
-      typeOf(each.spec) !== 'drift_check' &&
-      isEnd(each.status?.phase) &&
+      normalizeRunType(each.spec) !== 'drift_check' &&
+      isTerminalRunPhase(each.status?.phase) &&
       (each.status?.completionTime ?? '') > lastCheckAt,
   );
-  return hasDrift === true && isOlder
-    ? { reason: 'KnownDrift', message: 'the drift that was found stands, and no run has ended since' }
+  return hasDrift === true && noRunSinceCheck
+    ? { reason: 'KnownDrift', message: 'drift was already detected, and no run has finished since' }
     : undefined;
 }
 
-async function show(deps: IacDeps, workspace: Workspace, { message }: Refusal): Promise<void> {
+async function recordSkippedCheck(deps: IacDeps, workspace: Workspace, { message }: Refusal): Promise<void> {
   await deps.writer.status(deps.caches.workspaces, refOf(workspace), ({ status }) => {
     const { hasDrift = false, ...drift } = status?.drift ?? {};
     return {

@@ -2,10 +2,10 @@ import type { RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
-import { msOf } from '../kinds/workspace.js';
+import { durationMsOrDefault } from '../kinds/workspace.js';
 
-/** What a run has to know of its pin: nothing but what is pinned, so that it is the same each time. Pure. */
-export function summaryOf(pin: RunPin): PinSummary {
+/** Summarizes a pin for the run's workflow. Uses only pinned data, so the result is always the same. Pure. */
+export function summarizePin(pin: RunPin): PinSummary {
   const { specs, tasks = [], notifications = [] } = pin;
   const approval = specs?.workspace.approval;
   return {
@@ -16,11 +16,11 @@ export function summaryOf(pin: RunPin): PinSummary {
     engine: pin.engine,
     executionMode: pin.executionMode,
     ...(pin.agentPool !== undefined && { agentPool: pin.agentPool }),
-    autoApply: appliesAlone(pin),
-    approval: { quorum: approval?.quorum ?? 1, timeoutMs: msOf(approval?.timeout, '24h') },
+    autoApply: canAutoApply(pin),
+    approval: { quorum: approval?.quorum ?? 1, timeoutMs: durationMsOrDefault(approval?.timeout, '24h') },
     planTimeoutMs: pin.planTimeoutMs,
     applyTimeoutMs: pin.applyTimeoutMs,
-    lockTimeoutMs: msOf(specs?.workspace.lockTimeout, '10m'),
+    lockTimeoutMs: durationMsOrDefault(specs?.workspace.lockTimeout, '10m'),
     tasks: tasks
       .filter(({ enabled }) => enabled)
       .map((task) => ({
@@ -38,8 +38,8 @@ export function summaryOf(pin: RunPin): PinSummary {
   };
 }
 
-/** Whether a plan of the run may be applied without a person (T6.6). */
-export const appliesAlone = ({ specs, type, isReconcile }: RunPin): boolean =>
+/** Whether the run's plan may be applied without approval (T6.6). */
+export const canAutoApply = ({ specs, type, isReconcile }: RunPin): boolean =>
   type === 'plan_and_apply' &&
   specs?.workspace.autoApply === true &&
   specs.run.autoApply !== false &&

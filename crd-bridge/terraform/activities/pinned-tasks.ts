@@ -1,4 +1,4 @@
-/** Which tasks and targets count for a workspace (T1.4). Pure. */
+/** Selects the run tasks and notification targets that apply to a workspace (T1.4). Pure. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { PinnedRunTask, PinnedTarget } from '../../../api/terraform/run-pin.js';
 import { DEFAULT_EVENTS } from '../../../api/terraform/schema/common.js';
@@ -6,36 +6,36 @@ import type { NotificationTarget } from '../../../api/terraform/schema/notificat
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 
-/** Objects of a kind in the namespace of a workspace, and in the global one where that is another. */
-export interface Offered<T> {
+/** The objects of a kind in the workspace's namespace, and in the global namespace if that is a different one. */
+export interface AvailableObjects<T> {
   own: readonly T[];
   platform: readonly T[];
 }
 
-const TASK = { timeoutSeconds: 600, maxRunSeconds: 3600 } as const;
-const TARGET = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } as const;
+const TASK_DEFAULTS = { timeoutSeconds: 600, maxRunSeconds: 3600 } as const;
+const TARGET_DEFAULTS = { retryCount: 3, retryIntervalSeconds: 30, timeoutSeconds: 30 } as const;
 
 /**
- * Tasks of a run. An entry of the workspace stands in the place of a global task of its name, even if it is switched off;
- * nothing stands in the place of a mandatory one of the platform.
+ * Selects the tasks of a run. A workspace entry overrides a global task of the same name, even if the entry is
+ * disabled. A mandatory platform task cannot be overridden.
  *
- * @returns a refusal where an entry that is mandatory names no task
+ * @returns a refusal if a mandatory entry names a task that does not exist
  */
-export function tasksOf(
+export function selectRunTasks(
   spec: Pick<WorkspaceSpec, 'runTasks'>,
-  { own, platform }: Offered<RunTask>,
+  { own, platform }: AvailableObjects<RunTask>,
 ): PinnedRunTask[] | Refusal {
   const entries = spec.runTasks ?? [];
   const named: PinnedRunTask[] = [];
   for (const { name, stages, enforcementLevel = 'advisory', enabled = true } of entries) {
-    const task = namedOf(own, platform, name);
+    const task = findByName(own, platform, name);
     if (task !== undefined) {
       const isOn = enabled && task.spec.enabled !== false;
       named.push(pinTask(task, { stages, enforcementLevel, enabled: isOn }));
     } else if (enforcementLevel === 'mandatory' && enabled) {
       return {
         reason: 'RunTaskNotFound',
-        message: `spec.runTasks: "${name}" is mandatory, and there is no such RunTask in the namespace of the workspace; create it, or take the entry away`,
+        message: `spec.runTasks: mandatory RunTask "${name}" not found in the workspace's namespace; create it or remove the entry`,
       };
     }
   }
@@ -53,15 +53,15 @@ export function tasksOf(
       enabled: task.spec.enabled !== false,
     }),
   );
-  // A mandatory task of the platform counts as the platform says, whatever an entry says of it.
+  // A mandatory platform task keeps the platform's settings, regardless of any workspace entry.
   const keys = new Set(global.map(keyOf));
   return [...named.filter((task) => !keys.has(keyOf(task))), ...global];
 }
 
 const keyOf = ({ namespace, name }: { namespace: string; name: string }): string => `${namespace}/${name}`;
 
-/** What an entry names: of its own namespace first, else a global one of the platform. */
-const namedOf = <T extends { metadata: { name: string }; spec: { isGlobal?: boolean | undefined } }>(
+/** Resolves an entry's name in the workspace's namespace first, then among the platform's global objects. */
+const findByName = <T extends { metadata: { name: string }; spec: { isGlobal?: boolean | undefined } }>(
   own: readonly T[],
   platform: readonly T[],
   name: string,
@@ -80,21 +80,24 @@ function pinTask(
     endpointUrl,
     ...as,
     overridable,
-    timeoutSeconds: spec.timeoutSeconds ?? TASK.timeoutSeconds,
-    maxRunSeconds: spec.maxRunSeconds ?? TASK.maxRunSeconds,
+    timeoutSeconds: spec.timeoutSeconds ?? TASK_DEFAULTS.timeoutSeconds,
+    maxRunSeconds: spec.maxRunSeconds ?? TASK_DEFAULTS.maxRunSeconds,
     ...(hmacKeySecretRef !== undefined && { hmacKeySecretRef }),
     ...(serviceAccountName !== undefined && { serviceAccountName }),
   };
 }
 
-/** Targets of a run, by the same rule. An entry that names none is left out: nothing waits for it. */
-export function targetsOf(
+/**
+ * Selects a run's targets by the same rule. An entry whose target does not exist is skipped, because nothing waits for
+ * it.
+ */
+export function selectNotificationTargets(
   spec: Pick<WorkspaceSpec, 'notifications'>,
-  { own, platform }: Offered<NotificationTarget>,
+  { own, platform }: AvailableObjects<NotificationTarget>,
 ): PinnedTarget[] {
   const entries = spec.notifications ?? [];
   const named = entries.flatMap(({ name, events, enabled = true }) => {
-    const target = namedOf(own, platform, name);
+    const target = findByName(own, platform, name);
     return target === undefined ? [] : [pinTarget(target, events, enabled)];
   });
   const names = new Set(entries.map(({ name }) => name));
@@ -122,8 +125,8 @@ function pinTarget(
     ...(customHeaders !== undefined && { customHeaders }),
     events: [...(events ?? DEFAULT_EVENTS)],
     enabled: isEnabled && spec.enabled !== false,
-    retryCount: spec.retryCount ?? TARGET.retryCount,
-    retryIntervalSeconds: spec.retryIntervalSeconds ?? TARGET.retryIntervalSeconds,
-    timeoutSeconds: spec.timeoutSeconds ?? TARGET.timeoutSeconds,
+    retryCount: spec.retryCount ?? TARGET_DEFAULTS.retryCount,
+    retryIntervalSeconds: spec.retryIntervalSeconds ?? TARGET_DEFAULTS.retryIntervalSeconds,
+    timeoutSeconds: spec.timeoutSeconds ?? TARGET_DEFAULTS.timeoutSeconds,
   };
 }

@@ -1,21 +1,21 @@
-/** Requests at runs and workspaces: whether they mean something, and whether this person may make them (T1.5, T1.8). */
+/** Validates and authorizes manual requests on runs and workspaces (T1.5, T1.8). */
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { WorkspaceVerb } from '../../../api/terraform/authority.js';
+import type { WorkspaceVerb } from '../../../api/terraform/workspace-verbs.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
-import { readIacRequest } from '../../../api/terraform/requests.js';
+import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Subject } from '../../core/access.js';
-import type { AskedFor } from '../../core/requests.js';
+import type { RequestedAction } from '../../core/requests.js';
 import type { ReviewedObject } from '../../core/review.js';
-import { judgeAnswer } from '../activities/approvals.js';
+import { validatePlanReview } from '../activities/approvals.js';
 import { findWorkspace } from '../start/find-workspace.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { IacDeps } from '../types.js';
-import type { IacAuthority } from './authority.js';
+import type { IacAuthorizer } from './authority.js';
 
-/** The right that a request needs. */
-const VERBS = {
+/** The RBAC verb that each request requires. */
+const REQUIRED_VERBS = {
   approve: 'approve',
   reject: 'approve',
   override: 'override',
@@ -25,40 +25,40 @@ const VERBS = {
   resolve: 'unlock',
 } as const satisfies Record<Exclude<IacRequest['verb'], 'cancel'>, WorkspaceVerb>;
 
-/** @param isOwn whether the person has asked for the run */
-function verbOf(request: IacRequest, isOwn: boolean): WorkspaceVerb | undefined {
-  if (request.verb !== 'cancel') return VERBS[request.verb];
+/** @param isRequester whether the user requested the run */
+function requiredVerbFor(request: IacRequest, isRequester: boolean): WorkspaceVerb | undefined {
+  if (request.verb !== 'cancel') return REQUIRED_VERBS[request.verb];
   if (request.interrupt) return 'interrupt';
-  // Whoever asked for a run may also stop it.
-  return isOwn ? undefined : 'cancel';
+  // The requester of a run may always cancel it.
+  return isRequester ? undefined : 'cancel';
 }
 
-/** Why a request at a run may not be made, or cannot be meant. */
+/** Returns a refusal if a request on a run is invalid or unauthorized. */
 export async function checkRunRequest(
   deps: IacDeps,
-  authority: IacAuthority,
-  of: { run: ReviewedObject; namespace: string; asked: AskedFor; subject: Subject },
+  authority: IacAuthorizer,
+  of: { run: ReviewedObject; namespace: string; asked: RequestedAction; subject: Subject },
 ): Promise<Refusal | undefined> {
   const { run, namespace, asked, subject } = of;
-  const read = readIacRequest(asked.verb, asked.text);
+  const read = parseIacRequest(asked.verb, asked.text);
   if (read.kind === 'bad') return { reason: 'RequestRefused', message: read.message };
   const { spec, status, metadata } = run as unknown as TerraformRun;
   const requester = metadata.annotations?.[IAC_ANNOTATIONS.requestedBy] ?? '';
   const workspace = { namespace, name: spec.workspaceRef.name };
-  const verb = verbOf(read.request, requester === subject.user);
+  const verb = requiredVerbFor(read.request, requester === subject.user);
   const unauthorized =
     verb === undefined ? undefined : await authority.onWorkspace(subject, [verb], workspace);
   if (unauthorized !== undefined && authority.mode === 'Enforce') return unauthorized;
-  if (isEnd(status?.phase)) {
-    const message = `the run is ${status.phase}: nothing can be asked of it any more`;
+  if (isTerminalRunPhase(status?.phase)) {
+    const message = `the run is ${status.phase} and no longer accepts requests`;
     return { reason: 'RunOver', message };
   }
   const { request } = read;
   if (request.verb !== 'approve' && request.verb !== 'reject') return undefined;
-  // Told at once what would be refused; the bridge judges again, by what the server has.
+  // Reject early for immediate feedback. The bridge validates the request again against the server's data.
   const found = await findWorkspace(deps, workspace.namespace, workspace.name);
   const { user, groups = [] } = subject;
-  return judgeAnswer(
+  return validatePlanReview(
     request,
     { user, groups },
     {
@@ -71,15 +71,15 @@ export async function checkRunRequest(
   );
 }
 
-/** The same at a workspace. */
+/** Returns a refusal if a request on a workspace is invalid or unauthorized. */
 export async function checkWorkspaceRequest(
-  authority: IacAuthority,
-  of: { name: string; namespace: string; asked: AskedFor; subject: Subject },
+  authority: IacAuthorizer,
+  of: { name: string; namespace: string; asked: RequestedAction; subject: Subject },
 ): Promise<Refusal | undefined> {
   const { name, namespace, asked, subject } = of;
-  const read = readIacRequest(asked.verb, asked.text);
+  const read = parseIacRequest(asked.verb, asked.text);
   if (read.kind === 'bad') return { reason: 'RequestRefused', message: read.message };
-  const verb = verbOf(read.request, false);
+  const verb = requiredVerbFor(read.request, false);
   if (verb === undefined || authority.mode !== 'Enforce') return undefined;
   return authority.onWorkspace(subject, [verb], { namespace, name });
 }

@@ -1,62 +1,66 @@
-/** What admission writes on objects of Terraform runs: who asked for them, and what people ask for at them. */
+/** The annotations that admission writes on the Terraform kinds: the requester and the manual requests. */
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import { subjectOf } from '../../core/access.js';
 import { writeRequester } from '../../core/requester.js';
 import { stampRequests } from '../../core/requests.js';
-import { allowed, annotationPatch } from '../../core/review.js';
+import { allowedResponse, annotationPatch } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 import { RUN_REQUESTS } from './run-requests.js';
 import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
-import { runStamps } from '../start/run-stamps.js';
+import { createRunStamps } from '../start/run-stamps.js';
 import type { IacDeps } from '../types.js';
-import type { IacAuthority } from './authority.js';
+import type { IacAuthorizer } from './authority.js';
 import { checkRunRequest, checkWorkspaceRequest } from './requests.js';
 
 type Annotations = Record<string, string | undefined>;
 
-/** Records who asked, and what for. Whatever an object claims about this itself is replaced. */
-export async function stampObject(
+/**
+ * Records the requester and any manual requests. Values that the object supplies for these annotations are overwritten.
+ */
+export async function stampTerraformObject(
   deps: IacDeps,
-  authority: IacAuthority,
+  authority: IacAuthorizer,
   request: ReviewRequest,
 ): Promise<ReviewResponse> {
   const { object, kind, namespace } = request;
-  if (object === undefined) return allowed();
+  if (object === undefined) return allowedResponse();
   switch (kind) {
     case 'TerraformRun': {
-      // Judged by what is stored: what comes with a request may claim to be the requester's.
+      // Use the stored object, because the incoming one could falsely name the user as the requester.
       const run = request.oldObject ?? object;
-      const asked = await stampRequests(request, object, {
+      const stamped = await stampRequests(request, object, {
         rules: RUN_REQUESTS,
         sealer: deps.sealer,
-        check: (one, subject) => checkRunRequest(deps, authority, { run, namespace, asked: one, subject }),
+        check: (pending, subject) =>
+          checkRunRequest(deps, authority, { run, namespace, asked: pending, subject }),
       });
-      if (asked.kind === 'refused') return asked.response;
+      if (stamped.kind === 'refused') return stamped.response;
       return {
         allowed: true,
         warnings: [],
-        patch: annotationPatch(object, { ...asked.stamps, ...runStampsOf(deps, request, object) }),
+        patch: annotationPatch(object, { ...stamped.stamps, ...buildRunStamps(deps, request, object) }),
       };
     }
     case 'Workspace': {
       const { name } = object.metadata;
-      const asked = await stampRequests(request, object, {
+      const stamped = await stampRequests(request, object, {
         rules: WORKSPACE_REQUESTS,
         sealer: deps.sealer,
-        check: (one, subject) => checkWorkspaceRequest(authority, { name, namespace, asked: one, subject }),
+        check: (pending, subject) =>
+          checkWorkspaceRequest(authority, { name, namespace, asked: pending, subject }),
       });
-      if (asked.kind === 'refused') return asked.response;
-      return { allowed: true, warnings: [], patch: annotationPatch(object, asked.stamps) };
+      if (stamped.kind === 'refused') return stamped.response;
+      return { allowed: true, warnings: [], patch: annotationPatch(object, stamped.stamps) };
     }
     case 'RunTrigger':
-      return { allowed: true, warnings: [], patch: annotationPatch(object, authorOf(request)) };
+      return { allowed: true, warnings: [], patch: annotationPatch(object, buildAuthorAnnotations(request)) };
     default:
-      return allowed();
+      return allowedResponse();
   }
 }
 
-/** On a create by the user of the request, on an update as it was recorded before. */
-function runStampsOf(deps: IacDeps, request: ReviewRequest, object: ReviewedObject): Annotations {
+/** On create, records the requesting user. On update, preserves the recorded values. */
+function buildRunStamps(deps: IacDeps, request: ReviewRequest, object: ReviewedObject): Annotations {
   const before = request.oldObject?.metadata.annotations;
   const keys = [
     IAC_ANNOTATIONS.requestedBy,
@@ -70,12 +74,12 @@ function runStampsOf(deps: IacDeps, request: ReviewRequest, object: ReviewedObje
     [IAC_ANNOTATIONS.requestedBy]: user,
     [IAC_ANNOTATIONS.requester]: writeRequester(subjectOf(request)),
   };
-  const stamp = runStamps(deps.sealer).write(object, { namespace, requester, now: deps.now() });
+  const stamp = createRunStamps(deps.sealer).write(object, { namespace, requester, now: deps.now() });
   return { ...requester, [IAC_ANNOTATIONS.admission]: stamp, [IAC_ANNOTATIONS.origin]: undefined };
 }
 
-/** Who wrote a trigger last: it fires with their rights too (T12.1). */
-function authorOf(request: ReviewRequest): Annotations {
+/** Records who last changed a trigger, because their permissions are also checked when it fires (T12.1). */
+function buildAuthorAnnotations(request: ReviewRequest): Annotations {
   const { object, oldObject, user } = request;
   const before = oldObject?.metadata.annotations;
   const isSame =

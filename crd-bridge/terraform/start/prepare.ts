@@ -1,4 +1,4 @@
-/** Everything between a new run and the start of its workflow. */
+/** The steps between the creation of a run and the start of its workflow. */
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
@@ -9,89 +9,91 @@ import type { TfRunInput } from '../../../workflows/terraform/contract.js';
 import { findCondition } from '../../core/conditions.js';
 import type { PreparedRun, StartDecision } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
-import { endRun, holdRun } from '../status/write-run.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
-import { typeOf } from '../status/terms.js';
+import { writeTfRunEnd, markTfRunWaiting } from '../status/write-run.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { normalizeRunType } from '../status/run-properties.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { checkStart } from './checks.js';
+import { checkTfRunStart } from './checks.js';
 import { findWorkspace } from './find-workspace.js';
-import { runsAhead } from './order.js';
-import { requesterOf } from './requester.js';
-import { runStamps } from './run-stamps.js';
+import { listRunsAhead } from './order.js';
+import { readVerifiedRequester } from './requester.js';
+import { createRunStamps } from './run-stamps.js';
 
-/** Time between two looks at what a start waits for. */
-const LOOK_MS = 5_000;
-const ADMISSION_LOOK_MS = 1_000;
-const ORDER_LOOK_MS = 250;
+/** The requeue delay while a start is blocked. */
+const REQUEUE_MS = 5_000;
+const ADMISSION_REQUEUE_MS = 1_000;
+const ORDER_REQUEUE_MS = 250;
 
-/** Does everything that comes before the start. May be repeated. */
-export async function prepareStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
-  if (deps.server === undefined) return wait(deps, run, NO_SERVER, LOOK_MS);
+/** Runs all checks and preparation for the start. Idempotent. */
+export async function prepareTfRunStart(deps: IacDeps, run: CachedRun): Promise<StartDecision> {
+  if (deps.server === undefined) return wait(deps, run, NO_SERVER, REQUEUE_MS);
   const admission = await awaitAdmission(deps, run);
   if (admission !== undefined) return admission;
-  const refusal = checkStart(run, new Date(deps.kube.now()));
+  const refusal = checkTfRunStart(run, new Date(deps.kube.now()));
   if (refusal !== undefined) return refuse(deps, run, refusal);
   const { namespace = '' } = run.metadata;
   const { name } = run.spec.workspaceRef;
   const workspace = await findWorkspace(deps, namespace, name);
-  if (workspace === undefined) return refuse(deps, run, noWorkspace(namespace, name));
+  if (workspace === undefined) return refuse(deps, run, workspaceNotFound(namespace, name));
   if (workspace.metadata.deletionTimestamp !== undefined && run.spec.isDestroy !== true) {
     return refuse(deps, run, {
       reason: 'WorkspaceDeleted',
-      message: `not started: workspace "${namespace}/${name}" is being deleted; only a run with isDestroy may begin there`,
+      message: `not started: workspace "${namespace}/${name}" is being deleted; only runs with isDestroy are allowed`,
     });
   }
-  if (runsAhead(deps, run).some((other) => isAboutToStart(deps, other)))
-    return { kind: 'wait', ms: ORDER_LOOK_MS };
-  if (!(await hold(deps, run))) return { kind: 'refused' };
-  return { kind: 'start', prepared: prepared(deps, run, workspace) };
+  if (listRunsAhead(deps, run).some((other) => isAboutToStart(deps, other)))
+    return { kind: 'wait', ms: ORDER_REQUEUE_MS };
+  if (!(await addFinalizer(deps, run))) return { kind: 'refused' };
+  return { kind: 'start', prepared: buildPreparedRun(deps, run, workspace) };
 }
 
-/** Whether a run has no workflow yet, and no reason of its own to stay without one. */
+/** Whether a run has no workflow yet and nothing of its own prevents it from starting. */
 const isAboutToStart = ({ kube }: IacDeps, run: CachedRun): boolean =>
   run.status?.temporal === undefined &&
   findCondition(run.status?.conditions, 'Progressing')?.reason !== 'NotSealed' &&
-  checkStart(run, new Date(kube.now())) === undefined;
+  checkTfRunStart(run, new Date(kube.now())) === undefined;
 
-/** There is no such workspace. */
-export const noWorkspace = (namespace: string, name: string): Refusal => ({
+export const workspaceNotFound = (namespace: string, name: string): Refusal => ({
   reason: 'WorkspaceNotFound',
-  message: `spec.workspaceRef.name: there is no workspace "${namespace}/${name}"`,
+  message: `spec.workspaceRef.name: workspace "${namespace}/${name}" not found`,
 });
 
 async function wait(deps: IacDeps, run: CachedRun, why: Refusal, ms: number): Promise<StartDecision> {
-  await holdRun(deps, run, why);
+  await markTfRunWaiting(deps, run, why);
   return { kind: 'wait', ms };
 }
 
 async function refuse(deps: IacDeps, run: CachedRun, refusal: Refusal): Promise<StartDecision> {
-  await endRun(deps, refOf(run), { phase: 'failed', ...refusal }, { unstarted: true });
+  await writeTfRunEnd(deps, refOf(run), { phase: 'failed', ...refusal }, { unstarted: true });
   return { kind: 'refused' };
 }
 
-/** Where webhooks review runs, what they have not let in does not start, and nothing starts before they are ready. */
+/**
+ * If admission webhooks are enabled, no run starts until they are ready, and a run that they did not admit never
+ * starts.
+ */
 async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecision | undefined> {
-  const isAsked = deps.settings.isVerified && deps.isAdmitted(run.metadata.namespace ?? '');
-  if (!isAsked) return undefined;
+  const isRequired = deps.settings.isVerified && deps.isAdmitted(run.metadata.namespace ?? '');
+  if (!isRequired) return undefined;
   const missing = deps.admissionMissing();
   if (missing !== undefined) {
     const why = {
       reason: 'AdmissionNotReady',
-      message: `nothing starts before admission is there: ${missing}`,
+      message: `runs cannot start until the admission webhook is ready: ${missing}`,
     };
-    return wait(deps, run, why, ADMISSION_LOOK_MS);
+    return wait(deps, run, why, ADMISSION_REQUEUE_MS);
   }
-  const found = await runStamps(deps.sealer).judge(run);
+  const found = await createRunStamps(deps.sealer).verify(run);
   switch (found.kind) {
     case 'admitted':
       return undefined;
     case 'unknownKey': {
       const why = {
         reason: 'NotSealed',
-        message: `its stamp of admission was made under key "${found.keyId}", which the ring of seals lacks; check Secret drover-seal`,
+        message: `its admission stamp was signed with key "${found.keyId}", which is not in the seal keyring; check Secret drover-seal`,
       };
-      return wait(deps, run, why, ADMISSION_LOOK_MS);
+      return wait(deps, run, why, ADMISSION_REQUEUE_MS);
     }
     case 'copy':
     case 'refused':
@@ -99,8 +101,8 @@ async function awaitAdmission(deps: IacDeps, run: CachedRun): Promise<StartDecis
   }
 }
 
-/** Puts the finalizer on. @returns false where the run is gone or going */
-async function hold({ caches, writer }: IacDeps, run: CachedRun): Promise<boolean> {
+/** @returns false if the run is deleted or terminating */
+async function addFinalizer({ caches, writer }: IacDeps, run: CachedRun): Promise<boolean> {
   const written = await writer.metadata(caches.runs, refOf(run), ({ metadata }) => {
     const finalizers = metadata.finalizers ?? [];
     const isHeld = finalizers.includes(IAC_FINALIZERS.run) || metadata.deletionTimestamp !== undefined;
@@ -109,7 +111,7 @@ async function hold({ caches, writer }: IacDeps, run: CachedRun): Promise<boolea
   return written.kind !== 'gone' && written.object.metadata.deletionTimestamp === undefined;
 }
 
-function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): PreparedRun {
+function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): PreparedRun {
   const { cluster, temporal, workflows, writer, caches, runs } = deps;
   const { namespace = '', name, uid = '', creationTimestamp = '' } = run.metadata;
   const object = { namespace, name, uid };
@@ -117,7 +119,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
   const input: TfRunInput = {
     cluster,
     object,
-    type: typeOf(run.spec),
+    type: normalizeRunType(run.spec),
     isReconcile: run.spec.reconcile === true,
     workspace: { name: workspace.metadata.name, uid: workspace.metadata.uid ?? '' },
     createdAt: creationTimestamp,
@@ -125,7 +127,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     times: { kill: deps.settings.killAfterMs, hostSilent: deps.settings.hostSilenceMs },
   };
   const taskQueue = taskQueues(cluster).worker;
-  const requester = requesterOf(deps, run)?.user;
+  const requester = readVerifiedRequester(deps, run)?.user;
   return {
     start: () =>
       workflows.start({
@@ -139,22 +141,22 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     async adopt({ firstRunId }) {
       const found = await workflows.describe(workflowId, firstRunId);
       const given = (await workflows.input(workflowId, firstRunId)) as Partial<TfRunInput> | undefined;
-      // Whoever has started it: with this input it does what the bridge wants. How often it tells, and how long it waits
-      // before it has a plan killed, may have been another bridge's settings.
+      // With this input the workflow does what the bridge wants, regardless of who started it. The mirror settings and
+      // the kill delay may differ, because another bridge may have used other settings.
       const isOwn =
         found?.type === TF_WORKFLOWS.run &&
         found.taskQueue === taskQueue &&
-        isOnlyKill(given?.times) &&
+        hasOnlyKillTime(given?.times) &&
         canonicalJson({ ...given, mirror: null, times: null }) ===
           canonicalJson({ ...input, mirror: null, times: null });
       if (isOwn) return true;
-      await endRun(
+      await writeTfRunEnd(
         deps,
         object,
         {
           phase: 'failed',
           reason: 'WorkflowIdTaken',
-          message: `workflow "${workflowId}" is there already, and no bridge has started it; look who may start workflows in this namespace of Temporal, then create a new run`,
+          message: `workflow "${workflowId}" already exists and was not started by a bridge; check who can start workflows in this Temporal namespace, then create a new run`,
         },
         { unstarted: true },
       );
@@ -162,7 +164,7 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
     },
     async record({ runId }) {
       const written = await writer.status(caches.runs, object, ({ status }) =>
-        status?.temporal !== undefined || isEnd(status?.phase)
+        status?.temporal !== undefined || isTerminalRunPhase(status?.phase)
           ? undefined
           : {
               ...status,
@@ -177,13 +179,13 @@ function prepared(deps: IacDeps, run: CachedRun, workspace: Workspace): Prepared
               },
             },
       );
-      // It was cancelled meanwhile, or is gone: what was started has nothing to do.
-      const isWanted = written.kind !== 'gone' && !isEnd(written.object.status?.phase);
-      if (!isWanted) await runs.signalCancel(workflowId, { reason: 'its run is over' });
+      // If the run was canceled or deleted in the meantime, the new workflow has nothing to do.
+      const isWanted = written.kind !== 'gone' && !isTerminalRunPhase(written.object.status?.phase);
+      if (!isWanted) await runs.signalCancel(workflowId, { reason: 'the run has already ended' });
     },
   };
 }
 
-/** Whether nothing but the wait before a kill is set; a bridge of an earlier build set none. */
-const isOnlyKill = (times: TfRunInput['times']): boolean =>
+/** Whether `times` sets nothing but the kill delay. Older bridge builds set no times at all. */
+const hasOnlyKillTime = (times: TfRunInput['times']): boolean =>
   Object.keys(times ?? {}).every((name) => name === 'kill');

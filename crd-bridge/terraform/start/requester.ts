@@ -7,14 +7,17 @@ interface Annotated {
   metadata: { namespace?: string; annotations?: Record<string, string> };
 }
 
-/** Who asked for an object; undefined where no admission has looked, as then it may be anybody's claim. */
-export function requesterOf(
+/**
+ * Returns the user who requested an object. Returns undefined without admission, because any user could have set the
+ * annotations.
+ */
+export function readVerifiedRequester(
   deps: Pick<IacDeps, 'isAdmitted' | 'settings'>,
   { metadata }: Annotated,
 ): Subject | undefined {
   const { annotations = {}, namespace = '' } = metadata;
   if (!deps.settings.isVerified || !deps.isAdmitted(namespace)) return undefined;
-  const whole = readRequester(annotations[IAC_ANNOTATIONS.requester]);
+  const subject = readRequester(annotations[IAC_ANNOTATIONS.requester]);
   const user = annotations[IAC_ANNOTATIONS.requestedBy];
-  return whole ?? (user === undefined ? undefined : { user });
+  return subject ?? (user === undefined ? undefined : { user });
 }

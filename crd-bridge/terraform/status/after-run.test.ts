@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
-import { afterEnd } from './after-run.js';
-import { beyond } from './retention.js';
+import { workspaceStatusAfterRun } from './after-run.js';
+import { selectRunsBeyondLimit } from './retention.js';
 
 const at = '2026-11-02T00:00:00Z';
 const run = (
@@ -34,19 +34,22 @@ const plan = (drifted: string[]): StoredPlan => ({
 const driftedOf = (status: WorkspaceStatus | undefined) =>
   status?.conditions?.find(({ type }) => type === 'Drifted')?.status;
 
-it('what is in doubt stays so when the run that was to find out leaves more of it [T8.9]', () => {
+it('changes stay in doubt when the reconcile run adds more [T8.9]', () => {
   const doubt = (address: string) => ({ address, action: 'create' });
   const reconcile = run(
     { type: 'plan_and_apply', reconcile: true },
     { phase: 'apply_unknown', inDoubt: [doubt('a.new'), doubt('a.known')] },
   );
-  const after = afterEnd({ inDoubt: [doubt('a.known'), doubt('a.old')] }, reconcile, { at });
+  const after = workspaceStatusAfterRun({ inDoubt: [doubt('a.known'), doubt('a.old')] }, reconcile, { at });
   expect(after?.inDoubt?.map(({ address }) => address)).toEqual(['a.new', 'a.known', 'a.old']);
 });
 
-describe('drift of a workspace [T13.3]', () => {
-  it('is what a check has found, with a digest that does not depend on the order', () => {
-    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b', 'a.c']) });
+describe('workspace drift [T13.3]', () => {
+  it("is set from a check's findings, with a digest that does not depend on their order", () => {
+    const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.b', 'a.c']),
+    });
     expect(found?.drift).toMatchObject({
       hasDrift: true,
       driftCount: 2,
@@ -54,38 +57,53 @@ describe('drift of a workspace [T13.3]', () => {
       resources: ['a.b', 'a.c'],
     });
     expect(driftedOf(found)).toBe('True');
-    const other = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.c', 'a.b']) });
+    const other = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.c', 'a.b']),
+    });
     expect(other?.drift?.digest).toBe(found?.drift?.digest);
-    expect(driftedOf(afterEnd(found, check({ phase: 'success' }), { at, plan: plan([]) }))).toBe('False');
+    expect(
+      driftedOf(workspaceStatusAfterRun(found, check({ phase: 'success' }), { at, plan: plan([]) })),
+    ).toBe('False');
   });
 
-  it('a failed check is no finding, and a late one says nothing new', () => {
-    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
-    const failed = afterEnd(found, check({ phase: 'failed', message: 'boom' }), { at });
+  it('keeps its findings after a failed check and ignores an outdated check', () => {
+    const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.b']),
+    });
+    const failed = workspaceStatusAfterRun(found, check({ phase: 'failed', message: 'boom' }), { at });
     expect(failed?.drift).toMatchObject({ hasDrift: true, checkStatus: 'failed', errorMessage: 'boom' });
     expect(driftedOf(failed)).toBe('Unknown');
     const early = check({ phase: 'success', completionTime: '2026-11-01T00:00:00Z' });
-    expect(afterEnd(found, early, { at, plan: plan([]) })).toBeUndefined();
+    expect(workspaceStatusAfterRun(found, early, { at, plan: plan([]) })).toBeUndefined();
   });
 
-  it('is cleared by a run without targets that has ended well, and by no other', () => {
-    const found = afterEnd(undefined, check({ phase: 'success' }), { at, plan: plan(['a.b']) });
-    expect(afterEnd(found, run({ targets: ['a.b'] }, { phase: 'applied' }), { at })).toBeUndefined();
-    expect(afterEnd(found, run({}, { phase: 'failed' }), { at })).toBeUndefined();
-    const cleared = afterEnd(found, run({}, { phase: 'applied' }), { at });
+  it('is cleared only by a successful run without targets', () => {
+    const found = workspaceStatusAfterRun(undefined, check({ phase: 'success' }), {
+      at,
+      plan: plan(['a.b']),
+    });
+    expect(
+      workspaceStatusAfterRun(found, run({ targets: ['a.b'] }, { phase: 'applied' }), { at }),
+    ).toBeUndefined();
+    expect(workspaceStatusAfterRun(found, run({}, { phase: 'failed' }), { at })).toBeUndefined();
+    const cleared = workspaceStatusAfterRun(found, run({}, { phase: 'applied' }), { at });
     expect([cleared?.drift?.hasDrift, driftedOf(cleared)]).toEqual([false, 'False']);
   });
 });
 
-it('what is in doubt stays until a run has reconciled it [T8.9]', () => {
+it('changes stay in doubt until a run has reconciled them [T8.9]', () => {
   const inDoubt = [{ address: 'a.b', action: 'create' }];
-  const unknown = afterEnd(undefined, run({}, { phase: 'apply_unknown', inDoubt }), { at });
+  const unknown = workspaceStatusAfterRun(undefined, run({}, { phase: 'apply_unknown', inDoubt }), { at });
   expect(unknown?.inDoubt).toEqual(inDoubt);
-  expect(afterEnd(unknown, run({}, { phase: 'applied' }), { at })?.inDoubt).toEqual(inDoubt);
-  expect(afterEnd(unknown, run({ reconcile: true }, { phase: 'applied' }), { at })?.inDoubt).toBeUndefined();
+  expect(workspaceStatusAfterRun(unknown, run({}, { phase: 'applied' }), { at })?.inDoubt).toEqual(inDoubt);
+  expect(
+    workspaceStatusAfterRun(unknown, run({ reconcile: true }, { phase: 'applied' }), { at })?.inDoubt,
+  ).toBeUndefined();
 });
 
-it('ended runs beyond the limit go, oldest first; what is unknown stays', () => {
+it('deletes finished runs beyond the limit, oldest first, but keeps apply_unknown runs', () => {
   const ended = (name: string, phase: 'applied' | 'apply_unknown') =>
     run({}, { phase, completionTime: `2026-11-0${name}T00:00:00Z` }, name);
   const runs = [
@@ -94,6 +112,6 @@ it('ended runs beyond the limit go, oldest first; what is unknown stays', () => 
     ended('2', 'applied'),
     run({}, { phase: 'running' }, '4'),
   ];
-  expect(beyond(runs, 1).map(({ metadata }) => metadata.name)).toEqual(['2']);
-  expect(beyond(runs, 2)).toEqual([]);
+  expect(selectRunsBeyondLimit(runs, 1).map(({ metadata }) => metadata.name)).toEqual(['2']);
+  expect(selectRunsBeyondLimit(runs, 2)).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
-import { mergeRun, smallerRun } from './merge-run.js';
+import { mergeTfRunStatus, shrinkTfRunStatus } from './merge-run.js';
 
 const at = { now: '2026-11-01T00:00:00Z', generation: 1 };
 const progress = (
@@ -11,8 +11,8 @@ const progress = (
   progress: { phase, stage, ...more },
 });
 const conditions = (...updates: TfRunUpdate[]): Record<string, string> => {
-  const status = updates.reduce<ReturnType<typeof mergeRun> | undefined>(
-    (before, update) => mergeRun(before, update, at),
+  const status = updates.reduce<ReturnType<typeof mergeTfRunStatus> | undefined>(
+    (before, update) => mergeTfRunStatus(before, update, at),
     undefined,
   );
   return Object.fromEntries(
@@ -21,7 +21,7 @@ const conditions = (...updates: TfRunUpdate[]): Record<string, string> => {
 };
 
 describe('conditions of a run [T4.2]', () => {
-  it('while it waits, plans and ends', () => {
+  it('follow it through waiting, planning and finishing', () => {
     expect(conditions(progress('running', 'planning'))).toEqual({
       Finished: 'False Planning',
       Progressing: 'True Planning',
@@ -38,7 +38,7 @@ describe('conditions of a run [T4.2]', () => {
     expect(conditions(progress('applied', 'completed'))).toMatchObject({ Succeeded: 'True Applied' });
   });
 
-  it('while it waits for an approval, and after it', () => {
+  it('show a pending approval and its outcome', () => {
     const plan = {
       plan: { changesAdd: 1, changesChange: 0, changesDestroy: 0, planDigest: 'a'.repeat(64) },
     };
@@ -53,25 +53,25 @@ describe('conditions of a run [T4.2]', () => {
     ).toBe('False Rejected');
   });
 
-  it('of the state that an apply leaves', () => {
+  it("show whether the apply's state is saved", () => {
     expect(conditions({ stateSaved: false }).StateSaved).toBe('False Saving');
     expect(conditions({ stateSaved: false }, { stateSaved: true }).StateSaved).toBe('True Saved');
   });
 });
 
-it('each section replaces what was there, others stay; what is too long is cut [T4.2]', () => {
+it('an update replaces only the sections that it contains, and truncates oversized values [T4.2]', () => {
   const rows = Array.from({ length: 203 }, (_, n) => ({
     ...({ resourceAddress: `r.${n}`, action: 'create', applyStatus: 'pending' } as const),
   }));
-  const first = mergeRun(
+  const first = mergeTfRunStatus(
     undefined,
     { resources: { rows, leftOut: 4 }, outputs: { a: '"x"', b: 'y'.repeat(2000) } },
     at,
   );
   expect([first.resources?.length, first.resourcesLeftOut, first.outputs]).toEqual([200, 7, { a: '"x"' }]);
-  const next = mergeRun(first, progress('running', 'nowhere', { message: 'm'.repeat(5000) }), at);
+  const next = mergeTfRunStatus(first, progress('running', 'nowhere', { message: 'm'.repeat(5000) }), at);
   expect([next.resources?.length, next.stage, next.message?.length]).toEqual([200, undefined, 4096]);
-  const small = smallerRun({
+  const small = shrinkTfRunStatus({
     ...next,
     taskResults: [
       { name: 't', stage: 'pre_plan', enforcementLevel: 'advisory', status: 'failed', message: 'long' },

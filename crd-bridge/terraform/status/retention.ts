@@ -1,34 +1,36 @@
-/** Removes ended runs beyond `historyLimit` of their workspace, oldest first; those of a workspace that is gone stay. */
+/**
+ * Deletes finished runs beyond their workspace's `historyLimit`, oldest first. Runs of a deleted workspace are kept.
+ */
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { deleteJudged } from '../../core/delete-judged.js';
+import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { keyOf } from '../../core/object-ref.js';
-import { pause, spread } from '../../core/pause.js';
-import type { Sweep } from '../../core/row.js';
+import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
+import type { Sweep } from '../../core/controller.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { originOf } from '../activities/create-run.js';
-import { isEnd } from '../../../api/terraform/run-ends.js';
+import { readRunOrigin } from '../activities/create-run.js';
+import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 
 const HISTORY_LIMIT = 50;
-/** At most ten are removed per second. */
+/** Limits deletions to ten per second. */
 const PACE_MS = 100;
 
-/** Runs of one workspace that are to go. Pure. */
-export function beyond(runs: readonly CachedRun[], limit: number): CachedRun[] {
+/** Selects the runs of one workspace to delete. Pure. */
+export function selectRunsBeyondLimit(runs: readonly CachedRun[], limit: number): CachedRun[] {
   const ended = runs.filter(
     ({ status, metadata }) =>
-      isEnd(status?.phase) &&
+      isTerminalRunPhase(status?.phase) &&
       metadata.deletionTimestamp === undefined &&
-      // What it has left is not known: a person looks at it first.
+      // Its effects are unknown, so a user must review it first.
       status.phase !== 'apply_unknown' &&
-      // It goes with the execution that it was made for, whose undo asks for it (T14.3).
-      originOf({ metadata })?.kind !== 'action',
+      // It is deleted with the execution that created it, whose undo needs it (T14.3).
+      readRunOrigin({ metadata })?.kind !== 'action',
   );
   const timeOf = ({ status, metadata }: CachedRun): string =>
     status?.completionTime ?? metadata.creationTimestamp ?? '';
   return ended.toSorted((one, other) => timeOf(other).localeCompare(timeOf(one))).slice(limit);
 }
 
-/** Looks for them from time to time. */
+/** Creates the periodic sweep that enforces `historyLimit`. */
 export function createRunRetention(
   deps: Pick<IacDeps, 'caches' | 'kube' | 'log' | 'runIndex'>,
   { intervalMs, mayAct }: { intervalMs: number; mayAct: () => boolean },
@@ -41,16 +43,16 @@ export function createRunRetention(
       const workspace = caches.workspaces.get(namespace, name);
       if (workspace === undefined) continue;
       const limit = workspace.spec.historyLimit ?? HISTORY_LIMIT;
-      for (const run of beyond(runIndex.of(namespace, name), limit)) {
+      for (const run of selectRunsBeyondLimit(runIndex.of(namespace, name), limit)) {
         if (signal.aborted || !mayAct()) return;
-        const isGone = await deleteJudged(
+        const isGone = await deleteIfUnchanged(
           kube,
           { apiVersion: TERRAFORM_API, kind: 'TerraformRun' },
           run.metadata,
         );
         if (isGone)
-          log.info({ run: keyOf(run), workspace: key }, 'removed a run that has ended, by historyLimit');
-        await pause(PACE_MS, signal);
+          log.info({ run: keyOf(run), workspace: key }, 'deleted a finished run beyond historyLimit');
+        await sleepUnlessAborted(PACE_MS, signal);
       }
     }
   }
@@ -59,9 +61,9 @@ export function createRunRetention(
     async run(signal) {
       while (!signal.aborted) {
         await sweep(signal).catch((error: unknown) => {
-          log.warn({ err: error }, 'could not remove runs that have ended; trying again');
+          log.warn({ err: error }, 'could not delete finished runs; retrying');
         });
-        await pause(spread(intervalMs), signal);
+        await sleepUnlessAborted(addJitter(intervalMs), signal);
       }
     },
   };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { CachedRun } from '../types.js';
-import { workspaceState } from './workspace-state.js';
+import { deriveWorkspaceState } from './workspace-state.js';
 
 const run = (status: object, spec: object = {}): CachedRun =>
   ({ metadata: { name: 'r', creationTimestamp: '2026-01-01T00:00:00Z' }, spec, status }) as CachedRun;
@@ -16,20 +16,20 @@ it.each([
   [[{ phase: 'applied' }], 'completed'],
   [[{ phase: 'cancelled' }], 'failed'],
   [[{ phase: 'apply_unknown' }], 'failed'],
-])('of a workspace whose runs are %j is %s [T3.6]', (statuses, expected) => {
-  expect(workspaceState(statuses.map((status) => run(status)))).toBe(expected);
+])('the state of a workspace with runs %j is %s [T3.6]', (statuses, expected) => {
+  expect(deriveWorkspaceState(statuses.map((status) => run(status)))).toBe(expected);
 });
 
-it('is that of the run which began last, and not of a check for drift [T3.6]', () => {
+it('the workspace state follows the most recently started run, ignoring drift checks [T3.6]', () => {
   const runs = [
     run({ phase: 'running', stage: 'planning', startTime: '2026-01-01T00:00:02Z' }),
     run({ phase: 'applied', startTime: '2026-01-01T00:00:01Z' }),
     run({ phase: 'running', startTime: '2026-01-01T00:00:03Z' }, { type: 'drift_check' }),
     run({ phase: 'pending' }),
   ];
-  expect(workspaceState(runs)).toBe('planning');
+  expect(deriveWorkspaceState(runs)).toBe('planning');
 });
 
-it('is needs_reconcile as long as the slot is kept for that [T3.6]', () => {
-  expect(workspaceState([run({ phase: 'applied' })], { kind: 'recovery' })).toBe('needs_reconcile');
+it('the workspace state is needs_reconcile while the slot is held for recovery [T3.6]', () => {
+  expect(deriveWorkspaceState([run({ phase: 'applied' })], { kind: 'recovery' })).toBe('needs_reconcile');
 });

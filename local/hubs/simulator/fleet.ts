@@ -1,35 +1,42 @@
 import { runHubControllers } from './hub-controllers.js';
-import { checkWayToHub, installKlusterlet, runKlusterlet, type Klusterlet } from './klusterlet.js';
-import { delayOf } from './knobs.js';
+import { findReachableHubs, installKlusterlet, runKlusterlet, type Klusterlet } from './klusterlet.js';
+import { parseDelay } from './delays.js';
 import {
-  accepts,
+  acceptsKlusterlet,
   HUB_TYPES,
   isImportDisabled,
   MANAGED_ACCOUNT,
   type SimulatedHub,
-  type Thing,
-  type World,
+  type SimulatedObject,
+  type SimulatorWorld,
 } from './world.js';
 
-/** Where the add-on keeps ServiceAccounts on a hub. */
+/** The namespace in which the add-on creates ServiceAccounts on a hub. */
 export const ACCOUNT_NAMESPACE = 'open-cluster-management-agent-addon';
 
-/** All clusters and hubs. Each call does what is due, and may be repeated; calls for one name must not overlap. */
+/**
+ * All simulated clusters and hubs. Each call does the work that is due and is idempotent. Calls for the same name must
+ * not overlap.
+ */
 export interface Fleet {
   klusterlets: ReadonlyMap<string, Klusterlet>;
   reconcileCluster(name: string): Promise<void>;
-  /** The add-on that serves ManagedServiceAccounts. @returns whether it has to be called again */
+  /**
+   * Simulates the add-on that serves ManagedServiceAccounts.
+   *
+   * @returns whether it must be called again
+   */
   reconcileAccount(hub: SimulatedHub, name: string): Promise<boolean>;
 }
 
-/** A fleet. A ManagedCluster that is accepted and has no klusterlet yet gets one, as by automatic import. */
-export function createFleet(world: World): Fleet {
+/** Creates a fleet. An accepted ManagedCluster without a klusterlet gets one, as with automatic import. */
+export function createFleet(world: SimulatorWorld): Fleet {
   const klusterlets = new Map<string, Klusterlet>();
 
   async function runCluster(name: string): Promise<void> {
     const importer = world.hubs.find((hub) => {
       const cluster = hub.cached('cluster', name);
-      return cluster !== undefined && accepts(cluster) && !isImportDisabled(cluster);
+      return cluster !== undefined && acceptsKlusterlet(cluster) && !isImportDisabled(cluster);
     });
     const klusterlet = klusterlets.get(name) ?? (importer && installKlusterlet(name, importer));
     if (klusterlet === undefined) return;
@@ -39,7 +46,7 @@ export function createFleet(world: World): Fleet {
       klusterlet.hub === undefined &&
       world.hubs.every((hub) => hub.cached('cluster', name) === undefined)
     ) {
-      world.violation(name, 'no hub has it any more');
+      world.violation(name, 'it no longer exists on any hub');
       klusterlets.delete(name);
     }
   }
@@ -47,7 +54,7 @@ export function createFleet(world: World): Fleet {
   return {
     klusterlets,
     async reconcileCluster(name) {
-      // One hub that is away must not stop the other, or the klusterlet.
+      // An unavailable hub must not block the other hubs or the klusterlet.
       const controllers = world.hubs.map((hub) =>
         runHubControllers(world, hub, name, klusterlets.get(name)?.hub === hub),
       );
@@ -56,7 +63,11 @@ export function createFleet(world: World): Fleet {
       await Promise.all(controllers);
     },
     async reconcileAccount(hub, name) {
-      const managed = await world.global.get<Thing>({ ...MANAGED_ACCOUNT, namespace: hub.name, name });
+      const managed = await world.global.get<SimulatedObject>({
+        ...MANAGED_ACCOUNT,
+        namespace: hub.name,
+        name,
+      });
       if (managed !== undefined) return !(await issueToken(world, hub, managed));
       await hub.api.delete(accountKey(name));
       await world.global.delete({ ...HUB_TYPES.secret, namespace: hub.name, name });
@@ -64,7 +75,7 @@ export function createFleet(world: World): Fleet {
         const hasToken = klusterlet.bootstraps.some(
           ({ server, token }) => server === hub.url && token !== undefined,
         );
-        if (hasToken && klusterlet.isUninstalled !== true) await checkWayToHub(world, klusterlet);
+        if (hasToken && klusterlet.isUninstalled !== true) await findReachableHubs(world, klusterlet);
       }
       return false;
     },
@@ -78,12 +89,17 @@ const accountKey = (name: string): { apiVersion: string; kind: string; namespace
   name,
 });
 
-/** @returns whether the token is there */
-async function issueToken(world: World, hub: SimulatedHub, { metadata }: Thing): Promise<boolean> {
+/** @returns whether the token exists */
+async function issueToken(
+  world: SimulatorWorld,
+  hub: SimulatedHub,
+  { metadata }: SimulatedObject,
+): Promise<boolean> {
   const { name, uid = '', creationTimestamp = '' } = metadata;
-  if (world.now() < Date.parse(creationTimestamp) + (delayOf(world.knobs(hub.name).token) ?? 0)) return false;
+  if (world.now() < Date.parse(creationTimestamp) + (parseDelay(world.delays(hub.name).token) ?? 0))
+    return false;
   const key = { ...HUB_TYPES.secret, namespace: hub.name, name };
-  const secret = await world.global.get<Thing>(key);
+  const secret = await world.global.get<SimulatedObject>(key);
   if (secret?.metadata.ownerReferences?.[0]?.uid === uid) return true;
   if (secret !== undefined) await world.global.delete(key);
   const { apiVersion, kind, ...account } = accountKey(name);

@@ -4,15 +4,18 @@ import { createEndpointClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer, type Informer } from '../../../kube/informer.js';
 import { parseKubeconfig } from '../../kubeconfig.js';
-import { openOwnCluster } from '../../open-cluster.js';
-import { HUB_TYPES, type SimulatedHub, type Things } from './world.js';
+import { openLocalCluster } from '../../open-cluster.js';
+import { HUB_TYPES, type SimulatedHub, type SimulatedObjects } from './world.js';
 
-/** A hub on a real API server, and the caches that have to run for it. Tokens are real, and so is their check. */
+/**
+ * Opens a simulated hub on a real API server, and returns the caches that the caller must run. Tokens are issued and
+ * verified by the API server.
+ */
 export async function openRealHub(
   name: string,
   kubeconfig: string,
 ): Promise<SimulatedHub & { caches: Informer[] }> {
-  const kube = await openOwnCluster(kubeconfig);
+  const kube = await openLocalCluster(kubeconfig);
   const { server, ca } = parseKubeconfig(await readFile(kubeconfig, 'utf8'));
   const dispatcher = new Agent({ connect: { ca } });
   const caches = Object.values(HUB_TYPES).map((type) =>
@@ -20,7 +23,7 @@ export async function openRealHub(
   );
   const cacheOf = (kind: string | undefined): Informer | undefined =>
     caches.find((cache) => cache.kind === kind);
-  const learn = async <T>(write: Promise<Things['secret'] & { kind: string }>): Promise<T> => {
+  const cacheWrite = async <T>(write: Promise<SimulatedObjects['secret'] & { kind: string }>): Promise<T> => {
     const written = await write;
     cacheOf(written.kind)?.learn(written);
     return written as T;
@@ -31,11 +34,11 @@ export async function openRealHub(
     caches,
     api: {
       ...kube,
-      create: (object) => learn(kube.create(object)),
-      replace: (object, options) => learn(kube.replace(object, options)),
+      create: (object) => cacheWrite(kube.create(object)),
+      replace: (object, options) => cacheWrite(kube.replace(object, options)),
     },
-    cached<K extends keyof Things>(type: K, object: string, namespace?: string) {
-      return cacheOf(HUB_TYPES[type].kind)?.get(namespace, object) as Things[K] | undefined;
+    cached<K extends keyof SimulatedObjects>(type: K, object: string, namespace?: string) {
+      return cacheOf(HUB_TYPES[type].kind)?.get(namespace, object) as SimulatedObjects[K] | undefined;
     },
     async issueToken(account) {
       const path = `/api/v1/namespaces/${account.namespace}/serviceaccounts/${account.name}/token`;
@@ -58,14 +61,14 @@ export async function openRealHub(
         });
       } catch (error) {
         if (!(error instanceof KubeError) || ![401, 403, 404].includes(error.code)) throw error;
-        // A server that has just started refuses everybody until it has read its roles.
+        // An API server that has just started rejects every request until it has loaded its RBAC rules.
         await kube.text({ method: 'GET', path: '/readyz' }, 100);
         if (error.code !== 404) return undefined;
       }
       const { sub } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString()) as {
         sub: string;
       };
-      // The server remembers a good token for some seconds after its account has gone.
+      // The API server caches a valid token for a few seconds after its ServiceAccount is deleted.
       const [, , namespace, account = ''] = sub.split(':');
       return (await kube.get({ apiVersion: 'v1', kind: 'ServiceAccount', namespace, name: account })) && sub;
     },

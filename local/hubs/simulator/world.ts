@@ -1,7 +1,8 @@
-// An independent oracle: this folder shares no code, and no constant, with the migration that it judges.
+// The simulator is an independent test oracle, so this folder shares no code or constants with the migration code that
+// it checks.
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta } from '../../../kube/object.js';
-import type { Knobs } from './knobs.js';
+import type { DelaySettings } from './delays.js';
 
 const OCM = 'open-cluster-management.io';
 
@@ -16,12 +17,11 @@ export const HUB_TYPES = {
   namespace: { apiVersion: 'v1', kind: 'Namespace' },
 } as const;
 
-/** Further kinds that it writes. */
+/** Other kinds that the simulator writes. */
 export const ADDON_CONFIG = { apiVersion: `agent.${OCM}/v1`, kind: 'KlusterletAddonConfig' };
 export const MANAGED_ACCOUNT = { apiVersion: `authentication.${OCM}/v1beta1`, kind: 'ManagedServiceAccount' };
 
-/** Any object. */
-export interface Thing<Spec = object> {
+export interface SimulatedObject<Spec = object> {
   metadata: KubeMeta;
   spec: Spec;
   data?: Record<string, string>;
@@ -29,87 +29,89 @@ export interface Thing<Spec = object> {
   [field: string]: unknown;
 }
 
-/** The objects of each watched kind. */
-export interface Things {
-  cluster: Thing<{ hubAcceptsClient?: boolean; leaseDurationSeconds?: number }>;
-  work: Thing<{ workload?: { manifests: { data?: Record<string, string> }[] }; manifestConfigs?: object[] }>;
-  config: Thing<{
+/** The object type of each watched kind. */
+export interface SimulatedObjects {
+  cluster: SimulatedObject<{ hubAcceptsClient?: boolean; leaseDurationSeconds?: number }>;
+  work: SimulatedObject<{
+    workload?: { manifests: { data?: Record<string, string> }[] };
+    manifestConfigs?: object[];
+  }>;
+  config: SimulatedObject<{
     multipleHubsConfig?: {
       genBootstrapKubeConfigStrategy?: string;
       bootstrapKubeConfigs?: { localSecretsConfig?: { kubeConfigSecrets?: { name: string }[] } };
     };
   }>;
-  manager: Thing<{
+  manager: SimulatedObject<{
     registrationConfiguration?: {
       featureGates?: { feature: string; mode: string }[];
       autoApproveUsers?: string[];
     };
   }>;
-  secret: Thing;
-  lease: Thing<{ renewTime: string }>;
-  namespace: Thing;
+  secret: SimulatedObject;
+  lease: SimulatedObject<{ renewTime: string }>;
+  namespace: SimulatedObject;
 }
 
-/** What the simulator needs of an API server. */
-export type Api = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
+export type SimulatorApi = Pick<KubeClient, 'get' | 'create' | 'replace' | 'delete'>;
 
-/** One hub. */
 export interface SimulatedHub {
   name: string;
   url: string;
-  api: Api;
-  /** From a cache, as controllers read: it may be late. */
-  cached<K extends keyof Things>(type: K, name: string, namespace?: string): Things[K] | undefined;
+  api: SimulatorApi;
+  /** Reads from a cache, as controllers do, so the result may be stale. */
+  cached<K extends keyof SimulatedObjects>(
+    type: K,
+    name: string,
+    namespace?: string,
+  ): SimulatedObjects[K] | undefined;
   issueToken(account: { namespace: string; name: string }): Promise<{ token: string; ca: string }>;
-  /** Whose token this is, if the hub honours it and lets it register this cluster. */
+  /** Returns the token's user if the hub accepts the token and lets it register this cluster. */
   authenticate(token: string, cluster: string): Promise<string | undefined>;
 }
 
-/** All that is simulated. */
-export interface World {
-  global: Api;
+/** The complete simulated environment. */
+export interface SimulatorWorld {
+  global: SimulatorApi;
   hubs: readonly SimulatedHub[];
-  /** Of a cluster or a hub. */
-  knobs(name: string): Knobs;
+  /** Returns the delay settings of a cluster or hub. */
+  delays(name: string): DelaySettings;
   now(): number;
-  /** Asks for another look at a cluster. */
-  later(cluster: string, ms: number): void;
-  /** Something has happened to a cluster that must never happen. */
-  violation(cluster: string, what: string): void;
+  requeueAfter(cluster: string, ms: number): void;
+  /** Reports that an invariant was violated for a cluster. */
+  violation(cluster: string, description: string): void;
 }
 
 /** Name of a cluster's Lease in its namespace. */
-export const LEASE = 'managed-cluster-lease';
+export const CLUSTER_LEASE_NAME = 'managed-cluster-lease';
 
-/** Whether a hub lets a klusterlet in. */
-export const accepts = (cluster: Things['cluster'] | undefined): boolean =>
+export const acceptsKlusterlet = (cluster: SimulatedObjects['cluster'] | undefined): boolean =>
   cluster?.spec.hubAcceptsClient === true && cluster.metadata.deletionTimestamp === undefined;
 
-/** Whether automatic import is switched off for a cluster. */
-export const isImportDisabled = ({ metadata }: Thing): boolean =>
+export const isImportDisabled = ({ metadata }: SimulatedObject): boolean =>
   `import.${OCM}/disable-auto-import` in (metadata.annotations ?? {});
 
-/** Time between two renewals of a cluster's Lease. */
-export const leaseMs = ({ spec }: Things['cluster']): number => (spec.leaseDurationSeconds ?? 60) * 1000;
+/** The interval between renewals of a cluster's Lease. */
+export const leaseDurationMs = ({ spec }: SimulatedObjects['cluster']): number =>
+  (spec.leaseDurationSeconds ?? 60) * 1000;
 
-/** A moment as a Lease holds it. */
-export const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
+/** Formats a time as a Kubernetes MicroTime, as used in Leases. */
+export const toMicroTime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
-/** Whether automatic approval is switched on. */
-export const approvesAutomatically = (manager: Things['manager'] | undefined): boolean =>
+export const approvesAutomatically = (manager: SimulatedObjects['manager'] | undefined): boolean =>
   manager?.spec.registrationConfiguration?.featureGates?.some(
     ({ feature, mode }) => feature === 'ManagedClusterAutoApproval' && mode === 'Enable',
   ) === true;
 
-/** Writes conditions, as status by type, where they differ. */
-export async function setConditions(
+/** Writes the conditions that differ from the desired status for their type. */
+export async function setSimulatedConditions(
   { api }: Pick<SimulatedHub, 'api'>,
-  thing: Thing,
-  wanted: Record<string, string>,
+  object: SimulatedObject,
+  desired: Record<string, string>,
   observedGeneration?: number,
 ): Promise<void> {
-  const known = thing.status?.conditions ?? [];
-  const changed = Object.entries(wanted).filter(
+  const known = object.status?.conditions ?? [];
+  const changed = Object.entries(desired).filter(
     ([type, status]) =>
       !known.some(
         (one) => one.type === type && one.status === status && one.observedGeneration === observedGeneration,
@@ -128,5 +130,5 @@ export async function setConditions(
       lastTransitionTime,
     })),
   ];
-  await api.replace({ ...thing, status: { ...thing.status, conditions } }, { subresource: 'status' });
+  await api.replace({ ...object, status: { ...object.status, conditions } }, { subresource: 'status' });
 }

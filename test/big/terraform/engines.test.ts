@@ -1,4 +1,4 @@
-/** Both engines through the whole stack, with a real provider. */
+/** Runs both engines through the whole stack with a real provider. */
 import { spawnSync } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
@@ -7,18 +7,18 @@ import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';
 import { createAccount } from '../../support/accounts.js';
 import { historyTexts } from '../../support/histories.js';
-import { heal, stop } from '../../support/parts.js';
+import { restartDeadComponents, stop } from '../../support/stack-processes.js';
 import { servers } from '../../support/servers.js';
 import { openStack, poll, condition, unique, type Stack } from '../../support/stack.js';
-import { workspacesOf, type Workspaces } from '../../terraform/support/workspaces.js';
+import { createWorkspaceHelpers, type WorkspaceHelpers } from '../../terraform/support/workspaces.js';
 
 let stack: Stack;
-let iac: Workspaces;
+let iac: WorkspaceHelpers;
 let cloud: Counter;
 beforeAll(async () => {
   await prepareEngines();
   stack = await openStack('tf-engines');
-  iac = workspacesOf(stack);
+  iac = createWorkspaceHelpers(stack);
 });
 beforeEach(async () => {
   cloud = await startCounter();
@@ -30,7 +30,7 @@ const tf = async (...args: string[]): Promise<string> =>
   (await drover('tf', ...args, '-n', stack.namespace)).out;
 
 describe.each(ENGINE_NAMES)('%s', (engine) => {
-  it('applies what was approved, finds true drift, repairs it, and destroys [T2.4] [T13.3] [T18.1]', async () => {
+  it('applies an approved plan, detects real drift, repairs it, and destroys [T2.4] [T13.3] [T18.1]', async () => {
     const name = await iac.workspace(cloud.header + thing('a') + thing('b', { after: 'a' }), { engine });
     const run = await iac.start(name, { autoApply: false });
     const { planDigest = '' } = await iac.until(run, ({ phase }) => phase === 'apply_pending');
@@ -59,15 +59,15 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect(cloud.things.size).toBe(0);
   });
 
-  it('stays with the provider of the last apply until the configuration asks for another [T5.1]', async () => {
-    const asking = (version: string): string =>
+  it('keeps the provider version of the last apply until the configuration requires another [T5.1]', async () => {
+    const configRequiring = (version: string): string =>
       cloud.header.replace('source =', `version = "${version}", source =`) + thing('a');
-    const name = await iac.workspace(asking('1.0.0'), { engine });
+    const name = await iac.workspace(configRequiring('1.0.0'), { engine });
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'applied' });
     const plan = async (version: string) => {
       const run = await iac.start(name, {
         type: 'plan_only',
-        configuration: { files: { 'main.tf': asking(version) } },
+        configuration: { files: { 'main.tf': configRequiring(version) } },
       });
       const { phase, message } = await iac.ended(run);
       return { phase, message, installed: /Installed.* v([\d.]+)/.exec(await tf('logs', run))?.[1] };
@@ -77,7 +77,7 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
     expect((await plan('3.0.0')).message).toMatch(/counter: no available releases/);
   });
 
-  it('keeps a huge resource when the next one fails, and shows no secret that the error has [T8.7] [T5.5]', async () => {
+  it('saves a huge resource when the next one fails, and redacts the secret in the error [T8.7] [T5.5]', async () => {
     const { kube, namespace } = stack;
     const canary = unique('canary');
     await stack.create({
@@ -106,7 +106,8 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
       events: await kube.list({ apiVersion: 'v1', kind: 'Event' }, { namespace }),
       history: await historyTexts(stack.temporal, failed.temporal?.workflowId ?? ''),
       output: await tf('logs', run),
-      // Logs, the store, Temporal's database: all but the folders of operations, and etcd, which has the Secret.
+      // Searches the logs, the store and Temporal's database. Skips the operation directories, and etcd, which holds
+      // the Secret.
       files: spawnSync('grep', [
         '-raoF',
         '--exclude-dir=ops',
@@ -120,13 +121,17 @@ describe.each(ENGINE_NAMES)('%s', (engine) => {
   });
 });
 
-describe('a runner that falls silent', () => {
+describe('a runner that stops sending heartbeats', () => {
   beforeAll(async () => {
     await stop('bridge');
-    await heal({ DROVER_IAC_HOST_SILENCE: '10s', DROVER_IAC_KILL_AFTER: '1s', DROVER_SILENCE: '3s' });
+    await restartDeadComponents({
+      DROVER_IAC_HOST_SILENCE: '10s',
+      DROVER_IAC_KILL_AFTER: '1s',
+      DROVER_SILENCE: '3s',
+    });
   });
 
-  async function silent(file: 'runner.lock' | 'engine.json' = 'runner.lock') {
+  async function startAndFreeze(file: 'runner.lock' | 'engine.json' = 'runner.lock') {
     const name = await iac.workspace(cloud.header + thing('slow') + thing('last', { after: 'slow' }));
     const run = await iac.start(name);
     await iac.until(run, ({ resources = [] }) =>
@@ -137,9 +142,9 @@ describe('a runner that falls silent', () => {
     return { name, run, comeBack: () => process.kill(runner, 'SIGCONT') };
   }
 
-  it('keeps phase and slot, and ends applied when it comes back [T7.5]', async () => {
-    const { name, run, comeBack } = await silent();
-    const status = await iac.waitsFor(run, 'HostSilent');
+  it('keeps its phase and slot, and finishes the apply when it returns [T7.5]', async () => {
+    const { name, run, comeBack } = await startAndFreeze();
+    const status = await iac.waitForProgressReason(run, 'HostSilent');
     expect(status.phase).toBe('running');
     expect(condition({ status }, 'Progressing')?.message).toMatch(/since .*release/);
     await iac.untilWorkspace(name, (now) => now.status?.lock?.kind === 'run');
@@ -149,8 +154,8 @@ describe('a runner that falls silent', () => {
     expect(cloud.created).toEqual(['slow', 'last']);
   });
 
-  it('and is released interrupts its engine when it comes back, and its late state is kept [T7.5]', async () => {
-    const { name, run, comeBack } = await silent();
+  it('interrupts its engine if it returns after a release, and its late state is kept [T7.5]', async () => {
+    const { name, run, comeBack } = await startAndFreeze();
     await tf('release', run, '--reason', 'the host is gone', '--yes');
     expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown' });
     comeBack();
@@ -164,8 +169,8 @@ describe('a runner that falls silent', () => {
     expect(await iac.event(name, 'LateState')).toContain(`state pull ${name} --at`);
   });
 
-  it('or whose engine does, which is killed only after an interrupt [T15.3]', async () => {
-    const { run } = await silent('engine.json');
+  it('has its frozen engine killed only after an interrupt [T15.3]', async () => {
+    const { run } = await startAndFreeze('engine.json');
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
     await iac.event(run, 'InterruptFirst');
     await tf('cancel', run, '--interrupt', '--yes');

@@ -1,22 +1,23 @@
-/** Scripted Terraform runs whose histories are recorded, with those of their workspaces. */
-import { applyEnd, begun, eventually, pinnedTask, planEnd } from '../../support/scripted-terraform.js';
+/** Scripted Terraform runs whose histories are recorded, along with their workspaces' histories. */
+import { pollFor } from '../../support/poll.js';
+import { applyEnd, begun, pinnedTask, planEnd } from '../../support/scripted-terraform.js';
 import type {
   ScriptedTerraform,
   ScriptedTfRun,
   ScriptedWorkspace,
 } from '../../support/scripted-terraform.js';
 
-const isAt = (run: ScriptedTfRun, stage: string) =>
+const waitForStage = (run: ScriptedTfRun, stage: string) =>
   run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
 
-/** What every scenario has: a workspace, which goes at the end. */
-interface Scene {
+/** Every scenario gets a workspace, which is retired at the end. */
+interface ScenarioContext {
   scripted: ScriptedTerraform;
   workspace: ScriptedWorkspace;
 }
 
-const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
-  /** All the way, with tasks, an approval, a trigger and somebody who is told. */
+const SCENARIOS: Record<string, (scene: ScenarioContext) => Promise<ScriptedTfRun>> = {
+  /** A complete run with tasks, an approval, a trigger and a notification. */
   async terraformApplied({ scripted, workspace }) {
     const run = await scripted.run(
       {
@@ -34,49 +35,48 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
       },
       { workspaceOf: workspace },
     );
-    await isAt(run, 'apply_pending');
+    await waitForStage(run, 'apply_pending');
     await run.request('1');
     const apply = await run.operation('apply');
-    apply.say({
+    apply.report({
       ...begun(),
       step: 'applying',
       moves: [{ address: 'a.one', action: 'create', status: 'applying' }],
     });
-    await isAt(run, 'applying');
+    await waitForStage(run, 'applying');
     apply.end(applyEnd({ phase: 'applied' }));
     await run.result();
     return run;
   },
-  /** In its plan, which is killed. */
+  /** Canceled during its plan, which is killed. */
   async terraformCancelled({ scripted, workspace }) {
     const run = await scripted.run({ turn: 'workspace', held: ['plan-1'] }, { workspaceOf: workspace });
     const plan = await run.operation('plan-1');
-    plan.say({ ...begun(), step: 'planning' });
-    await isAt(run, 'planning');
+    plan.report({ ...begun(), step: 'planning' });
+    await waitForStage(run, 'planning');
     await run.handle.signal('cancel', 'test');
     await run.until('a kill', () => run.recording.events.includes('kill plan-1'));
     plan.end(planEnd({ phase: 'cancelled', reason: 'Cancelled', message: 'killed' }));
     await run.result();
     return run;
   },
-  /** Its outcome is unknown; its workflow was ended before that was known, and another run waits. */
+  /**
+   * The run's workflow is terminated during an apply whose outcome turns out to be unknown. A reconcile run follows.
+   */
   async terraformSettled({ scripted, workspace }) {
     const run = await scripted.run(
       { turn: 'workspace', held: ['apply'], pin: { autoApply: true } },
       { workspaceOf: workspace },
     );
     const apply = await run.operation('apply');
-    apply.say({ ...begun(), step: 'applying' });
-    await isAt(run, 'applying');
+    apply.report({ ...begun(), step: 'applying' });
+    await waitForStage(run, 'applying');
     await run.handle.terminate();
     const closed = { run: run.uid, name: 'x', workflowId: run.handle.workflowId, how: 'terminated' };
     await workspace.handle().signal('runClosed', closed);
-    await eventually(
-      'it is followed',
-      () => run.recording.events.includes('revoke apply: begun') || undefined,
-    );
+    await pollFor('it is followed', () => run.recording.events.includes('revoke apply: begun') || undefined);
     apply.end(applyEnd({ phase: 'apply_unknown', reason: 'RunnerLost', message: 'lost' }));
-    await eventually('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
+    await pollFor('its end', () => workspace.events.includes('end apply_unknown RunnerLost') || undefined);
     const next = await scripted.run(
       { turn: 'workspace', pin: { autoApply: true } },
       { workspaceOf: workspace, isReconcile: true },
@@ -88,7 +88,10 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<ScriptedTfRun>> = {
 
 const PARTS = ['plan-1', 'apply', 'settle', 'tasks/pre_plan', 'n/approval_required', 'n/task_completed'];
 
-/** Runs every scenario. @returns the ids of the workflows that the scenarios may have started, by history name */
+/**
+ * Runs every scenario.
+ * @returns the IDs of the workflows that the scenarios may have started, by history name
+ */
 export async function runTerraformScenarios(scripted: ScriptedTerraform): Promise<Map<string, string>> {
   const workflowIds = new Map<string, string>();
   for (const [name, scenario] of Object.entries(SCENARIOS)) {

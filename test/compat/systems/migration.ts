@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { openHubs } from '../../../local/hubs/control.js';
+import { openSimulatedHubs } from '../../../local/hubs/control.js';
 import { poll } from '../../support/poll.js';
 import type { SystemScenario } from './system.js';
 
@@ -7,8 +7,8 @@ const MIGRATION = ['managedclustermigration/move', '-n', 'multicluster-global-hu
 const ACCOUNTS = ['managedserviceaccounts', '-n', 'hub-b'];
 
 /**
- * A migration that waits for its token on the target hub. It cannot wait any later: an upgrade restarts the simulator,
- * which keeps its klusterlets in memory and loses one that has begun to move.
+ * A migration that waits for its token on the target hub. It cannot wait at a later stage: an upgrade restarts the
+ * simulator, which keeps its klusterlets in memory and would lose one that has started to move.
  */
 export const migration: SystemScenario = {
   name: 'migration',
@@ -43,7 +43,7 @@ export const migration: SystemScenario = {
     await cli.run('kubectl', 'annotate', ...ACCOUNTS, '--all', 'example.com/reconcile=now');
     await cli.run('migration', 'watch', 'move');
     expect(await cli.read('.status.phase', ...MIGRATION)).toBe('Completed');
-    const { clusters, violations } = await (await openHubs(cli.dataDir)).oracle();
+    const { clusters, violations } = await (await openSimulatedHubs(cli.dataDir)).oracle();
     expect({ clusters, violations }).toEqual({ clusters: { cluster1: 'hub-b' }, violations: {} });
   },
 };

@@ -1,41 +1,45 @@
-/** A session in which the simulator holds statements before or after their effect, and then each program in turn is struck. */
+/**
+ * A session in which the simulator holds statements before or after they take effect, while each component in turn is
+ * killed or frozen.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stand } from '../../../scripts/task-flow/stand.js';
-import { blowNumber, deal, VICTIMS } from './blows.js';
-import { journey } from './journey.js';
-import { onStand, print, travel } from './session.js';
-import type { Outcome } from './session.js';
+import type { OperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
+import { nthProcessFault, injectProcessFault, FLOW_VICTIMS } from './process-faults.js';
+import { lifecycleScenario } from './lifecycle-scenario.js';
+import { runFaultSession, print, runFlowScenario } from './session.js';
+import type { FaultSessionResult } from './session.js';
 
-/** How long flows may run into the hold. */
+/** How long to let flows reach the hold. */
 const GATHER_MS = 4000;
 
-/** Strikes until both `faults` and `strikes` are reached, or something is wrong. */
-export const strikeAtStatements = (
-  wanted: Record<'faults' | 'strikes' | 'journeys' | 'from', number>,
-): Promise<Outcome> =>
-  onStand({}, async (stand) => {
+/** Injects faults until both the `faults` and `strikes` counts are reached, or a violation is found. */
+export const injectFaultsAtStatements = (
+  targets: Record<'faults' | 'strikes' | 'journeys' | 'from', number>,
+): Promise<FaultSessionResult> =>
+  runFaultSession({}, async (environment) => {
     const violations: string[] = [];
-    const struck: string[] = [];
-    let isStriking = true;
-    let strikes = 0;
-    const travelling = Array.from({ length: wanted.journeys }, async (_, index) => {
-      // Staggered, so that one strike meets different tasks.
+    const injected: string[] = [];
+    let isInjecting = true;
+    let rounds = 0;
+    const scenarios = Array.from({ length: targets.journeys }, async (_, index) => {
+      // Staggered, so that one fault hits different tasks.
       await sleep(index * GATHER_MS);
-      while (isStriking) violations.push(...(await travel(stand, journey)));
+      while (isInjecting) violations.push(...(await runFlowScenario(environment, lifecycleScenario)));
     });
-    const isEnough = (): boolean => strikes >= wanted.strikes && struck.length >= wanted.faults;
-    for (; !isEnough() && violations.length === 0; strikes += 1)
-      struck.push(...(await strike(stand, wanted.from + strikes)));
-    isStriking = false;
-    await Promise.all(travelling);
-    return { strikes, struck, violations };
+    const isEnough = (): boolean => rounds >= targets.strikes && injected.length >= targets.faults;
+    for (; !isEnough() && violations.length === 0; rounds += 1)
+      injected.push(...(await injectFault(environment, targets.from + rounds)));
+    isInjecting = false;
+    await Promise.all(scenarios);
+    return { strikes: rounds, struck: injected, violations };
   });
 
-/** @returns the tasks that flows were at */
-async function strike(stand: Stand, number: number): Promise<string[]> {
-  const { simulator } = stand;
-  const { signal, victim } = blowNumber(number);
-  const mode = (number + Math.floor(number / (2 * VICTIMS.length))) % 2 === 0 ? 'hold-after' : 'hold-before';
+/** @returns the tasks that the flows were running */
+async function injectFault(environment: OperatorTestEnvironment, number: number): Promise<string[]> {
+  const { simulator } = environment;
+  const { signal, victim } = nthProcessFault(number);
+  const mode =
+    (number + Math.floor(number / (2 * FLOW_VICTIMS.length))) % 2 === 0 ? 'hold-after' : 'hold-before';
   await simulator.addFault({ mode: 'lost', statement: 'writes', times: 1 });
   await simulator.addFault({ mode: 'error', times: 3 });
   for (const statement of ['switchover to standby', 'switchover to primary'])
@@ -43,9 +47,9 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
   const { id } = await simulator.addFault({ mode, statement: 'writes' });
   const held = async (): Promise<number> =>
     (await simulator.faults()).find((fault) => fault.id === id)?.hits ?? 0;
-  await causeConflicts(stand);
+  await causeConflicts(environment);
   for (let tries = 0; tries < 3 && (await held()) === 0; tries += 1) await sleep(GATHER_MS);
-  const tasks = [...stand.caches].flatMap(([kind, cache]) =>
+  const tasks = [...environment.caches].flatMap(([kind, cache]) =>
     cache
       .list()
       .flatMap(({ status }) =>
@@ -54,14 +58,18 @@ async function strike(stand: Stand, number: number): Promise<string[]> {
           : [],
       ),
   );
-  print(`${signal} ${victim}: ${tasks.length} flows under way, ${await held()} statements in ${mode}`);
-  await deal(stand, { signal, victim }, () => victim !== 'oceanbase' && simulator.clear());
+  print(`${signal} ${victim}: ${tasks.length} flows in progress, ${await held()} statements in ${mode}`);
+  await injectProcessFault(
+    environment,
+    { signal, victim },
+    () => victim !== 'oceanbase' && simulator.clear(),
+  );
   await simulator.clear();
   return tasks;
 }
 
-/** Labels the objects whose flows run, over and over: the operator's writes meet answers 409. */
-async function causeConflicts({ caches, kube }: Stand): Promise<void> {
+/** Repeatedly labels the objects that have a running flow, so that the operator's writes get 409 conflicts. */
+async function causeConflicts({ caches, kube }: OperatorTestEnvironment): Promise<void> {
   for (const end = Date.now() + GATHER_MS; Date.now() < end; await sleep(100))
     for (const cache of caches.values())
       for (const { metadata } of cache.list().filter(({ status }) => status?.operationContext)) {

@@ -1,14 +1,14 @@
-/** The places at which a flow can be cut: both sides of each task, and the gaps of F10.1. */
-import { isAbandoned, markOf } from '../../../api/task-flow/marks.js';
+/** The points at which a flow can be interrupted: before and after each task, and the gaps listed in F10.1. */
+import { isAbandoned, getFlowAnnotation } from '../../../api/task-flow/annotations.js';
 import { API } from '../../../components/task-flow/oceanbase/kinds/shared.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
-import { workflowIdOf } from '../../../scripts/task-flow/stand.js';
-import type { Write } from '../tripwire.js';
-import type { Blow } from './blows.js';
+import { workflowIdOf } from '../../../scripts/task-flow/test-environment.js';
+import type { InterceptedWrite } from '../write-interceptor.js';
+import type { ProcessFault } from './process-faults.js';
 
-type Change = Write & { previous: Write['object'] };
+type Change = InterceptedWrite & { previous: InterceptedWrite['object'] };
 
-/** Gaps that end in a write of the bridge. */
+/** Gaps that end with a write by the bridge. */
 const WRITES: Record<string, (change: Change) => boolean> = {
   'between start and annotation': ({ object, previous }) => workflowIdOf(object) !== workflowIdOf(previous),
   'between status and plan': ({ object, previous }) =>
@@ -22,30 +22,32 @@ const WRITES: Record<string, (change: Change) => boolean> = {
     operation === 'DELETE' && isAbandoned(API, object),
 };
 
-const isTaken = (object: Write['object']): boolean => markOf(API, object, 'taken-by') !== undefined;
+const isTaken = (object: InterceptedWrite['object']): boolean =>
+  getFlowAnnotation(API, object, 'taken-by') !== undefined;
 
 /** The gap that a write ends, if any. */
-export const boundaryOf = ({ previous, ...write }: Write): string | undefined =>
+export const boundaryOf = ({ previous, ...write }: InterceptedWrite): string | undefined =>
   previous && Object.keys(WRITES).find((name) => WRITES[name]?.({ ...write, previous }));
 
 const places = oceanbase.definitions.flatMap(({ kind, tasks }) =>
   [...tasks.keys()].map((name) => `${kind.kind}: ${name}`),
 );
 
-/** `held-operator.ts` names them so. */
+/** The names match those that `held-operator.ts` sends. */
 export const BOUNDARIES = [
   ...[...places, 'demote', 'promote'].flatMap((place) => [`before ${place}`, `after ${place}`]),
   ...Object.keys(WRITES),
 ];
 
-/** The entity is terminated here, in the middle of an `each`. */
+/** The object's workflow is terminated here, in the middle of an `each`. */
 export const TERMINATED_AT = 'after OBZone: create new observer';
 
 /**
- * The blow that hurts most at a boundary. A write dies with the bridge, and an answer with the worker, so that the task is made
- * again. A worker that is frozen before a task wakes up beside the attempt that has replaced its own.
+ * Returns the most disruptive fault for a boundary. Killing the bridge loses a write. Killing the worker loses a
+ * result, so the task runs again. A worker that is frozen before a task resumes alongside the attempt that replaced its
+ * own.
  */
-export function blowAt(boundary: string): Blow {
+export function faultAtBoundary(boundary: string): ProcessFault {
   if (boundary in WRITES) return { signal: 'SIGKILL', victim: 'operatorBridge' };
   return { signal: boundary.startsWith('after') ? 'SIGKILL' : 'SIGSTOP', victim: 'operatorWorker' };
 }

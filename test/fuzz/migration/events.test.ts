@@ -1,30 +1,37 @@
 import { expect, it } from 'vitest';
-import type { Findings, Message } from '../../../api/migration/messages.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { eventFor } from '../../../components/migration/gateway/outbound.js';
+import type { StageFindings, MigrationMessage } from '../../../api/migration/messages.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { buildOrderEvent } from '../../../components/migration/gateway/outbound.js';
 import { createBroker, type BrokerOptions } from './broker.js';
 import { auditWorld, resultsOf, runEpoch } from './driver.js';
 import { place } from './placement.js';
-import { createWorld } from './world.js';
+import { createInMemoryHubs } from './world.js';
 
 const LOST = { reconnect: 'never' };
 
-const nameOf = (message: Message): string =>
+const nameOf = (message: MigrationMessage): string =>
   message.kind === 'bundle'
     ? 'bundle'
     : `${message.stage} ${message.kind === 'order' ? `to ${message.receiver}` : `from ${message.sender}`}`;
-const saying = (message: Message, findings: Findings): Message[] => [
+const withFindings = (message: MigrationMessage, findings: StageFindings): MigrationMessage[] => [
   message.kind === 'report' ? { ...message, findings } : message,
 ];
 
-/** Spoils the first messages of a name. */
-function spoiling(name: string, spoil: (message: Message) => Message[], times = 1): BrokerOptions['carry'] {
+/** Tampers with the first `times` messages that have this name. */
+function tamperWith(
+  name: string,
+  tamper: (message: MigrationMessage) => MigrationMessage[],
+  times = 1,
+): BrokerOptions['deliver'] {
   let seen = 0;
-  return (message) => (nameOf(message) === name && (seen += 1) <= times ? spoil(message) : [message]);
+  return (message) => (nameOf(message) === name && (seen += 1) <= times ? tamper(message) : [message]);
 }
 
-async function play(options: BrokerOptions, clusters: Parameters<typeof createWorld>[0] = { a: {}, b: {} }) {
-  const world = await createWorld(clusters);
+async function runMigration(
+  options: BrokerOptions,
+  clusters: Parameters<typeof createInMemoryHubs>[0] = { a: {}, b: {} },
+) {
+  const world = await createInMemoryHubs(clusters);
   const broker = createBroker(world, options);
   const outcome = await runEpoch(world, broker);
   const orders = broker.sent.filter((message) => message.kind === 'order');
@@ -32,11 +39,11 @@ async function play(options: BrokerOptions, clusters: Parameters<typeof createWo
 }
 
 it.each(['current', 'seed'] as const)(
-  'protocol %s moves clusters, each order newer than the last (restart fault 5) [M9.3] [M9.4] [M9.7]',
+  'protocol %s migrates clusters, and each order is newer than the previous one (restart fault 5) [M9.3] [M9.4] [M9.7]',
   async (protocol) => {
-    const { verdict, orders } = await play({
+    const { verdict, orders } = await runMigration({
       protocol,
-      carry: (message) => [message.kind === 'order' ? message : { ...message, time: 0 }],
+      deliver: (message) => [message.kind === 'order' ? message : { ...message, time: 0 }],
     });
     expect(verdict).toEqual(['Completed']);
     expect(orders.map(nameOf).slice(0, 5)).toEqual([
@@ -51,29 +58,29 @@ it.each(['current', 'seed'] as const)(
 );
 
 const ALL = ['Validating', 'Initializing', 'Deploying', 'Registering', 'Cleaning'].flatMap((stage) =>
-  ['to hub-a', 'from hub-a', 'to hub-b', 'from hub-b'].map((way) => `${stage} ${way}`),
+  ['to hub-a', 'from hub-a', 'to hub-b', 'from hub-b'].map((direction) => `${stage} ${direction}`),
 );
 
 it.each(ALL.filter((name) => name !== 'Deploying to hub-b'))(
-  'completes although "%s" is lost [M9.5]',
+  'completes when "%s" is lost [M9.5]',
   async (name) => {
-    const { verdict, broker } = await play({ carry: spoiling(name, () => []) });
+    const { verdict, broker } = await runMigration({ deliver: tamperWith(name, () => []) });
     expect(verdict).toEqual(['Completed']);
     expect(broker.sent.filter((message) => nameOf(message) === name)).toHaveLength(2);
   },
 );
 
-it('completes when every event comes twice, behind it all earlier ones, and reports have expired (restart fault 9) [M9.4]', async () => {
-  const earlier: Message[] = [];
-  const carry = (message: Message): Message[] => {
+it('completes when every event is duplicated and followed by all earlier ones, and reports have expired (restart fault 9) [M9.4]', async () => {
+  const earlier: MigrationMessage[] = [];
+  const deliver = (message: MigrationMessage): MigrationMessage[] => {
     earlier.unshift(message.kind === 'report' ? { ...message, expires: 0 } : message);
     return [...earlier.slice(0, 1), ...earlier.filter(({ kind }) => kind === message.kind)];
   };
-  expect((await play({ carry })).verdict).toEqual(['Completed']);
+  expect((await runMigration({ deliver })).verdict).toEqual(['Completed']);
 });
 
-it('sends at each third and once after the deadline, then times out [M9.5]', async () => {
-  const { outcome, orders } = await play({ carry: () => [] });
+it('sends an order at each third of the timeout and once after the deadline, then times out [M9.5]', async () => {
+  const { outcome, orders } = await runMigration({ deliver: () => [] });
   expect(orders.map(({ time }) => (time - (orders[0]?.time ?? 0)) / 1000)).toEqual([0, 100, 200, 300]);
   expect(outcome.stages.Validating?.reason).toBe('Timeout');
 });
@@ -81,36 +88,43 @@ it('sends at each third and once after the deadline, then times out [M9.5]', asy
 it.each([
   [2, 'Completed'],
   [3, 'Failed'],
-])('%i errors in a row end %s (restart fault 3) [M9.5]', async (times, phase) => {
+])('%i consecutive errors end the migration as %s (restart fault 3) [M9.5]', async (times, phase) => {
   expect(
     (
-      await play({
-        carry: spoiling('Initializing from hub-b', (report) => saying(report, { errMessage: 'no' }), times),
+      await runMigration({
+        deliver: tamperWith(
+          'Initializing from hub-b',
+          (report) => withFindings(report, { errMessage: 'no' }),
+          times,
+        ),
       })
     ).verdict,
   ).toEqual([phase]);
 });
 
-it('lost objects are sent again under a new id (restart fault 10) [M9.7]', async () => {
-  const { verdict, orders } = await play({ isOriginal: true, carry: spoiling('bundle', () => []) });
+it('resends lost objects under a new migration ID (restart fault 10) [M9.7]', async () => {
+  const { verdict, orders } = await runMigration({
+    mimicsGlobalHub: true,
+    deliver: tamperWith('bundle', () => []),
+  });
   expect(verdict).toEqual(['Completed']);
   expect(new Set(orders.map(({ migrationId }) => migrationId)).size).toBe(2);
 });
 
-it('a target that restarts in Deploying gets a new round at once [M9.7]', async () => {
-  const world = await createWorld({ a: {} });
-  const began = world.clock.now();
-  const carry = spoiling('bundle', (bundle) => {
+it('starts a new round immediately when the target restarts in Deploying [M9.7]', async () => {
+  const world = await createInMemoryHubs({ a: {} });
+  const startedAt = world.clock.now();
+  const deliver = tamperWith('bundle', (bundle) => {
     broker.restart('target');
     return [bundle];
   });
-  const broker = createBroker(world, { isOriginal: true, carry });
+  const broker = createBroker(world, { mimicsGlobalHub: true, deliver });
   expect((await runEpoch(world, broker)).phase).toBe('Completed');
-  expect(world.clock.now() - began).toBeLessThan(100_000);
+  expect(world.clock.now() - startedAt).toBeLessThan(100_000);
 });
 
-it("a source's false success does not end its stage (restart fault 1) [M9.6]", async () => {
-  const { verdict, broker } = await play({ isOriginal: true }, { a: { prepare: '255s' } });
+it('a false success report from the source does not end its stage (restart fault 1) [M9.6]', async () => {
+  const { verdict, broker } = await runMigration({ mimicsGlobalHub: true }, { a: { prepare: '255s' } });
   expect(verdict).toEqual(['Completed']);
   expect(
     broker.sent
@@ -120,20 +134,20 @@ it("a source's false success does not end its stage (restart fault 1) [M9.6]", a
   ).toEqual(['to hub-a', 'to hub-a', 'from hub-a', 'from hub-a', 'to hub-b', 'from hub-b']);
 });
 
-it('completes after the broker was away for an hour (restart fault 4) [M4.6]', async () => {
-  const world = await createWorld({ a: {} });
+it('completes after the broker is unavailable for an hour (restart fault 4) [M4.6]', async () => {
+  const world = await createInMemoryHubs({ a: {} });
   let backAt = 0;
-  const carry = spoiling('Registering to hub-b', (order) => {
+  const deliver = tamperWith('Registering to hub-b', (order) => {
     backAt = world.clock.now() + 3_600_000;
     return [order];
   });
   expect(
-    (await runEpoch(world, createBroker(world, { carry, isAway: () => world.clock.now() < backAt }))).phase,
+    (await runEpoch(world, createBroker(world, { deliver, isDown: () => world.clock.now() < backAt }))).phase,
   ).toBe('Completed');
 });
 
-it('cleans only what the target leaves out of its failed clusters [M9.8]', async () => {
-  const { outcome, orders, verdict } = await play({}, { a: {}, b: LOST });
+it('cleans up only the clusters that the target does not report as failed [M9.8]', async () => {
+  const { outcome, orders, verdict } = await runMigration({}, { a: {}, b: LOST });
   expect(resultsOf(outcome)).toEqual({ a: 'Migrated', b: 'RolledBack' });
   expect(orders.filter(({ stage }) => stage === 'Cleaning').map(({ clusters }) => clusters)).toEqual([
     ['a'],
@@ -142,13 +156,16 @@ it('cleans only what the target leaves out of its failed clusters [M9.8]', async
   expect(verdict).toEqual(['Failed', expect.stringContaining('b (RolledBack): stranded')]);
 });
 
-it('an error without names proves nobody, and a later request finishes the rollback (restart fault 8) [M6.4] [M9.8]', async () => {
+it('an error that names no clusters proves no arrival, and a later request finishes the rollback (restart fault 8) [M6.4] [M9.8]', async () => {
   let isBroken = true;
-  const carry = (message: Message) =>
+  const deliver = (message: MigrationMessage) =>
     isBroken && /^(Registering|Rollbacking) from hub-b/.test(nameOf(message))
-      ? saying(message, { errMessage: 'no' })
+      ? withFindings(message, { errMessage: 'no' })
       : [message];
-  const { world, broker, outcome, orders } = await play({ isOriginal: true, carry }, { a: LOST, b: LOST });
+  const { world, broker, outcome, orders } = await runMigration(
+    { mimicsGlobalHub: true, deliver },
+    { a: LOST, b: LOST },
+  );
   expect(orders.map(({ stage }) => stage)).not.toContain('Cleaning');
   expect(world.oracle().clusters).toEqual({ a: 'hub-a', b: 'hub-a' });
   isBroken = false;
@@ -158,29 +175,29 @@ it('an error without names proves nobody, and a later request finishes the rollb
   });
 });
 
-it("a report in another hub's name, or on another migration, is dropped [M9.1]", async () => {
-  const carry = spoiling('Registering from hub-a', (report) => [
+it('drops a report that impersonates another hub or is for another migration [M9.1]', async () => {
+  const deliver = tamperWith('Registering from hub-a', (report) => [
     report,
     { ...report, sender: 'hub-b' },
     { ...report, migrationId: 'other' },
   ]);
-  const { broker, outcome } = await play({ carry }, { a: LOST });
+  const { broker, outcome } = await runMigration({ deliver }, { a: LOST });
   expect(broker.fates).toEqual(expect.arrayContaining(['wrong_sender', 'unknown_migration']));
   expect(resultsOf(outcome)).toEqual({ a: 'RolledBack' });
 });
 
-it('takes nothing from flipped clusters while the source is silent [M10.2]', async () => {
+it('removes nothing that flipped clusters need while the source is unresponsive [M10.2]', async () => {
   let isSilent = false;
-  const carry = (message: Message): Message[] => {
+  const deliver = (message: MigrationMessage): MigrationMessage[] => {
     isSilent ||= nameOf(message) === 'Registering to hub-b';
     return isSilent && message.receiver === 'hub-a' ? [] : [message];
   };
-  const { world, outcome } = await play({ carry }, { a: LOST });
+  const { world, outcome } = await runMigration({ deliver }, { a: LOST });
   expect([resultsOf(outcome), world.oracle().violations]).toEqual([{ a: 'RollbackPending' }, {}]);
 });
 
-it('a requested rollback leaves the credential to a cluster that is not secured [M5.4]', async () => {
-  const { world, broker, outcome } = await play({}, { a: { secure: 'never' }, b: LOST });
+it('a requested rollback keeps the credential for a cluster that is not secured [M5.4]', async () => {
+  const { world, broker, outcome } = await runMigration({}, { a: { secure: 'never' }, b: LOST });
   expect(resultsOf(await runEpoch(world, { ...broker, after: outcome }))).toEqual({
     a: 'CleanupPending',
     b: 'RollbackPending',
@@ -190,11 +207,11 @@ it('a requested rollback leaves the credential to a cluster that is not secured 
   expect(world.target.peek('ClusterRoleBinding', 'global-hub-migration-move-registration')).toBeDefined();
 });
 
-it('the gateway sends no order for other clusters, and none from the future [M9.1]', async () => {
-  const { world, outcome } = await play({}, { a: {} });
+it('the gateway sends no order for unselected clusters or with a future date [M9.1]', async () => {
+  const { world, outcome } = await runMigration({}, { a: {} });
   const spec = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
   const send = (clusters: string[], time: number) =>
-    eventFor(
+    buildOrderEvent(
       { kube: world.global.client(), namespace: 'system' },
       { role: 'source', stage: 'Cleaning', round: 0, spec, clusters, time },
       { run: outcome.voucher.value, publicKeys: [] },
@@ -203,8 +220,8 @@ it('the gateway sends no order for other clusters, and none from the future [M9.
   await expect(send(['a'], world.clock.now() * 2)).rejects.toThrow('future');
 });
 
-it('a target takes no other kind from a bundle [M3.4]', async () => {
-  const smuggle = (bundle: Message): Message[] => [
+it('the target rejects a bundle that contains any other kind [M3.4]', async () => {
+  const smuggle = (bundle: MigrationMessage): MigrationMessage[] => [
     bundle.kind === 'bundle'
       ? {
           ...bundle,
@@ -212,37 +229,37 @@ it('a target takes no other kind from a bundle [M3.4]', async () => {
         }
       : bundle,
   ];
-  const { outcome, verdict } = await play({ carry: spoiling('bundle', smuggle, Infinity) });
+  const { outcome, verdict } = await runMigration({ deliver: tamperWith('bundle', smuggle, Infinity) });
   expect([outcome.stages.Deploying?.message, ...verdict]).toEqual([
-    expect.stringContaining('nothing else'),
+    expect.stringContaining('a bundle may contain only'),
     'Failed',
   ]);
 });
 
-it('takes over the claim of an earlier migration, unless that has sent the cluster away [M2.5]', async () => {
+it('takes over the claim of an earlier migration, unless that migration flipped the cluster [M2.5]', async () => {
   for (const [before, phase] of [
     ['{}', 'Completed'],
     ['{"flipped":true}', 'Failed'],
   ] as const) {
-    const world = await createWorld({ a: {} });
-    const annotations = { [MARK]: 'other/1/2', [CLUSTER_ANNOTATIONS.before]: before };
+    const world = await createInMemoryHubs({ a: {} });
+    const annotations = { [MIGRATION_MARK]: 'other/1/2', [CLUSTER_ANNOTATIONS.before]: before };
     world.source.edit('ManagedCluster', 'a', { metadata: { annotations } });
     expect((await runEpoch(world, createBroker(world, {}))).phase).toBe(phase);
   }
 });
 
-it('a forged report does not add a cluster to those of a Placement [M9.1]', async () => {
-  const world = await createWorld({ a: {}, victim: {} });
-  const carry = spoiling('Validating from hub-a', (report) =>
-    saying(report, { managedClusters: ['a', 'victim'] }),
+it('a forged report cannot add a cluster to those that a Placement selects [M9.1]', async () => {
+  const world = await createInMemoryHubs({ a: {}, victim: {} });
+  const deliver = tamperWith('Validating from hub-a', (report) =>
+    withFindings(report, { managedClusters: ['a', 'victim'] }),
   );
-  const { stages } = await runEpoch(world, { ...createBroker(world, { carry }), ...place(world, ['a']) });
+  const { stages } = await runEpoch(world, { ...createBroker(world, { deliver }), ...place(world, ['a']) });
   expect(stages.Initializing?.message).toContain('does not select victim');
   expect(world.oracle().clusters).toEqual({ a: 'hub-a', victim: 'hub-a' });
 });
 
-it('a klusterlet that reaches the target late in its rollback does not register anew there [M9.8]', async () => {
+it('a klusterlet that reaches the target late in its rollback does not register there again [M9.8]', async () => {
   // The other cluster keeps the target open until it is secured.
-  const { world, outcome } = await play({}, { a: { secure: '16m' }, b: { reconnect: '14m30s' } });
+  const { world, outcome } = await runMigration({}, { a: { secure: '16m' }, b: { reconnect: '14m30s' } });
   expect([resultsOf(outcome).b, world.oracle().clusters.b]).toEqual(['RolledBack', 'hub-a']);
 });

@@ -4,8 +4,8 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 export type MemoryApi = ReturnType<typeof createMemoryApi>;
-/** Stands around every request of a client. */
-export type Around = <T>(
+/** Wraps every request of a client. */
+export type RequestInterceptor = <T>(
   request: { verb: string; kind: string; name?: string },
   perform: () => T,
 ) => Promise<T>;
@@ -14,9 +14,12 @@ const idOf = ({ kind, namespace = '', name }: Omit<ObjectKey, 'apiVersion'>): st
   `${kind}/${namespace}/${name}`;
 
 export const kubeError = (code: number, reason: string): KubeError =>
-  new KubeError(`the API server says ${reason}`, { code, reason });
+  new KubeError(`API server error: ${reason}`, { code, reason });
 
-/** An API server in memory: versions, generations, status, preconditions, finalizers, and namespaces that take their content along. */
+/**
+ * An in-memory API server with resource versions, generations, the status subresource, preconditions, finalizers and
+ * cascading namespace deletion.
+ */
 export function createMemoryApi(now: () => number) {
   const objects = new Map<string, KubeObject>();
   const listeners = new Set<(object: KubeObject) => void>();
@@ -80,14 +83,14 @@ export function createMemoryApi(now: () => number) {
     create,
     remove,
     peek: (kind: string, name: string, namespace?: string) => objects.get(idOf({ kind, name, namespace })),
-    /** Lays fields over an object, as a person would. */
+    /** Merges fields into an object, like a manual edit. */
     edit(
       kind: string,
       name: string,
       { metadata, ...fields }: { metadata?: Partial<KubeObject['metadata']>; [field: string]: unknown },
     ): void {
       const old = objects.get(idOf({ kind, name, namespace: metadata?.namespace }));
-      if (old === undefined) throw new Error(`there is no ${kind} ${name}`);
+      if (old === undefined) throw new Error(`${kind} ${name} not found`);
       store({
         ...old,
         ...fields,
@@ -102,21 +105,21 @@ export function createMemoryApi(now: () => number) {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    client: (around: Around = (_, perform) => Promise.resolve().then(perform)): HubClient => ({
+    client: (intercept: RequestInterceptor = (_, perform) => Promise.resolve().then(perform)): HubClient => ({
       now,
-      get: (key) => around({ verb: 'get', ...key }, () => objects.get(idOf(key)) as never),
+      get: (key) => intercept({ verb: 'get', ...key }, () => objects.get(idOf(key)) as never),
       list: ({ kind }, options) =>
-        around({ verb: 'list', kind }, () => ({
+        intercept({ verb: 'list', kind }, () => ({
           metadata: { resourceVersion: String(version) },
           items: list(kind, options?.namespace) as never[],
         })),
-      create: (object) => around({ verb: 'create', ...keyOf(object) }, () => create(object) as never),
+      create: (object) => intercept({ verb: 'create', ...keyOf(object) }, () => create(object) as never),
       replace: (object, options) =>
-        around(
+        intercept(
           { verb: 'replace', ...keyOf(object) },
           () => replace(object, options?.subresource === 'status') as never,
         ),
-      delete: (key, options) => around({ verb: 'delete', ...key }, () => remove(key, options)),
+      delete: (key, options) => intercept({ verb: 'delete', ...key }, () => remove(key, options)),
       raw: () => Promise.resolve({ groups: [] } as never),
     }),
   };

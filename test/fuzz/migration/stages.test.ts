@@ -1,31 +1,34 @@
-/** Chosen schedules, with the default deadlines. "Restart fault n" is a row of the table in docs/dev/contracts/hub-migration.md. */
+/**
+ * Hand-picked schedules with the default deadlines. "Restart fault n" is a row of the table in
+ * docs/dev/contracts/hub-migration/2-agents.md.
+ */
 import { describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
-import { CLUSTER_ANNOTATIONS, MARK } from '../../../api/migration/names.js';
-import { makeStatement } from '../../../api/migration/voucher.js';
+import { CLUSTER_ANNOTATIONS, MIGRATION_MARK } from '../../../api/migration/names.js';
+import { signStatement } from '../../../api/migration/signed-token.js';
 import {
   auditWorld,
-  perform,
+  performStepAttempt,
   resultsOf,
   runEpoch,
-  voucherFor,
+  issueTestToken,
   type Attempt,
   type Faults,
-  type Outcome,
+  type EpochOutcome,
 } from './driver.js';
 import { kubeError } from './memory-api.js';
-import { createWorld, GLOBAL_SIGNER, IDENTITIES, type World } from './world.js';
+import { createInMemoryHubs, GLOBAL_SIGNER, IDENTITIES, type InMemoryHubs } from './world.js';
 
 const LOST = { reconnect: 'never' };
 const MINUTE = 60_000;
 const FORWARD = ['Validating', 'Initializing', 'Deploying', 'Registering'];
 
-const many = (count: number, prefix: string, knobs = {}) =>
-  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}${index}`, knobs]));
-const credential = (world: World) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
+const many = (count: number, prefix: string, settings = {}) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`${prefix}${index}`, settings]));
+const credential = (world: InMemoryHubs) => world.global.peek('ManagedServiceAccount', 'move', 'hub-b');
 
-/** A party falls silent for good when a step is first ordered. */
-function silentFrom(first: string, silent: Attempt['party']): Faults {
+/** Makes a party permanently unresponsive from the first time a step is scheduled. */
+function unresponsiveFrom(first: string, silent: Attempt['party']): Faults {
   let isSilent = false;
   return {
     before: (step) => void (isSilent ||= step === first),
@@ -33,9 +36,9 @@ function silentFrom(first: string, silent: Attempt['party']): Faults {
   };
 }
 
-describe('a good migration', () => {
-  it('passes every stage, with nine writes a cluster, and revokes the credential last [M1.5] [M5.5] [M11.1]', async () => {
-    const world = await createWorld(many(30, 'c'));
+describe('a successful migration', () => {
+  it('passes every stage with nine writes per cluster, and revokes the credential last [M1.5] [M5.5] [M11.1]', async () => {
+    const world = await createInMemoryHubs(many(30, 'c'));
     let writes = 0;
     const outcome = await runEpoch(world, {
       requests:
@@ -57,8 +60,8 @@ describe('a good migration', () => {
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it("takes along what is the user's, in as many parcels as it needs [M3.2] [M3.3] [M11.5]", async () => {
-    const world = await createWorld({ a: {}, b: {} });
+  it("carries over the user's settings, in as many parcels as needed [M3.2] [M3.3] [M11.5]", async () => {
+    const world = await createInMemoryHubs({ a: {}, b: {} });
     const note = 'x'.repeat(100_000);
     for (const name of world.names)
       world.source.edit('ManagedCluster', name, {
@@ -85,8 +88,8 @@ describe('a good migration', () => {
     expect(steps.filter((step) => step === 'collect')).toHaveLength(2);
   });
 
-  it('completes although the first answer of every step is lost (restart faults 3, 4 and 10) [M5.6]', async () => {
-    const world = await createWorld({ a: {} });
+  it('completes when the first response of every step is lost (restart faults 3, 4 and 10) [M5.6]', async () => {
+    const world = await createInMemoryHubs({ a: {} });
     const tried = new Set<string>();
     const outcome = await runEpoch(world, {
       async attempt({ step }, work) {
@@ -108,12 +111,12 @@ describe('a good migration', () => {
     'awaitProven',
     'probe',
     'removeSource',
-  ])('completes after an outage of an hour that swallows %s [M4.6]', async (swallowed) => {
-    const world = await createWorld({ a: { reconnect: '20s' } });
+  ])('completes after a one-hour outage that interrupts %s [M4.6]', async (interrupted) => {
+    const world = await createInMemoryHubs({ a: { reconnect: '20s' } });
     let backAt: number | undefined;
     const outcome = await runEpoch(world, {
       attempt({ step }, work) {
-        if (step !== swallowed || backAt !== undefined) return work();
+        if (step !== interrupted || backAt !== undefined) return work();
         backAt = world.clock.now() + 60 * MINUTE;
         return new Promise(() => undefined);
       },
@@ -122,10 +125,10 @@ describe('a good migration', () => {
     expect([outcome.phase, ...(await auditWorld(world, outcome))]).toEqual(['Completed']);
   });
 
-  it('has its own deadlines, and counts an arrival during the last attempt (restart faults 7 and 9) [M1.3] [M4.6]', async () => {
+  it('uses its own deadlines, and counts an arrival during the last attempt (restart faults 7 and 9) [M1.3] [M4.6]', async () => {
     const phaseWith = async (stageTimeout: string) =>
       (
-        await runEpoch(await createWorld({ a: { reconnect: '150s' } }), {
+        await runEpoch(await createInMemoryHubs({ a: { reconnect: '150s' } }), {
           spec: { supportedConfigs: { stageTimeout } },
         })
       ).phase;
@@ -141,9 +144,9 @@ describe('a good migration', () => {
     ],
     [{ featureGates: [{ feature: 'ManagedClusterAutoApproval', mode: 'Disable' }] }],
   ])(
-    'leaves automatic approval as it was, and is not undone by it: %j [M4.5]',
+    'leaves the auto-approval settings unchanged, and completes despite them: %j [M4.5]',
     async (registrationConfiguration) => {
-      const world = await createWorld({ a: {} });
+      const world = await createInMemoryHubs({ a: {} });
       for (const hub of [world.source, world.target])
         hub.edit('ClusterManager', 'cluster-manager', { spec: { registrationConfiguration } });
       expect((await runEpoch(world)).phase).toBe('Completed');
@@ -155,8 +158,8 @@ describe('a good migration', () => {
 });
 
 describe('Rollbacking', () => {
-  it('brings back three of ten, in the order that leaves each a hub [M1.5] [M5.1] [M5.3] [M7.1]', async () => {
-    const world = await createWorld({ ...many(7, 'good'), ...many(3, 'bad', LOST) });
+  it('rolls back three of ten clusters, in an order that always leaves each one a hub [M1.5] [M5.1] [M5.3] [M7.1]', async () => {
+    const world = await createInMemoryHubs({ ...many(7, 'good'), ...many(3, 'bad', LOST) });
     const outcome = await runEpoch(world);
     expect(outcome.phases).toEqual([...FORWARD, 'Rollbacking', 'Cleaning', 'Failed']);
     expect(outcome.stages.Registering).toEqual({
@@ -181,17 +184,18 @@ describe('Rollbacking', () => {
   });
 
   it('deletes nothing on the source when the target reports only errors (restart fault 8) [M4.1] [M4.3]', async () => {
-    const world = await createWorld(many(3, 'c', LOST));
+    const world = await createInMemoryHubs(many(3, 'c', LOST));
     const outcome = await runEpoch(world, {
-      attempt: ({ step }, work) => (step === 'awaitProven' ? Promise.reject(new Error('trouble')) : work()),
+      attempt: ({ step }, work) =>
+        step === 'awaitProven' ? Promise.reject(new Error('injected error')) : work(),
     });
     expect(outcome.phases).not.toContain('Cleaning');
     expect(resultsOf(outcome)).toEqual(many(3, 'c', 'RolledBack'));
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it('never flips a cluster that is not prepared by half time [M3.5] [M4.2]', async () => {
-    const world = await createWorld({ quick: {}, slow: { prepare: '8m' } });
+  it('never flips a cluster that is not prepared by half of the stage timeout [M3.5] [M4.2]', async () => {
+    const world = await createInMemoryHubs({ quick: {}, slow: { prepare: '8m' } });
     const outcome = await runEpoch(world);
     expect(outcome.clusters).toMatchObject({
       quick: { result: 'Migrated' },
@@ -201,8 +205,8 @@ describe('Rollbacking', () => {
     expect(await auditWorld(world, outcome)).toEqual([]);
   });
 
-  it('leaves a cluster on the target that arrives between the last look and the refusal [M5.1]', async () => {
-    const world = await createWorld({ a: { apply: 'never' } });
+  it('keeps a cluster on the target if it arrives between the last check and the refusal [M5.1]', async () => {
+    const world = await createInMemoryHubs({ a: { apply: 'never' } });
     const outcome = await runEpoch(world, {
       requests:
         ({ step }) =>
@@ -212,18 +216,18 @@ describe('Rollbacking', () => {
             verb === 'replace' &&
             world.target.peek('ManifestWork', 'a-klusterlet', 'a')?.status === undefined
           ) {
-            world.setKnobs('a', {});
+            world.setDelays('a', {});
             await world.clock.sleep(1000);
           }
           return work();
         },
     });
-    expect(outcome.stages.Rollbacking?.message).toContain('1 arrived after all');
+    expect(outcome.stages.Rollbacking?.message).toContain('1 reached the target late');
     expect([resultsOf(outcome), ...(await auditWorld(world, outcome))]).toEqual([{ a: 'Migrated' }]);
   });
 
-  it('keeps the copy of a cluster that is not back, and lets it accept again [M4.4] [M5.2]', async () => {
-    const world = await createWorld({ a: { ...LOST, return: 'never' } });
+  it('keeps the copy of a cluster that has not returned, and makes it accept the cluster again [M4.4] [M5.2]', async () => {
+    const world = await createInMemoryHubs({ a: { ...LOST, return: 'never' } });
     const outcome = await runEpoch(world, { spec: { supportedConfigs: { stageTimeout: '1s' } } });
     expect(outcome.stages.Rollbacking).toMatchObject({
       reason: 'Timeout',
@@ -232,29 +236,29 @@ describe('Rollbacking', () => {
     expect(world.target.peek('ManagedCluster', 'a')?.spec).toMatchObject({ hubAcceptsClient: true });
   });
 
-  it('takes nothing away while the source is silent, and one request finishes all (restart fault 2) [M6.4] [M10.2]', async () => {
-    const world = await createWorld({ good: {}, bad: LOST });
-    const first = await runEpoch(world, silentFrom('awaitProven', 'source'));
+  it('removes nothing while the source is unresponsive, and one request finishes the rest (restart fault 2) [M6.4] [M10.2]', async () => {
+    const world = await createInMemoryHubs({ good: {}, bad: LOST });
+    const first = await runEpoch(world, unresponsiveFrom('awaitProven', 'source'));
     expect(resultsOf(first)).toEqual({ good: 'CleanupPending', bad: 'RollbackPending' });
     expect(credential(world)).toBeDefined();
     expect(world.target.peek('ManagedCluster', 'bad')?.spec).toMatchObject({ hubAcceptsClient: true });
-    // Even without the earlier results.
+    // The request works even without the earlier results.
     const second = await runEpoch(world, { after: { ...first, clusters: {} } });
     expect([resultsOf(second), ...(await auditWorld(world, second))]).toEqual([
       { good: 'Migrated', bad: 'RolledBack' },
     ]);
   });
 
-  it('brings clusters home although the target is silent [M5.2] [M10.2]', async () => {
-    const world = await createWorld({ a: LOST });
-    expect(resultsOf(await runEpoch(world, silentFrom('awaitProven', 'target')))).toEqual({
+  it('returns clusters to the source even if the target is unresponsive [M5.2] [M10.2]', async () => {
+    const world = await createInMemoryHubs({ a: LOST });
+    expect(resultsOf(await runEpoch(world, unresponsiveFrom('awaitProven', 'target')))).toEqual({
       a: 'RollbackPending',
     });
     expect(world.oracle()).toEqual({ clusters: { a: 'hub-a' }, violations: {} });
   });
 
-  it("follows when one copy cannot be made, and spares what is somebody else's [M3.4] [M3.5]", async () => {
-    const world = await createWorld({ a: {}, b: {} });
+  it('runs when one copy cannot be created, and keeps objects that the migration does not own [M3.4] [M3.5]', async () => {
+    const world = await createInMemoryHubs({ a: {}, b: {} });
     world.target.create({ ...HUB_KINDS.namespace, metadata: { name: 'a' } });
     const outcome = await runEpoch(world, {
       before: (step) =>
@@ -280,9 +284,9 @@ describe('Rollbacking', () => {
     ['source', HUB_KINDS.secret, 'multicluster-engine', 'bootstrap-hub-b'],
     ['target', HUB_KINDS.role, undefined, 'global-hub-migration-move-sar'],
   ] as const)(
-    "follows when a stranger's object on the %s has one of our names [M1.6]",
+    'runs when an unrelated object on the %s hub has a name that the migration needs [M1.6]',
     async (party, type, namespace, name) => {
-      const world = await createWorld({ a: {} });
+      const world = await createInMemoryHubs({ a: {} });
       const theirs = world[party].create({ ...type, metadata: { namespace, name } });
       expect((await runEpoch(world)).stages).toMatchObject({
         Initializing: { reason: 'Error', message: expect.stringContaining(name) },
@@ -295,8 +299,8 @@ describe('Rollbacking', () => {
   it.each([
     [10_000, 'Done'],
     [MINUTE, 'Error'],
-  ])('a denial of %i ms leaves Initializing %s [M5.6]', async (ms, reason) => {
-    const world = await createWorld({ a: {} });
+  ])('after Forbidden errors for %i ms, Initializing ends with %s [M5.6]', async (ms, reason) => {
+    const world = await createInMemoryHubs({ a: {} });
     const until = world.clock.now() + ms;
     const outcome = await runEpoch(world, {
       attempt: ({ step }, work) =>
@@ -312,16 +316,19 @@ describe('Rollbacking', () => {
     ['annotateClusters', 'Initializing'],
     ['applyParcel', 'Deploying'],
     ['flipPrepared', 'Registering'],
-  ] as const)('a cancel before %s ends %s, and all is as before [M6.1]', async (at, stage) => {
-    const world = await createWorld({ a: {} });
-    const outcome = await runEpoch(world, { before: (step, { cancel }) => void (step === at && cancel()) });
-    expect([outcome.stages[stage]?.reason, ...(await auditWorld(world, outcome))]).toEqual(['Cancelled']);
-  });
+  ] as const)(
+    'a cancellation before %s ends %s and restores the original state [M6.1]',
+    async (at, stage) => {
+      const world = await createInMemoryHubs({ a: {} });
+      const outcome = await runEpoch(world, { before: (step, { cancel }) => void (step === at && cancel()) });
+      expect([outcome.stages[stage]?.reason, ...(await auditWorld(world, outcome))]).toEqual(['Cancelled']);
+    },
+  );
 });
 
 describe('Cleaning', () => {
-  it('keeps credential and source while a cluster is not secured [M5.4] [M6.4]', async () => {
-    const world = await createWorld({ a: { secure: 'never' } });
+  it("keeps the credential and the source's objects while a cluster is not secured [M5.4] [M6.4]", async () => {
+    const world = await createInMemoryHubs({ a: { secure: 'never' } });
     const first = await runEpoch(world);
     expect(first).toMatchObject({
       phase: 'Completed',
@@ -331,12 +338,12 @@ describe('Cleaning', () => {
     });
     expect(world.oracle().violations).toEqual({});
     expect(credential(world)).toBeDefined();
-    world.setKnobs('a', {});
+    world.setDelays('a', {});
     expect(await auditWorld(world, await runEpoch(world, { after: first, operation: 'Clean' }))).toEqual([]);
   });
 
-  it("waits for another's finalizer, and names it [M5.5]", async () => {
-    const world = await createWorld({ a: {} });
+  it("waits for another controller's finalizer, and names it [M5.5]", async () => {
+    const world = await createInMemoryHubs({ a: {} });
     world.source.edit('ManagedCluster', 'a', { metadata: { finalizers: ['example.com/held'] } });
     expect((await runEpoch(world)).clusters.a).toMatchObject({
       result: 'CleanupPending',
@@ -344,12 +351,12 @@ describe('Cleaning', () => {
     });
   });
 
-  it('does not delete by a proof that has grown old [M4.3]', async () => {
-    const world = await createWorld({ a: {} });
+  it('does not delete a cluster based on a stale proof [M4.3]', async () => {
+    const world = await createInMemoryHubs({ a: {} });
     const outcome = await runEpoch(world, {
       async before(step) {
         if (step !== 'removeSource') return;
-        world.setKnobs('a', { available: 'never' });
+        world.setDelays('a', { available: 'never' });
         await world.clock.sleep(31_000);
       },
     });
@@ -361,8 +368,8 @@ describe('Cleaning', () => {
   });
 });
 
-it('klusterlets get half the time even when an outage has delayed their flip [M3.5] [M4.6]', async () => {
-  const world = await createWorld({ a: { reconnect: '5m' } });
+it('klusterlets get half of the stage timeout even if an outage delayed their flip [M3.5] [M4.6]', async () => {
+  const world = await createInMemoryHubs({ a: { reconnect: '5m' } });
   expect(
     (
       await runEpoch(world, {
@@ -372,8 +379,8 @@ it('klusterlets get half the time even when an outage has delayed their flip [M3
   ).toBe('Completed');
 });
 
-it('a pending cluster that was deleted on both hubs no longer keeps the credential [M6.4]', async () => {
-  const world = await createWorld({ a: { secure: 'never' } });
+it('a pending cluster that was deleted on both hubs no longer blocks revoking the credential [M6.4]', async () => {
+  const world = await createInMemoryHubs({ a: { secure: 'never' } });
   const after = await runEpoch(world);
   expect(after.warnings.map(({ reason }) => reason)).toContain('CredentialKept');
   for (const hub of [world.source, world.target]) hub.remove({ ...HUB_KINDS.cluster, name: 'a' });
@@ -381,96 +388,97 @@ it('a pending cluster that was deleted on both hubs no longer keeps the credenti
   expect(credential(world)).toBeUndefined();
 });
 
-it('old statements neither delete a secured copy nor open the target again [M4.4] [M8.4]', async () => {
-  const world = await createWorld({ a: {} });
+it('stale statements neither delete a secured copy nor grant access to the target again [M4.4] [M8.4]', async () => {
+  const world = await createInMemoryHubs({ a: {} });
   const now = world.clock.now();
-  const { voucher } = await runEpoch(world, silentFrom('releaseCopies', 'target'));
+  const { voucher } = await runEpoch(world, unresponsiveFrom('releaseCopies', 'target'));
   await world.clock.drive(world.clock.sleep(15 * MINUTE));
-  const ask = (step: string, input: object) => perform(world, voucher, { party: 'target', step, input });
-  const back = [makeStatement('back', ['a'], { run: voucher.value, now, signer: IDENTITIES.source.signer })];
-  expect(await ask('removeCopies', { clusters: ['a'], waitMs: 0, back })).toMatchObject({
-    failed: { a: 'it is secured on the target' },
+  const runStep = (step: string, input: object) =>
+    performStepAttempt(world, voucher, { party: 'target', step, input });
+  const back = [signStatement('back', ['a'], { run: voucher.value, now, signer: IDENTITIES.source.signer })];
+  expect(await runStep('removeCopies', { clusters: ['a'], waitMs: 0, back })).toMatchObject({
+    failed: { a: 'the target has already taken it over' },
   });
-  const old = makeStatement(
+  const old = signStatement(
     'credential',
     { namespace: 'any', kubeconfig: '' },
     { run: voucher.value, now, signer: GLOBAL_SIGNER },
   );
-  await expect(ask('prepareTarget', { credential: old })).rejects.toThrow('too old');
+  await expect(runStep('prepareTarget', { credential: old })).rejects.toThrow('too old');
 });
 
-it('the tasks of a migration that is over claim and copy nothing when they are sent again [M8.4]', async () => {
-  const world = await createWorld({ a: LOST });
-  const again = new Map<string, () => Promise<unknown>>();
-  const outcome: Outcome = await runEpoch(world, {
+it('replayed tasks of a finished migration claim and copy nothing [M8.4]', async () => {
+  const world = await createInMemoryHubs({ a: LOST });
+  const replays = new Map<string, () => Promise<unknown>>();
+  const outcome: EpochOutcome = await runEpoch(world, {
     attempt({ party, step, input }, work) {
-      again.set(step, () => perform(world, outcome.voucher, { party, step, input }));
+      replays.set(step, () => performStepAttempt(world, outcome.voucher, { party, step, input }));
       return work();
     },
   });
   await world.clock.drive(world.clock.sleep(15 * MINUTE));
-  await expect(again.get('lookUpHolders')?.()).rejects.toThrow(
-    /^the migration is gone, or is not Validating$/,
+  await expect(replays.get('lookUpHolders')?.()).rejects.toThrow(
+    /^the migration no longer exists or is not Validating$/,
   );
-  await expect(again.get('claimClusters')?.()).rejects.toThrow('too old');
-  await expect(again.get('applyParcel')?.()).rejects.toThrow('not open for this migration');
+  await expect(replays.get('claimClusters')?.()).rejects.toThrow('too old');
+  await expect(replays.get('applyParcel')?.()).rejects.toThrow('has not granted access for this migration');
   expect(await auditWorld(world, outcome)).toEqual([]);
 });
 
 describe('an agent', () => {
   const spec = { from: 'hub-a', to: 'hub-b', includedManagedClusters: ['a'] };
 
-  it('takes no forged proof, no step of the other role and no cluster that is not claimed [M8.4]', async () => {
-    const world = await createWorld({ a: LOST, other: {} });
-    const { voucher } = await runEpoch(world, { spec, ...silentFrom('awaitProven', 'source') });
-    const ask = (step: string, input: object, by = voucher) =>
-      world.clock.drive(perform(world, by, { party: 'source', step, input }));
+  it('rejects a forged proof, a step of the other role and an unclaimed cluster [M8.4]', async () => {
+    const world = await createInMemoryHubs({ a: LOST, other: {} });
+    const { voucher } = await runEpoch(world, { spec, ...unresponsiveFrom('awaitProven', 'source') });
+    const runStep = (step: string, input: object, by = voucher) =>
+      world.clock.drive(performStepAttempt(world, by, { party: 'source', step, input }));
     const by = { run: voucher.value, now: world.clock.now(), signer: IDENTITIES.target.signer };
     for (const proof of [
-      makeStatement('proven', ['a'], { ...by, signer: IDENTITIES.source.signer }),
-      makeStatement('back', ['a'], by),
-      makeStatement('proven', ['a'], { ...by, run: { ...by.run, epoch: 2 } }),
+      signStatement('proven', ['a'], { ...by, signer: IDENTITIES.source.signer }),
+      signStatement('back', ['a'], by),
+      signStatement('proven', ['a'], { ...by, run: { ...by.run, epoch: 2 } }),
     ])
-      await expect(ask('removeSource', { proof })).rejects.toThrow('not signed by its author');
-    await expect(ask('collect', { clusters: ['other'] })).rejects.toThrow('mark of this migration');
+      await expect(runStep('removeSource', { proof })).rejects.toThrow('not signed by the expected party');
+    await expect(runStep('collect', { clusters: ['other'] })).rejects.toThrow("with this migration's mark");
     await expect(
-      ask('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
-    ).rejects.toThrow('not the one in the voucher');
-    await expect(ask('removeAccess', {})).rejects.toThrow('not a step of the source');
-    await expect(ask('removeBootstrap', {}, voucherFor(world, spec, 1, 'Preflight'))).rejects.toThrow(
-      'changes nothing',
+      runStep('validateSource', { spec: { ...spec, includedManagedClusters: ['other'] } }),
+    ).rejects.toThrow('does not match the signed token');
+    await expect(runStep('removeAccess', {})).rejects.toThrow('not a step of the source');
+    await expect(runStep('removeBootstrap', {}, issueTestToken(world, spec, 1, 'Preflight'))).rejects.toThrow(
+      'cannot make changes',
     );
-    await expect(ask('hello', {}, voucherFor(world, { ...spec, from: 'hub-c' }))).rejects.toThrow(
+    await expect(runStep('hello', {}, issueTestToken(world, { ...spec, from: 'hub-c' }))).rejects.toThrow(
       'not for hub',
     );
     await expect(
-      perform(world, voucher, { party: 'global', step: 'issueCredential', input: {} }),
-    ).rejects.toThrow(/^the migration is gone, or is not Initializing$/);
-    expect(world.source.peek('ManagedCluster', 'a')?.metadata.annotations?.[MARK]).toBe(
+      performStepAttempt(world, voucher, { party: 'global', step: 'issueCredential', input: {} }),
+    ).rejects.toThrow(/^the migration no longer exists or is not Initializing$/);
+    expect(world.source.peek('ManagedCluster', 'a')?.metadata.annotations?.[MIGRATION_MARK]).toBe(
       `${voucher.value.uid}/1/4`,
     );
   });
 
-  it('refuses a flip that wakes up after the restore [M4.7]', async () => {
-    const world = await createWorld({ a: {} });
+  it('rejects a delayed flip that arrives after the restore [M4.7]', async () => {
+    const world = await createInMemoryHubs({ a: {} });
     let late: unknown;
     await runEpoch(world, {
       async before(step, { cancel }) {
         if (step === 'flipPrepared') await world.clock.sleep(MINUTE).then(cancel);
         if (step === 'refuseCopies')
-          late = await perform(world, voucherFor(world, spec), {
+          late = await performStepAttempt(world, issueTestToken(world, spec), {
             party: 'source',
             step: 'flipPrepared',
             input: { clusters: ['a'], waitMs: 0 },
           });
       },
     });
-    expect(late).toMatchObject({ done: [], failed: { a: expect.stringContaining('too late') } });
+    expect(late).toMatchObject({ done: [], failed: { a: expect.stringContaining('is out of date') } });
   });
 });
 
 describe('the simulator', () => {
-  it.each<[string, string, (world: World) => unknown]>([
+  it.each<[string, string, (world: InMemoryHubs) => unknown]>([
     [
       'a flip of an unprepared cluster',
       'stranded',
@@ -482,15 +490,15 @@ describe('the simulator', () => {
       (world) => world.source.remove({ ...HUB_KINDS.cluster, name: 'a' }),
     ],
     [
-      'a credential that goes before its cluster is secured',
+      'a credential that is revoked before its cluster is secured',
       'stranded',
       (world) =>
         runEpoch(world).then(() =>
           world.global.remove({ ...HUB_KINDS.managedAccount, namespace: 'hub-b', name: 'move' }),
         ),
     ],
-  ])('notices %s [M12.2]', async (_, violation, harm) => {
-    const world = await createWorld({ a: { secure: 'never' } });
+  ])('detects %s [M12.2]', async (_, violation, harm) => {
+    const world = await createInMemoryHubs({ a: { secure: 'never' } });
     await harm(world);
     await world.clock.drive(world.clock.sleep(MINUTE));
     expect(world.oracle().violations.a).toContain(violation);

@@ -1,101 +1,104 @@
-/** Another spec while a plan runs (P9): each cell before and after each step, and random edits. */
+/** Edits the spec while a plan runs (P9): every kind of edit before and after each step, and random edits. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { withUpdate } from '../../../workflows/placement/backlog.js';
-import { Lost, type Driver } from './driver.js';
+import { appendStatusUpdate } from '../../../workflows/placement/backlog.js';
+import { WorkflowLostError, type PlacementDriver } from './driver.js';
 import {
-  after,
-  DEPLOY,
-  failover,
+  driverAfter,
+  DEPLOY_SPEC,
+  failoverSpec,
   hasAllLines,
-  interrupted,
-  relocate,
-  SCENES,
-  settle,
-  standing,
-  test,
-  wholeOn,
-  type Spec,
-} from './scenes.js';
-import { CLUSTERS, type Name } from './world.js';
+  interruptAtEachEffect,
+  relocateSpec,
+  PLACEMENT_SCENARIOS,
+  runUntilStable,
+  summarizePlacement,
+  testFailoverSpec,
+  healthyOn,
+  type PartialPlacementSpec,
+} from './scenarios.js';
+import { CLUSTERS, type ModelClusterName } from './world.js';
 
 const EDITS = CLUSTERS.flatMap((to) =>
-  [failover(to), relocate(to)].map((spec) => [spec.action, to, spec] as const),
+  [failoverSpec(to), relocateSpec(to)].map((spec) => [spec.action, to, spec] as const),
 );
 
-describe.each(Object.entries(SCENES))('before each effect of a %s', (name, { open }) => {
+describe.each(Object.entries(PLACEMENT_SCENARIOS))('before each effect of a %s', (name, { open }) => {
   it.each(EDITS)(
-    '%s to %s ends there, whole (Ramen 398, 470, 1446, 2040) [P4.3] [P4.4] [P9.3]',
+    'a %s to %s leaves the application healthy there (Ramen 398, 470, 1446, 2040) [P4.3] [P4.4] [P9.3]',
     async (action, to, spec) => {
-      for await (const { driver, at } of interrupted(open, (struck) => struck.ask(spec))) {
-        // Nothing was deployed yet, or a test still runs: both have their own answers.
-        if (driver.life.state.home === undefined || driver.step() === 'T1') {
+      for await (const { driver, at } of interruptAtEachEffect(open, (target) => target.setSpec(spec))) {
+        // Skip the cases where nothing was deployed yet or a test is still running. Different rules apply to them.
+        if (driver.placement.state.home === undefined || driver.step() === 'T1') {
           expect(at).toMatch(/^(idle|T1), before effect [01]:/);
           continue;
         }
-        expect(standing(driver.world), at).toEqual(wholeOn(to));
+        expect(summarizePlacement(driver.world), at).toEqual(healthyOn(to));
         if (action === 'Relocate' && ['deploy', 'relocate', 'turn'].includes(name))
           expect(hasAllLines(driver.world, to), at).toBe(true);
       }
     },
   );
 
-  it('a deletion ends the plan first, and leaves at most one workload [P9.3] [P12.1]', async () => {
-    for await (const { driver, at } of interrupted(open, ({ world }) => (world.deleting = true))) {
-      const { workloads, ...rest } = standing(driver.world);
+  it('a deletion finishes the plan first and leaves at most one workload [P9.3] [P12.1]', async () => {
+    for await (const { driver, at } of interruptAtEachEffect(open, ({ world }) => (world.deleting = true))) {
+      const { workloads, ...rest } = summarizePlacement(driver.world);
       expect(rest, at).toMatchObject({ manifests: [], primaries: [], claims: [], violations: [] });
       expect(name === 'deploy' ? [0, 1] : [1], at).toContain(workloads.length);
     }
   });
 });
 
-it('a test is reverted from before each of its effects [P8.3]', async () => {
-  const open = async (): Promise<Driver> => {
-    const driver = await after();
-    driver.ask(test('west'));
+it('reverts a test failover before any of its effects [P8.3]', async () => {
+  const open = async (): Promise<PlacementDriver> => {
+    const driver = await driverAfter();
+    driver.setSpec(testFailoverSpec('west'));
     return driver;
   };
-  for await (const { driver, at } of interrupted(open, (struck) => struck.ask(DEPLOY)))
-    expect(standing(driver.world), at).toEqual(wholeOn('east'));
+  for await (const { driver, at } of interruptAtEachEffect(open, (target) => target.setSpec(DEPLOY_SPEC)))
+    expect(summarizePlacement(driver.world), at).toEqual(healthyOn('east'));
 });
 
-it('a claim on a MaintenanceMode that goes missing is made again [P14.3]', async () => {
-  for await (const { driver, at } of interrupted(SCENES.failover.open, ({ world }) => (world.claims = {})))
-    expect(standing(driver.world), at).toEqual(wholeOn('west'));
+it('recreates a missing MaintenanceMode claim [P14.3]', async () => {
+  for await (const { driver, at } of interruptAtEachEffect(
+    PLACEMENT_SCENARIOS.failover.open,
+    ({ world }) => (world.claims = {}),
+  ))
+    expect(summarizePlacement(driver.world), at).toEqual(healthyOn('west'));
 });
 
-it.each(Object.entries(SCENES))(
-  'a %s waits for agents that are slow [P4.3] [P4.4]',
+it.each(Object.entries(PLACEMENT_SCENARIOS))(
+  'a %s waits for slow agents [P4.3] [P4.4]',
   async (_, { open, end }) => {
     const driver = await open();
-    const { meanwhile } = driver;
+    const { beforeEffect } = driver;
     let effects = 0;
-    driver.meanwhile = (what) => {
+    driver.beforeEffect = (what) => {
       effects += 1;
       for (const cluster of Object.values(driver.world.clusters)) cluster.lazy = effects % 12 !== 0;
-      meanwhile(what);
+      beforeEffect(what);
     };
-    await settle(driver);
-    expect(standing(driver.world)).toEqual(wholeOn(end));
+    await runUntilStable(driver);
+    expect(summarizePlacement(driver.world)).toEqual(healthyOn(end));
   },
 );
 
-it('a retained decision stays while the target is not Ready now [P4.3]', async () => {
-  const driver = await SCENES.failover.open();
+it('keeps the retained decision until a fresh read shows that the target is Ready [P4.3]', async () => {
+  const driver = await PLACEMENT_SCENARIOS.failover.open();
   await driver.until('F8', () => driver.step() === 'F8');
-  // The hub has not noticed: the view of west still looks healthy.
-  const { meanwhile, world } = driver;
+  // The hub has not noticed the outage, so the view of west still appears healthy.
+  const { beforeEffect, world } = driver;
   world.clusters.west.alive = false;
-  driver.meanwhile = (what) => {
-    meanwhile(what);
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
     world.clusters.west.available = true;
   };
-  for (let looks = 0; looks < 30; looks += 1) await driver.look();
+  for (let reconciles = 0; reconciles < 30; reconciles += 1) await driver.reconcile();
   expect([driver.step(), world.decision.retained]).toEqual(['F9', ['east']]);
 });
 
-it('an old home that is away for a day costs at most 300 polls (Ramen 175) [P11.1]', async () => {
-  const driver = await SCENES.failover.open();
+it('polls at most 300 times while the old primary is unavailable for a day (Ramen 175) [P11.1]', async () => {
+  const driver = await PLACEMENT_SCENARIOS.failover.open();
   const { world } = driver;
   world.clusters.east.alive = false;
   await driver.until('F8', () => driver.step() === 'F8');
@@ -104,61 +107,68 @@ it('an old home that is away for a day costs at most 300 polls (Ramen 175) [P11.
   expect(driver.updates.length - updates).toBe(1);
 });
 
-type Happening = { after: number } & ({ ask: Spec } | { toggle: Name } | { isLost: true });
+type RandomEvent = { after: number } & (
+  | { ask: PartialPlacementSpec }
+  | { toggle: ModelClusterName }
+  | { isLost: true }
+);
 const cluster = fc.constantFrom(...CLUSTERS);
 const later = fc.nat(25);
-const happening: fc.Arbitrary<Happening> = fc.oneof(
+const randomEvent: fc.Arbitrary<RandomEvent> = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({
       after: later,
-      ask: fc.constantFrom(DEPLOY, ...CLUSTERS.flatMap((to) => [failover(to), relocate(to), test(to)])),
+      ask: fc.constantFrom(
+        DEPLOY_SPEC,
+        ...CLUSTERS.flatMap((to) => [failoverSpec(to), relocateSpec(to), testFailoverSpec(to)]),
+      ),
     }),
   },
   { weight: 2, arbitrary: fc.record({ after: later, toggle: cluster }) },
   { weight: 1, arbitrary: fc.record({ after: later, isLost: fc.constant(true as const) }) },
 );
 
-async function play(happenings: readonly Happening[]): Promise<Driver> {
-  const driver = await after();
-  const { meanwhile, world } = driver;
-  const left = [...happenings];
+async function play(randomEvents: readonly RandomEvent[]): Promise<PlacementDriver> {
+  const driver = await driverAfter();
+  const { beforeEffect, world } = driver;
+  const left = [...randomEvents];
   let waited = 0;
-  driver.meanwhile = (what) => {
-    meanwhile(what);
+  driver.beforeEffect = (what) => {
+    beforeEffect(what);
     if (waited++ < (left[0]?.after ?? Infinity)) return;
     waited = 0;
     const next = left.shift();
     if (next === undefined) return;
-    if ('ask' in next) driver.ask(next.ask);
+    if ('ask' in next) driver.setSpec(next.ask);
     else if ('toggle' in next) world.clusters[next.toggle].alive = !world.clusters[next.toggle].alive;
-    else throw new Lost();
+    else throw new WorkflowLostError();
   };
-  await driver.until('all has happened', () => left.length === 0);
+  await driver.until('all random events', () => left.length === 0);
   for (const name of CLUSTERS) world.clusters[name].alive = true;
-  await settle(driver);
+  await runUntilStable(driver);
   return driver;
 }
 
 it(
-  'random edits, outages and lost workflows break no invariant, and leave it movable [P4.3] [P4.4] [P9.3]',
+  'keeps all invariants and can still move after random edits, outages and lost workflows [P4.3] [P4.4] [P9.3]',
   { timeout: 1_800_000 },
   async () => {
     const property = fc.asyncProperty(
-      fc.array(happening, { minLength: 1, maxLength: 10 }),
+      fc.array(randomEvent, { minLength: 1, maxLength: 10 }),
       cluster,
-      async (happenings, to) => {
-        const driver = await play(happenings);
+      async (randomEvents, to) => {
+        const driver = await play(randomEvents);
         if (driver.step() === 'T1') {
-          driver.ask(failover(driver.life.state.running?.record.target as Name));
-          await settle(driver);
+          driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
+          await runUntilStable(driver);
         }
-        driver.ask(relocate(to));
-        await settle(driver);
-        const found = standing(driver.world);
-        // Who fails over again before the first sync is told what that costs, and obeyed.
+        driver.setSpec(relocateSpec(to));
+        await runUntilStable(driver);
+        const found = summarizePlacement(driver.world);
+        // A second failover before the first sync is allowed. The user is warned about the data loss.
         const violations = found.violations.filter((violation) => !violation.includes('while it copied'));
-        expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(wholeOn(to));
+        expect({ ...found, violations }, driver.writes.slice(-30).join('\n')).toEqual(healthyOn(to));
       },
     );
     const cases = process.env.DROVER_PLACEMENT_CASES;
@@ -166,13 +176,16 @@ it(
   },
 );
 
-it('updates that travel together lose no step and no Event [P10.1]', async () => {
-  const { updates } = await after(failover('west'), relocate('east'));
-  const told = (all: typeof updates) => [
+it('loses no step or Event when status updates are batched [P10.1]', async () => {
+  const { updates } = await driverAfter(failoverSpec('west'), relocateSpec('east'));
+  const summarize = (all: typeof updates) => [
     all.map((one) => `${one.phase} ${one.progression}`).filter((line, n, lines) => line !== lines[n - 1]),
     all.flatMap(({ events = [] }) => events),
   ];
-  const backlog = updates.reduce<typeof updates>((backlog, update) => withUpdate(backlog, update, ''), []);
-  expect(told(backlog)).toEqual(told(updates));
+  const backlog = updates.reduce<typeof updates>(
+    (backlog, update) => appendStatusUpdate(backlog, update, ''),
+    [],
+  );
+  expect(summarize(backlog)).toEqual(summarize(updates));
   expect(backlog.length).toBeLessThan(updates.length);
 });

@@ -1,17 +1,17 @@
 /**
- * Two managed clusters and their hub in memory, for tests of decisions: agents take up manifests, demote and promote volumes, and
- * lose data where the real ones would (docs/dev/contracts/placement.md, P4.4). Nothing of this is what the product does: it is the
- * oracle that the decisions are held against.
+ * An in-memory model of a hub and two managed clusters, for testing placement logic. Its agents apply manifests, demote
+ * and promote volumes, and lose data where real agents would (docs/dev/contracts/placement/1-resources.md, P4.4). The model is the
+ * test oracle and is independent of the product's logic.
  */
-import { compareTokens } from '../../../api/placement/token.js';
-import { ANNOTATIONS } from '../../../workflows/placement/plan.js';
-import { parsePlan } from '../../../api/placement/recorded-plan.js';
-import type { PlacementDesired, RecordedPlan, Token } from '../../../workflows/placement/contract.js';
+import { compareFencingTokens } from '../../../api/placement/token.js';
+import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/plan.js';
+import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
+import type { PlacementDesired, RecordedPlan, WriteToken } from '../../../workflows/placement/contract.js';
 import type {
   ClusterAnswer,
   HubFacts,
-  Mutation,
-  Observation,
+  PlacementMutation,
+  PlacementObservation,
   ObserveTask,
   StoreAnswer,
   VrgFacts,
@@ -20,18 +20,18 @@ import type {
 } from '../../../workflows/placement/contract-activities.js';
 
 export const CLUSTERS = ['east', 'west'] as const;
-export type Name = (typeof CLUSTERS)[number];
-const other = (name: string): Name => (name === 'east' ? 'west' : 'east');
+export type ModelClusterName = (typeof CLUSTERS)[number];
+const peerOf = (name: string): ModelClusterName => (name === 'east' ? 'west' : 'east');
 
 interface Work extends VrgWant {
   uid: string;
-  token: Token;
+  token: WriteToken;
   deleting: boolean;
   drpcUid: string;
 }
 
 interface Vrg extends VrgWant {
-  token: Token;
+  token: WriteToken;
   drpcUid: string;
   generation: number;
   observedGeneration: number;
@@ -43,38 +43,37 @@ interface Vrg extends VrgWant {
   clusterDataReady: boolean;
 }
 
-/** One managed cluster. */
-export interface Cluster {
-  name: Name;
-  /** Whether its agents run and reach the hub. */
+export interface ModelCluster {
+  name: ModelClusterName;
+  /** Whether the cluster's agents are running and can reach the hub. */
   alive: boolean;
-  /** Whether the hub has noticed that it is away. */
+  /** Whether the hub considers the cluster available. This lags behind `alive`. */
   available: boolean;
-  /** No agent but that of the views does anything. */
+  /** Stalls the work and VRG agents. Views are still refreshed. */
   lazy: boolean;
   vrg?: Vrg;
   pvc: 'none' | 'there' | 'deleting';
-  /** A StatefulSet's: nobody deletes its PVC. */
+  /** Whether the workload is running. */
   workload: boolean;
-  /** Numbers that the application has written. */
+  /** The line numbers that the application has written. */
   lines: number[];
-  /** It copies its peer's data and is incomplete. */
+  /** The volume is resyncing from the peer and is incomplete. */
   resyncing: boolean;
-  /** As a primary it has not synced yet. */
+  /** The cluster has not synced since it became primary. */
   isUnsynced?: boolean;
   view?: { vrg?: Vrg };
 }
 
-export interface World {
+export interface PlacementWorld {
   now: number;
-  clusters: Record<Name, Cluster>;
-  works: Partial<Record<Name, Work>>;
+  clusters: Record<ModelClusterName, ModelCluster>;
+  works: Partial<Record<ModelClusterName, Work>>;
   namespaceWorks: Set<string>;
-  decision: { current?: string; retained: string[]; token?: Token };
+  decision: { current?: string; retained: string[]; token?: WriteToken };
   placementMarked: boolean;
-  claims: Partial<Record<Name, string[]>>;
+  claims: Partial<Record<ModelClusterName, string[]>>;
   activated: boolean;
-  fenced: Partial<Record<Name, boolean>>;
+  fenced: Partial<Record<ModelClusterName, boolean>>;
   isMetro: boolean;
   annotations: Record<string, string>;
   spec: PlacementDesired;
@@ -82,20 +81,20 @@ export interface World {
   deleting: boolean;
   released: boolean;
   uid: string;
-  store: { known: boolean; primary?: { cluster: Name; at: string } };
-  /** What must never happen. */
+  store: { known: boolean; primary?: { cluster: ModelClusterName; at: string } };
+  /** Invariant violations. Tests expect none. */
   violations: string[];
   nextLine: number;
   uids: number;
-  /** D/plan as it was written, in order. */
+  /** Every value of the plan annotation, in write order. */
   plans: RecordedPlan[];
   hasFailedOver: boolean;
-  /** What the original has left in status. */
+  /** The status that Ramen left behind. */
   status?: { phase: string; progression: string };
 }
 
-export function newWorld(spec: Partial<PlacementDesired> = {}): World {
-  const cluster = (name: Name): Cluster => ({
+export function createPlacementWorld(spec: Partial<PlacementDesired> = {}): PlacementWorld {
+  const cluster = (name: ModelClusterName): ModelCluster => ({
     name,
     alive: true,
     available: true,
@@ -131,12 +130,12 @@ export function newWorld(spec: Partial<PlacementDesired> = {}): World {
   };
 }
 
-const iso = (world: World): string => new Date(world.now).toISOString();
+const iso = (world: PlacementWorld): string => new Date(world.now).toISOString();
 
 /* ------------------------------------------------------------------ agents */
 
-/** The work agent: takes up what the hub says, never removes an annotation. */
-export function applyWork(world: World, name: Name): void {
+/** The work agent. Applies the ManifestWork, and never removes an annotation. */
+export function applyWork(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   const work = world.works[name];
   if (!cluster.alive || cluster.lazy || work === undefined) return;
@@ -180,7 +179,7 @@ export function applyWork(world: World, name: Name): void {
 }
 
 /** The VRG agent. */
-export function reconcileVrg(world: World, name: Name): void {
+export function reconcileVrg(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   const { vrg } = cluster;
   if (!cluster.alive || cluster.lazy || vrg === undefined) return;
@@ -214,7 +213,7 @@ export function reconcileVrg(world: World, name: Name): void {
   vrg.prepared = false;
   vrg.synced = false;
   vrg.clusterDataReady = true;
-  const peer = world.clusters[other(name)];
+  const peer = world.clusters[peerOf(name)];
   const doesResync = vrg.action === 'Failover' || vrg.test === 'true';
   if (doesResync) {
     if (cluster.workload || vrg.dataProtected) return;
@@ -230,7 +229,7 @@ export function reconcileVrg(world: World, name: Name): void {
     return;
   }
   if (cluster.pvc === 'there' || cluster.workload) return;
-  // The last writes have to reach the peer before the copy counts as protected.
+  // The final writes must reach the peer before the data counts as protected.
   if (vrg.state !== 'Secondary' && vrg.action === 'Relocate') {
     if (!peer.alive) return;
     if (cluster.pvc === 'deleting') peer.lines = [...cluster.lines];
@@ -241,17 +240,17 @@ export function reconcileVrg(world: World, name: Name): void {
   vrg.state = 'Secondary';
 }
 
-/** GitOps: the workload runs where a decision says, retained ones too. */
-export function reconcileWorkload(world: World, name: Name): void {
+/** GitOps. Runs the workload on every cluster that has a decision, including a retained one. */
+export function reconcileWorkload(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
-  // Without any PlacementDecision nothing is removed.
+  // If there is no PlacementDecision, GitOps removes nothing.
   if (!cluster.alive || world.decision.token === undefined) return;
   const isWanted = world.decision.current === name || world.decision.retained.includes(name);
   if (isWanted) {
     const { vrg } = cluster;
     if (!cluster.workload && cluster.pvc === 'none') {
       if (vrg?.replicationState === 'primary' && !vrg.clusterDataReady)
-        world.violations.push(`P4.4d: the workload came to ${name} before its data`);
+        world.violations.push(`P4.4d: the workload started on ${name} before its data was restored`);
       if (vrg?.replicationState === 'secondary') return;
     }
     if (cluster.pvc === 'deleting') return;
@@ -263,8 +262,8 @@ export function reconcileWorkload(world: World, name: Name): void {
   if (cluster.pvc === 'there') cluster.pvc = 'deleting';
 }
 
-/** The application writes, and storage copies. */
-export function writeAndSync(world: World, name: Name): void {
+/** The application writes a line, and the storage replicates it. */
+export function writeAndSync(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   const { vrg } = cluster;
   if (!cluster.alive || vrg?.replicationState !== 'primary' || vrg.state !== 'Primary') return;
@@ -272,19 +271,20 @@ export function writeAndSync(world: World, name: Name): void {
     cluster.lines.push(world.nextLine);
     world.nextLine += 1;
   }
-  const peer = world.clusters[other(name)];
-  const takes = peer.alive && peer.vrg?.replicationState === 'secondary' && peer.vrg.state === 'Secondary';
-  if (takes && !vrg.dryRun) peer.lines = [...cluster.lines];
+  const peer = world.clusters[peerOf(name)];
+  const isReplicating =
+    peer.alive && peer.vrg?.replicationState === 'secondary' && peer.vrg.state === 'Secondary';
+  if (isReplicating && !vrg.dryRun) peer.lines = [...cluster.lines];
 }
 
-export function refreshView(world: World, name: Name): void {
+export function refreshView(world: PlacementWorld, name: ModelClusterName): void {
   const cluster = world.clusters[name];
   if (!cluster.alive) return;
   cluster.view = cluster.vrg === undefined ? {} : { vrg: { ...cluster.vrg } };
 }
 
-/** Everybody does something once. */
-export function tick(world: World): void {
+/** Runs every agent once on each cluster. */
+export function tick(world: PlacementWorld): void {
   for (const name of CLUSTERS) {
     applyWork(world, name);
     reconcileVrg(world, name);
@@ -305,7 +305,7 @@ const condition = (isTrue: boolean, observedGeneration: number) => ({
   observedGeneration,
 });
 
-function factsOf(vrg: Vrg, { pvc, isUnsynced }: Cluster): VrgFacts {
+function toVrgFacts(vrg: Vrg, { pvc, isUnsynced }: ModelCluster): VrgFacts {
   const at = vrg.observedGeneration;
   return {
     uid: 'vrg',
@@ -337,36 +337,43 @@ function factsOf(vrg: Vrg, { pvc, isUnsynced }: Cluster): VrgFacts {
 }
 
 function answerFor(
-  world: World,
-  name: Name,
+  world: PlacementWorld,
+  name: ModelClusterName,
   { fresh, awaited }: Pick<ObserveTask, 'fresh' | 'awaited'>,
 ): ClusterAnswer {
   const cluster = world.clusters[name];
   const isFresh = fresh === 'both' || fresh.includes(name);
   if (isFresh) refreshView(world, name);
   const { view } = cluster;
-  const last = view?.vrg === undefined ? {} : { last: factsOf(view.vrg, cluster) };
-  if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'away', ...last };
+  const last = view?.vrg === undefined ? {} : { last: toVrgFacts(view.vrg, cluster) };
+  if (!cluster.available) return { kind: 'Unknown', reason: 'NotAvailable', message: 'unavailable', ...last };
   if (isFresh && !cluster.alive)
     return { kind: 'Unknown', reason: 'NoAnswer', message: 'no answer', ...last };
   if (view === undefined) return { kind: 'Unknown', reason: 'NoAnswer', message: 'no view yet' };
   const at = iso(world);
   if (view.vrg === undefined) return { kind: 'Absent', fresh: isFresh, at };
   const token = awaited[name];
-  const shows = token !== undefined && token !== '' && compareTokens(view.vrg.token, token) >= 0;
-  return { kind: 'Found', fresh: isFresh || shows, vrg: factsOf(view.vrg, cluster), at };
+  const hasAwaitedToken =
+    token !== undefined && token !== '' && compareFencingTokens(view.vrg.token, token) >= 0;
+  return { kind: 'Found', fresh: isFresh || hasAwaitedToken, vrg: toVrgFacts(view.vrg, cluster), at };
 }
 
-export function observe(world: World, task: Omit<ObserveTask, 'authority' | 'site'>): Observation {
-  const asked = task.clusters === 'both' ? [...CLUSTERS] : (task.clusters as Name[]);
+export function observe(
+  world: PlacementWorld,
+  task: Omit<ObserveTask, 'authority' | 'site'>,
+): PlacementObservation {
+  const requested = task.clusters === 'both' ? [...CLUSTERS] : (task.clusters as ModelClusterName[]);
   return {
     at: iso(world),
-    hub: hubOf(world, task),
-    clusters: Object.fromEntries(asked.map((name) => [name, answerFor(world, name, task)])),
+    hub: readHubFacts(world, task),
+    clusters: Object.fromEntries(requested.map((name) => [name, answerFor(world, name, task)])),
   };
 }
 
-function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'isBrief'>): HubFacts {
+function readHubFacts(
+  world: PlacementWorld,
+  { judge, isBrief }: Pick<ObserveTask, 'judge' | 'isBrief'>,
+): HubFacts {
   const { decision, annotations: a, generation } = world;
   const home = world.spec.action === 'Failover' && world.spec.dryRun === true ? judge?.home : undefined;
   const isRefused = home !== undefined && home === world.spec.failoverCluster;
@@ -377,9 +384,13 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
       deleting: world.deleting,
       conditions: {},
       ...world.status,
-      ...(a[ANNOTATIONS.plan] !== undefined && { plan: a[ANNOTATIONS.plan] }),
-      ...(a[ANNOTATIONS.lastAction] !== undefined && { lastAction: a[ANNOTATIONS.lastAction] }),
-      ...(a[ANNOTATIONS.lastCluster] !== undefined && { lastCluster: a[ANNOTATIONS.lastCluster] }),
+      ...(a[RECORDED_ANNOTATIONS.plan] !== undefined && { plan: a[RECORDED_ANNOTATIONS.plan] }),
+      ...(a[RECORDED_ANNOTATIONS.lastAction] !== undefined && {
+        lastAction: a[RECORDED_ANNOTATIONS.lastAction],
+      }),
+      ...(a[RECORDED_ANNOTATIONS.lastCluster] !== undefined && {
+        lastCluster: a[RECORDED_ANNOTATIONS.lastCluster],
+      }),
     },
     vrgNamespace: 'app',
     policy: {
@@ -399,13 +410,22 @@ function hubOf(world: World, { judge, isBrief }: Pick<ObserveTask, 'judge' | 'is
     clusters: Object.fromEntries(CLUSTERS.map((name) => [name, hubCluster(world, name, isBrief === true)])),
     ...(judge !== undefined && {
       judgement: isRefused
-        ? { kind: 'Refused', generation, reason: 'ValidationFailed', message: 'dryRun to home' }
+        ? {
+            kind: 'Refused',
+            generation,
+            reason: 'ValidationFailed',
+            message: 'dryRun targets the primary cluster',
+          }
         : { kind: 'Accepted', generation, warnings: [] },
     }),
   };
 }
 
-function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clusters'][string] {
+function hubCluster(
+  world: PlacementWorld,
+  name: ModelClusterName,
+  isBrief: boolean,
+): HubFacts['clusters'][string] {
   const work = world.works[name];
   const claims = isBrief ? [] : (world.claims[name] ?? []);
   return {
@@ -436,11 +456,15 @@ function hubCluster(world: World, name: Name, isBrief: boolean): HubFacts['clust
   };
 }
 
-/** Whether a plan is one of a Failover that may have two primaries (I1). */
-const mayHaveTwo = ({ plans }: World): boolean =>
+/** Whether any plan so far was a Failover, which may have two primaries (I1). */
+const mayHaveTwoPrimaries = ({ plans }: PlacementWorld): boolean =>
   plans.some(({ action, sequence }) => action === 'Failover' && sequence !== 'revert');
 
-export function writeHub(world: World, mutation: Mutation, token: Token | undefined): WriteResult {
+export function writeHub(
+  world: PlacementWorld,
+  mutation: PlacementMutation,
+  token: WriteToken | undefined,
+): WriteResult {
   switch (mutation.kind) {
     case 'namespace':
       world.namespaceWorks.add(mutation.cluster);
@@ -449,7 +473,7 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
       world.placementMarked = true;
       return { kind: 'Written' };
     case 'claim': {
-      const name = mutation.cluster as Name;
+      const name = mutation.cluster as ModelClusterName;
       world.claims[name] = [...new Set([...(world.claims[name] ?? []), mutation.replicationId])];
       return { kind: 'Written' };
     }
@@ -459,24 +483,29 @@ export function writeHub(world: World, mutation: Mutation, token: Token | undefi
     case 'decision':
       return writeDecision(world, mutation, token ?? '');
     case 'vrg':
-      checkPromotion(world, mutation.cluster as Name, mutation.want);
-      return writeWork(world, mutation.cluster as Name, mutation.want, token ?? '');
+      checkPromotion(world, mutation.cluster as ModelClusterName, mutation.want);
+      return writeWork(world, mutation.cluster as ModelClusterName, mutation.want, token ?? '');
     case 'adopt': {
-      const vrg = world.clusters[mutation.cluster as Name].view?.vrg;
+      const vrg = world.clusters[mutation.cluster as ModelClusterName].view?.vrg;
       if (vrg === undefined) return { kind: 'Missing', message: 'no view' };
-      return writeWork(world, mutation.cluster as Name, vrg, token ?? '');
+      return writeWork(world, mutation.cluster as ModelClusterName, vrg, token ?? '');
     }
     case 'fence':
     case 'drCluster':
     case 'sweepClaims':
-      return { kind: 'Invalid', message: 'of a DRCluster' };
+      return { kind: 'Invalid', message: 'only valid for a DRCluster' };
   }
 }
 
-function writeWork(world: World, name: Name, want: VrgWant, token: Token): WriteResult {
+function writeWork(
+  world: PlacementWorld,
+  name: ModelClusterName,
+  want: VrgWant,
+  token: WriteToken,
+): WriteResult {
   const before = world.works[name];
-  if (before?.deleting === true) return { kind: 'Deleting', message: 'it goes' };
-  if (before !== undefined && compareTokens(before.token, token) > 0)
+  if (before?.deleting === true) return { kind: 'Deleting', message: 'it is being deleted' };
+  if (before !== undefined && compareFencingTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
   world.uids += 1;
   const test = want.test ?? before?.test;
@@ -497,42 +526,43 @@ function writeWork(world: World, name: Name, want: VrgWant, token: Token): Write
     const work = world.works[each];
     return work?.replicationState === 'primary' && !work.dryRun;
   });
-  if (primaries.length > 1 && !mayHaveTwo(world)) world.violations.push('I1: two manifests say primary');
+  if (primaries.length > 1 && !mayHaveTwoPrimaries(world))
+    world.violations.push('I1: two manifests are primary');
   return { kind: 'Written' };
 }
 
-/** I2, and P4.4b. */
-function checkPromotion(world: World, name: Name, want: VrgWant): void {
+/** Checks I2 and P4.4b. */
+function checkPromotion(world: PlacementWorld, name: ModelClusterName, want: VrgWant): void {
   const before = world.works[name];
   const plan = world.plans.at(-1);
-  const isFlagGoing =
+  const isClearingFlag =
     before?.replicationState === 'primary' &&
     want.replicationState === 'primary' &&
     (before.prepareForFinalSync || before.runFinalSync) &&
     !want.prepareForFinalSync &&
     !want.runFinalSync;
-  const stands = world.decision.current === name || world.decision.retained.includes(name);
-  if (isFlagGoing && !stands)
-    world.violations.push(`P4.4b: the flag of ${name} goes after its decision went`);
+  const hasDecision = world.decision.current === name || world.decision.retained.includes(name);
+  if (isClearingFlag && !hasDecision)
+    world.violations.push(`P4.4b: the final sync flag of ${name} is cleared after its decision was removed`);
   if (want.replicationState !== 'primary' || before?.replicationState === 'primary') return;
   if (plan?.sequence === 'relocate' && plan.done === undefined) {
-    const old = world.clusters[other(name)];
-    const isHome = plan.home === plan.target;
-    const demoted = isHome ? world.clusters[name] : old;
+    const old = world.clusters[peerOf(name)];
+    const isSameCluster = plan.home === plan.target;
+    const demoted = isSameCluster ? world.clusters[name] : old;
     if (demoted.vrg?.state !== 'Secondary' || demoted.vrg.replicationState !== 'secondary')
       world.violations.push(`I2: ${name} is promoted before ${demoted.name} is Secondary`);
     if (world.works[old.name]?.replicationState === 'primary')
-      world.violations.push(`I2: ${name} is promoted while the manifest of ${old.name} says primary`);
+      world.violations.push(`I2: ${name} is promoted while the manifest of ${old.name} is primary`);
   }
 }
 
 function writeDecision(
-  world: World,
+  world: PlacementWorld,
   { current, retained }: { current: string | null; retained: string[] },
-  token: Token,
+  token: WriteToken,
 ): WriteResult {
   const before = world.decision;
-  if (before.token !== undefined && compareTokens(before.token, token) > 0)
+  if (before.token !== undefined && compareFencingTokens(before.token, token) > 0)
     return { kind: 'Superseded', token: before.token };
   const had = CLUSTERS.filter((name) =>
     before.token === undefined
@@ -540,8 +570,8 @@ function writeDecision(
       : [before.current, ...before.retained].includes(name),
   );
   const has = [...retained, ...(current === null ? [] : [current])];
-  if (current !== null && !had.includes(current as Name)) {
-    const { vrg } = world.clusters[current as Name];
+  if (current !== null && !had.includes(current as ModelClusterName)) {
+    const { vrg } = world.clusters[current as ModelClusterName];
     const isReady = vrg?.replicationState === 'primary' && vrg.clusterDataReady;
     if (!isReady) world.violations.push(`I3: a decision names ${current}, which is not ready`);
   }
@@ -552,24 +582,28 @@ function writeDecision(
     const isUnflagged =
       vrg?.replicationState === 'primary' && !vrg.prepareForFinalSync && !vrg.runFinalSync && !vrg.dryRun;
     if (work?.replicationState === 'primary' && !isFlagged && !work.dryRun)
-      world.violations.push(`P4.4a: the decision of ${name} goes while its manifest is an unflagged primary`);
+      world.violations.push(
+        `P4.4a: the decision for ${name} is removed while its manifest is an unflagged primary`,
+      );
     if (isUnflagged)
-      world.violations.push(`P4.4a: the decision of ${name} goes while it is an unflagged primary`);
-    const target = world.clusters[other(name)].vrg;
+      world.violations.push(`P4.4a: the decision for ${name} is removed while it is an unflagged primary`);
+    const target = world.clusters[peerOf(name)].vrg;
     if (
       before.retained.includes(name) &&
       !(target?.replicationState === 'primary' && target.state === 'Primary') &&
       work?.dryRun !== true &&
       !world.clusters[name].vrg?.dryRun
     )
-      world.violations.push(`I4: the retained decision of ${name} goes while ${other(name)} is not Ready`);
+      world.violations.push(
+        `I4: the retained decision for ${name} is removed while ${peerOf(name)} is not Ready`,
+      );
   }
   world.decision = { ...(current !== null && { current }), retained: [...retained], token };
-  return { kind: 'Written', decision: hubOf(world, {}).decision };
+  return { kind: 'Written', decision: readHubFacts(world, {}).decision };
 }
 
-export function askStore({ store }: World): StoreAnswer {
-  if (!store.known) return { kind: 'Unknown', message: 'no store answers' };
+export function queryModelStore({ store }: PlacementWorld): StoreAnswer {
+  if (!store.known) return { kind: 'Unknown', message: 'no store responds' };
   if (store.primary === undefined) return { kind: 'None' };
   const { cluster, at } = store.primary;
   return {
@@ -581,27 +615,30 @@ export function askStore({ store }: World): StoreAnswer {
   };
 }
 
-export function recordOn(world: World, annotations: Record<string, string | null>): void {
+export function recordAnnotations(world: PlacementWorld, annotations: Record<string, string | null>): void {
   for (const [key, value] of Object.entries(annotations)) {
     if (value === null) delete world.annotations[key];
     else world.annotations[key] = value;
   }
-  const plan = parsePlan(annotations[ANNOTATIONS.plan] ?? undefined);
+  const plan = parseRecordedPlan(annotations[RECORDED_ANNOTATIONS.plan] ?? undefined);
   if (plan === undefined) return;
   world.plans.push(plan);
   if (plan.action === 'Failover') world.hasFailedOver = true;
   if (plan.done === 'Completed' && !plan.dryRun) checkEnd(world, plan);
 }
 
-/** I5. */
-function checkEnd(world: World, { target, home, sequence }: RecordedPlan): void {
+/** Checks I5. */
+function checkEnd(world: PlacementWorld, { target, home, sequence }: RecordedPlan): void {
   const { current } = world.decision;
   if (sequence === 'revert' ? current !== home : current !== target)
     world.violations.push(`I5: a plan to ${target} ended with the decision on ${current ?? 'nothing'}`);
 }
 
-/** A new hub from a backup: annotations and spec, a new uid, and nothing else. */
-export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'spec'> = world): void {
+/** Restores a new hub from a backup. The object keeps only its annotations and spec, and gets a new UID. */
+export function restoreHub(
+  world: PlacementWorld,
+  backup: Pick<PlacementWorld, 'annotations' | 'spec'> = world,
+): void {
   const { annotations, spec } = backup;
   Object.assign(world, {
     annotations: { ...annotations },
@@ -615,8 +652,8 @@ export function restoreHub(world: World, backup: Pick<World, 'annotations' | 'sp
   for (const name of CLUSTERS) delete world.clusters[name].view;
 }
 
-/** A snapshot of the hub's etcd. @returns what puts it back */
-export function snapshotHub(world: World): () => void {
+/** Takes a snapshot of the hub's etcd. @returns a function that restores the snapshot */
+export function snapshotHub(world: PlacementWorld): () => void {
   const { annotations, spec, generation, works, claims, decision } = structuredClone(world);
   return () => void Object.assign(world, { annotations, spec, generation, works, claims, decision });
 }

@@ -1,29 +1,27 @@
-/** Looks at all copies of an application's volumes after each step, for {@link lossesOf}. */
-import type { Manual } from './by-hand.js';
-import { lossesOf, type Loss, type Sight } from './losses.js';
-import type { SiteName, Stand } from './stand.js';
+/** Takes a snapshot of all copies of an application's volumes after each step, for {@link findLosses}. */
+import type { ManualApplication } from './manual-application.js';
+import { findLosses, type LostLine, type StepSnapshot } from './losses.js';
+import type { SimClusterName, PlacementTestEnv } from './environment.js';
 
-/** Looks on while something is done. */
-export interface Watcher {
+export interface VolumeWatcher {
   /**
-   * Looks, and remembers it under the name of the step that was just done.
+   * Takes a snapshot, and labels it with the step that just finished.
    *
-   * @param about.runsIn where the application is to run; its volume is bound there
+   * @param about.runsIn the cluster on which the application should run and its volume is bound
    */
-  note(step: string, about?: { runsIn?: SiteName; takes?: SiteName }): Promise<void>;
-  losses(): Loss[];
-  /** What was lost in short: `step: how`, each once. */
-  told(): string[];
+  snapshot(step: string, about?: { runsIn?: SimClusterName; takes?: SimClusterName }): Promise<void>;
+  losses(): LostLine[];
+  /** Returns the distinct losses as `step: how`. */
+  summarizeLosses(): string[];
 }
 
-/** Watches the volumes of an application. */
-export function watch({ east, west }: Stand, manual: Manual): Watcher {
-  const sights: Sight[] = [];
+export function watchVolumes({ east, west }: PlacementTestEnv, manual: ManualApplication): VolumeWatcher {
+  const snapshots: StepSnapshot[] = [];
   const sites = { east, west };
   const prefix = `${manual.name}.`;
   return {
-    async note(step, { runsIn, takes } = {}) {
-      const read = async (what: 'written' | 'lines', site: SiteName): Promise<string[]> => {
+    async snapshot(step, { runsIn, takes } = {}) {
+      const read = async (what: 'written' | 'lines', site: SimClusterName): Promise<string[]> => {
         const images = await sites[site].images();
         const own = images.filter((image) => image.startsWith(prefix));
         return (await Promise.all(own.map((image) => sites[site][what](image)))).flat();
@@ -31,12 +29,14 @@ export function watch({ east, west }: Stand, manual: Manual): Watcher {
       const written = [await read('written', 'east'), await read('written', 'west')].flat();
       const held = { east: await read('lines', 'east'), west: await read('lines', 'west') };
       const used = runsIn && (await sites[runsIn].lines(await manual.image(sites[runsIn])));
-      sights.push({ step, written, held, used, ...(takes !== undefined && { takes }) });
+      snapshots.push({ step, written, held, used, ...(takes !== undefined && { takes }) });
     },
-    losses: () => lossesOf(sights),
-    told: () => [
+    losses: () => findLosses(snapshots),
+    summarizeLosses: () => [
       ...new Set(
-        lossesOf(sights).map(({ step, how, isExcused }) => `${step}: ${how}${isExcused ? ', excused' : ''}`),
+        findLosses(snapshots).map(
+          ({ step, how, isExcused }) => `${step}: ${how}${isExcused ? ', excused' : ''}`,
+        ),
       ),
     ],
   };

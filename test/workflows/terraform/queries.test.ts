@@ -1,13 +1,14 @@
-/** People and programs query a workflow at any moment, also while one of its local activities ends. */
+/** Users and components can query a workflow at any time, including while one of its local activities completes. */
 import { fileURLToPath } from 'node:url';
 import { Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { eventually, startScriptedTerraform } from '../../support/scripted-terraform.js';
+import { pollFor } from '../../support/poll.js';
+import { startScriptedTerraform } from '../../support/scripted-terraform.js';
 import type { ScriptedTerraform } from '../../support/scripted-terraform.js';
 import { servers } from '../../support/servers.js';
 
 const GENERATIONS = 120;
-const ASKERS = 4;
+const QUERY_CLIENTS = 4;
 const codePath = fileURLToPath(new URL('../../../dist/workflow-bundle.js', import.meta.url));
 
 let scripted: ScriptedTerraform;
@@ -16,13 +17,13 @@ beforeAll(async () => {
 });
 afterAll(() => scripted.close());
 
-// Temporal's SDK 1.24 recorded the result of a local activity one workflow task before the workflow saw it, if a query was being
-// answered just then. The next replay failed, and the workflow stood still for good.
-it('an entity that is queried while it verifies one spec after another can be replayed', async () => {
+// If a query was being answered at that moment, Temporal SDK 1.24 recorded a local activity's result one workflow task
+// before the workflow saw it. The next replay failed, and the workflow stalled permanently.
+it('an entity that is queried while it verifies a series of specs can be replayed', async () => {
   const workspace = scripted.workspace();
   await workspace.startEpoch(1);
   const over = new AbortController();
-  const asking = Array.from({ length: ASKERS }, async () => {
+  const querying = Array.from({ length: QUERY_CLIENTS }, async () => {
     while (!over.signal.aborted) await workspace.handle().query('queue');
   });
   try {
@@ -30,12 +31,12 @@ it('an entity that is queried while it verifies one spec after another can be re
       await workspace.desire(generation, {});
       await new Promise((resolve) => setTimeout(resolve, generation % 30));
     }
-    await eventually('the last generation is shown', () =>
+    await pollFor('the last generation is reported', () =>
       workspace.updates.find(({ observedGeneration }) => observedGeneration === GENERATIONS),
     );
   } finally {
     over.abort();
-    await Promise.all(asking);
+    await Promise.all(querying);
   }
   const handle = workspace.handle();
   await expect(

@@ -1,53 +1,50 @@
 /**
- * What Descriptions say, checked in the clusters themselves. A Description reports Success as soon as its objects are
- * accepted and while a change is on its way, and nobody repairs what is later changed in the cluster; so only the
- * cluster shows whether an application runs.
+ * Verifies Descriptions against the child clusters. A Description reports Success as soon as its objects are accepted,
+ * and keeps reporting it while a change rolls out. Clusternet also does not repair later changes in the cluster. So
+ * only the cluster itself shows whether an application is running.
  */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
-import { openChild } from './child-cluster.js';
-import type { Child } from './child-cluster.js';
-import { readinessOf } from './child-readiness.js';
-import { APPS, bindingOf, isReachable, listClusters, SUBSCRIPTION_UID } from './clusternet.js';
+import { connectToChildCluster } from './child-cluster.js';
+import type { ChildConnection } from './child-cluster.js';
+import { evaluateObjectReadiness } from './child-readiness.js';
+import { APPS, bindingOf, isReachable, listManagedClusters, SUBSCRIPTION_UID } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
-import { driftOf } from './drift.js';
+import { findDriftedPaths } from './drift.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { objectsOf } from './subscription-ready.js';
+import { listDeployedObjects } from './subscription-ready.js';
 
-/** How a check ended. */
-export type ChildrenChecked =
+export type ChildCheckResult =
   | {
       kind: 'ready';
-      /** Clusters, as `namespace/name`, in which everything was seen. */
+      /** Clusters, as `namespace/name`, in which all objects were verified. */
       verified: string[];
-      /** Clusters that could not be looked into, or in which not everything can be seen, with the reason. */
+      /** Clusters that could not be inspected, or only partly, with the reason. */
       unverified: { binding: string; why: string }[];
-      /** Objects that are there, but not as they were deployed. */
+      /** Objects that exist but differ from what was deployed. */
       drift: string[];
     }
   | { kind: 'waiting'; for: string; failure?: string };
 
-/** Time bounds of a check, in milliseconds. */
-export interface CheckBounds {
+export interface ChildCheckTimeouts {
   timeoutMs: number;
-  /** How long a difference may still be a change on its way; after that it is drift. */
+  /** How long a difference is treated as a rollout in progress. After that it counts as drift. */
   driftAfterMs: number;
 }
 
-/** A change takes Clusternet seconds at most; what differs for longer was changed in the cluster. */
+/** Clusternet applies a change within seconds. A difference that lasts longer was made in the child cluster. */
 export const DRIFT_AFTER_MS = 15_000;
-/** Time between two looks. */
-const PAUSE_MS = 1000;
-/** Longest list in a message. */
+const POLL_INTERVAL_MS = 1000;
+/** Maximum number of items listed in a message. */
 const MAX_NAMED = 5;
 
-const BY_RELEASE = 'what a Helm chart has made is judged by its release';
+const HELM_NOT_INSPECTED = 'objects from a Helm chart are checked only through the release status';
 
-interface Seen {
-  /** Clusters with objects that were looked at. */
+interface Observations {
+  /** Clusters in which objects were inspected. */
   objects: Set<string>;
   /** Clusters with charts, whose objects are not known here. */
   charts: Set<string>;
@@ -57,28 +54,28 @@ interface Seen {
 }
 
 /**
- * Looks into every cluster that a Subscription is bound to until all objects that its Descriptions hold are there, as
- * deployed, and ready. `progress` is called with what is waited for.
+ * Polls every cluster that a Subscription is bound to until all objects in its Descriptions exist, match what was
+ * deployed, and are ready. Calls `progress` with what it is waiting for.
  *
- * @param subscription what `judge` found of it; `stale` Descriptions are left out
+ * @param subscription the result of `evaluateSubscriptionReadiness`; `stale` Descriptions are skipped
  */
-export async function checkChildren(
+export async function checkChildClusters(
   attempt: Attempt,
   subscription: { uid: string; bindings: readonly string[]; stale: readonly string[] },
-  bounds: CheckBounds,
+  bounds: ChildCheckTimeouts,
   progress: (waitingFor: string) => void,
-): Promise<ChildrenChecked> {
+): Promise<ChildCheckResult> {
   const { kube, signal } = attempt;
   const started = Date.now();
-  const clusters = await listClusters(kube, signal);
-  const children = new Map<string, Child>();
+  const clusters = await listManagedClusters(kube, signal);
+  const children = new Map<string, ChildConnection>();
   for (const binding of subscription.bindings) {
     const cluster = clusters.find((one) => bindingOf(one) === binding);
     children.set(
       binding,
       cluster === undefined
-        ? { ok: false, why: 'there is no ManagedCluster of this name' }
-        : await openChild(attempt, cluster),
+        ? { ok: false, why: 'no ManagedCluster with this name exists' }
+        : await connectToChildCluster(attempt, cluster),
     );
   }
   const open = [...children].flatMap(([binding, child]) => (child.ok ? [{ binding, kube: child.kube }] : []));
@@ -87,33 +84,33 @@ export async function checkChildren(
   );
   if (open.length === 0) return { kind: 'ready', verified: [], unverified, drift: [] };
   for (;;) {
-    const seen = await look(attempt, subscription, open);
+    const seen = await inspectClusters(attempt, subscription, open);
     const elapsed = Date.now() - started;
     const isStable = elapsed >= bounds.driftAfterMs;
     const pending = [...seen.failures, ...seen.waiting, ...(isStable ? [] : seen.drift)];
     if (pending.length === 0) {
       const charts = open
         .filter(({ binding }) => seen.charts.has(binding))
-        .map(({ binding }) => ({ binding, why: BY_RELEASE }));
+        .map(({ binding }) => ({ binding, why: HELM_NOT_INSPECTED }));
       const verified = open.map(({ binding }) => binding).filter((binding) => seen.objects.has(binding));
       return { kind: 'ready', verified, unverified: [...unverified, ...charts], drift: seen.drift };
     }
-    const text = named(pending);
+    const text = formatList(pending);
     progress(text);
-    if (elapsed + PAUSE_MS >= bounds.timeoutMs) {
-      const failure = seen.failures.length > 0 ? { failure: named(seen.failures) } : {};
+    if (elapsed + POLL_INTERVAL_MS >= bounds.timeoutMs) {
+      const failure = seen.failures.length > 0 ? { failure: formatList(seen.failures) } : {};
       return { kind: 'waiting', for: text, ...failure };
     }
-    await pause(PAUSE_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
 }
 
-async function look(
+async function inspectClusters(
   { kube, signal }: Attempt,
   { uid, stale }: { uid: string; stale: readonly string[] },
   children: readonly { binding: string; kube: KubeClient }[],
-): Promise<Seen> {
-  const seen: Seen = { objects: new Set(), charts: new Set(), waiting: [], failures: [], drift: [] };
+): Promise<Observations> {
+  const seen: Observations = { objects: new Set(), charts: new Set(), waiting: [], failures: [], drift: [] };
   const { items } = await kube.list(
     { apiVersion: APPS, kind: 'Description' },
     { labelSelector: `${SUBSCRIPTION_UID}=${uid}`, signal },
@@ -124,7 +121,7 @@ async function look(
       .filter(({ metadata }) => metadata.namespace === namespace && metadata.deletionTimestamp === undefined)
       .filter(({ metadata }) => !stale.includes(`${namespace}/${metadata.name}`));
     if (descriptions.some(({ spec }) => isObject(spec) && spec.deployer === 'Helm')) seen.charts.add(binding);
-    const objects = descriptions.flatMap(objectsOf);
+    const objects = descriptions.flatMap(listDeployedObjects);
     if (objects.length > 0) seen.objects.add(binding);
     for (const deployed of objects) await inspect(child, deployed, binding, seen, signal);
   }
@@ -135,7 +132,7 @@ async function inspect(
   child: KubeClient,
   deployed: KubeObject,
   binding: string,
-  seen: Seen,
+  seen: Observations,
   signal: AbortSignal,
 ): Promise<void> {
   const { apiVersion = '', kind = '' } = deployed;
@@ -147,13 +144,13 @@ async function inspect(
     live = await child.get(key, { signal });
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
-    // A cluster that does not answer is waited for, as long as there is time.
+    // Keep waiting for an unresponsive cluster until the timeout.
     const list = isRetryable(error) ? seen.waiting : seen.failures;
-    list.push(`${what} cannot be looked at: ${error.message}`);
+    list.push(`${what} cannot be read: ${error.message}`);
     return;
   }
   if (live === undefined) {
-    seen.waiting.push(`${what} is not there`);
+    seen.waiting.push(`${what} does not exist`);
     return;
   }
   if (live.metadata.deletionTimestamp !== undefined) {
@@ -162,33 +159,33 @@ async function inspect(
   }
   const wanted = replicasOf(deployed);
   if (wanted !== undefined && wanted > 0 && replicasOf(live) === 0) {
-    seen.waiting.push(`${what} is scaled to 0 there, and ${wanted} replicas are wanted`);
+    seen.waiting.push(`${what} is scaled to 0 but should have ${wanted} replicas`);
     return;
   }
-  const readiness = readinessOf({ ...live, apiVersion, kind });
+  const readiness = evaluateObjectReadiness({ ...live, apiVersion, kind });
   if (readiness.kind === 'failed') seen.failures.push(`${what}: ${readiness.why}`);
-  if (readiness.kind === 'waiting') seen.waiting.push(`${what} waits for ${readiness.for}`);
-  const places = driftOf(deployed, live);
-  if (places.length > 0) seen.drift.push(`${what} differs from what was deployed in ${places.join(', ')}`);
+  if (readiness.kind === 'waiting') seen.waiting.push(`${what} is waiting for ${readiness.for}`);
+  const paths = findDriftedPaths(deployed, live);
+  if (paths.length > 0) seen.drift.push(`${what} differs from what was deployed in ${paths.join(', ')}`);
 }
 
 /**
- * Objects that are still in a cluster although Clusternet says it removed them; undefined when the cluster cannot be
- * looked into. Objects that another Description has deployed since do not count.
+ * Lists objects that still exist in a cluster although Clusternet reports them as removed. Returns undefined if the
+ * cluster cannot be inspected. Ignores objects that another Description has deployed since.
  */
-export async function leftBehind(
+export async function findRemainingObjects(
   attempt: Attempt,
   cluster: ManagedCluster,
   keys: readonly ObjectKey[],
 ): Promise<string[] | undefined> {
   if (!isReachable(cluster)) return undefined;
-  const child = await openChild(attempt, cluster);
+  const child = await connectToChildCluster(attempt, cluster);
   if (!child.ok) return undefined;
   const left: string[] = [];
   for (const key of keys) {
     try {
       const live = await child.kube.get(key, { signal: attempt.signal });
-      if (live === undefined || (await isDeployedAnew(attempt, live))) continue;
+      if (live === undefined || (await isRedeployed(attempt, live))) continue;
       left.push(
         `${describeKey(key)}${live.metadata.deletionTimestamp === undefined ? '' : ' (being deleted)'}`,
       );
@@ -201,12 +198,12 @@ export async function leftBehind(
   return left;
 }
 
-/** Annotation on what Clusternet deploys: the Description it came with, as `namespace.name`. */
+/** Annotation on objects deployed by Clusternet. It names their Description as `namespace.name`. */
 const OWNED_BY = 'apps.clusternet.io/owned-by-description';
 
-async function isDeployedAnew({ kube, signal }: Attempt, live: KubeObject): Promise<boolean> {
+async function isRedeployed({ kube, signal }: Attempt, live: KubeObject): Promise<boolean> {
   const owner = live.metadata.annotations?.[OWNED_BY];
-  // An object that never came from Clusternet is not one that it removed.
+  // Clusternet did not deploy this object, so it was not expected to remove it.
   if (owner === undefined) return true;
   const dot = owner.indexOf('.');
   const key = {
@@ -225,7 +222,7 @@ function replicasOf({ kind, spec }: KubeObject): number | undefined {
   return typeof replicas === 'number' ? replicas : undefined;
 }
 
-function named(texts: readonly string[]): string {
+function formatList(texts: readonly string[]): string {
   const more = texts.length - MAX_NAMED;
   return `${texts.slice(0, MAX_NAMED).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
 }

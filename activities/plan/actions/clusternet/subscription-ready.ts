@@ -1,17 +1,17 @@
 /**
- * Whether every cluster of a Subscription runs what its present spec says. Clusternet has no generation in a
- * Description and leaves Success standing while a change is on its way, so Success alone proves nothing: scheduling,
- * Base and content of the Description must have followed the spec, and Success must hold after the last change.
+ * Determines whether every cluster of a Subscription runs its current spec. A Description has no observed generation
+ * and stays at Success while a change rolls out, so Success alone proves nothing. The scheduling, the Base and the
+ * Description's content must all reflect the spec, and Success must still hold after the last change.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
-import { observe } from '../../objects/observe.js';
+import { watchObjectsUntil } from '../../objects/observe.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { APPS, bindingOf, CLUSTERS, isReachable, ORIGIN_UID, SUBSCRIPTION_UID } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
 import type { Attempt } from '../../attempt/handler.js';
 
-/** What readiness is judged by. */
+/** The objects that determine a Subscription's readiness. */
 export interface SubscriptionState {
   subscription: KubeObject | undefined;
   bases: KubeObject[];
@@ -19,48 +19,46 @@ export interface SubscriptionState {
   clusters: ManagedCluster[];
 }
 
-/** What the Subscription was like before it was written. */
-export interface Before {
+/** The Subscription's state before the write. */
+export interface SubscriptionBeforeWrite {
   generation: number | undefined;
   specHash: unknown;
 }
 
-/** Answer of {@link judge}. */
-export type Readiness =
-  /** `stale` are Descriptions that do not follow the Subscription any more, as `namespace/name`. */
+export type SubscriptionReadiness =
+  /** `stale` lists Descriptions, as `namespace/name`, that no longer track the Subscription. */
   | { kind: 'ready'; bindings: string[]; stale: string[] }
   | { kind: 'waiting'; for: string; failure?: string }
   | { kind: 'gone' };
 
-/** How a wait ended. */
-export type Waited =
-  | Extract<Readiness, { kind: 'ready' }>
-  /** The Subscription was deleted or created anew. */
+export type SubscriptionWaitResult =
+  | Extract<SubscriptionReadiness, { kind: 'ready' }>
+  /** The Subscription was deleted or recreated. */
   | { kind: 'gone' }
-  /** The time is up. */
+  /** The wait timed out. */
   | { kind: 'waiting'; for: string; failure?: string };
 
-/** Time that a change by Clusternet to an existing Description needs to show, unless it fails. */
+/** How long Clusternet may take to update an existing Description after a change, unless the update fails. */
 const QUIET_MS = 2000;
 const RECHECK_MS = 500;
 
 /**
- * Waits by watch until the Subscription of this uid is ready. `progress` is called with what is waited for.
+ * Watches the Subscription with this UID until it is ready. Calls `progress` with what it is waiting for.
  *
- * @param before state before the write; undefined when the Subscription is new, so that nothing can be stale
+ * @param before the state before the write; undefined for a new Subscription, where nothing can be stale
  */
-export async function waitUntilReady(
+export async function waitForSubscriptionApplied(
   attempt: Attempt,
   subscription: { name: string; namespace: string; uid: string },
-  before: Before | undefined,
+  before: SubscriptionBeforeWrite | undefined,
   options: { timeoutMs: number; progress?: (waitingFor: string) => void },
-): Promise<Waited> {
+): Promise<SubscriptionWaitResult> {
   const { name, namespace, uid } = subscription;
   const labelSelector = `${SUBSCRIPTION_UID}=${uid}`;
-  let last: Waited = { kind: 'waiting', for: 'the first answer of the API server' };
+  let last: SubscriptionWaitResult = { kind: 'waiting', for: 'the first response from the API server' };
   let seen = '';
   let quietSince = Date.now();
-  const found = await observe(
+  const found = await watchObjectsUntil(
     attempt.kube,
     {
       subscription: { apiVersion: APPS, kind: 'Subscription', namespace, name },
@@ -68,8 +66,8 @@ export async function waitUntilReady(
       descriptions: { apiVersion: APPS, kind: 'Description', labelSelector },
       clusters: { apiVersion: CLUSTERS, kind: 'ManagedCluster' },
     },
-    (state): Waited | undefined => {
-      const found = judge(
+    (state): SubscriptionWaitResult | undefined => {
+      const found = evaluateSubscriptionReadiness(
         {
           subscription: state.subscription.find((one) => one.metadata.uid === uid),
           bases: state.bases,
@@ -98,8 +96,11 @@ export async function waitUntilReady(
   return found ?? last;
 }
 
-/** Judges one moment. */
-export function judge(state: SubscriptionState, before: Before | undefined): Readiness {
+/** Evaluates one snapshot of the watched objects. */
+export function evaluateSubscriptionReadiness(
+  state: SubscriptionState,
+  before: SubscriptionBeforeWrite | undefined,
+): SubscriptionReadiness {
   const { subscription } = state;
   if (subscription === undefined) return { kind: 'gone' };
   if (subscription.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
@@ -122,7 +123,7 @@ export function judge(state: SubscriptionState, before: Before | undefined): Rea
   const failures: string[] = [];
   const stale: string[] = [];
   for (const binding of bindings) {
-    const result = judgeBinding(binding, spec, state);
+    const result = evaluateBinding(binding, spec, state);
     if ('stale' in result) stale.push(...result.stale);
     else if ('failure' in result) failures.push(`${binding}: ${result.failure}`);
     else waiting.push(`${binding}: ${result.waiting}`);
@@ -136,7 +137,7 @@ export function judge(state: SubscriptionState, before: Before | undefined): Rea
   };
 }
 
-function judgeBinding(
+function evaluateBinding(
   binding: string,
   spec: Record<string, unknown>,
   state: SubscriptionState,
@@ -147,27 +148,28 @@ function judgeBinding(
   const feeds = feedsOf(spec);
   const bases = state.bases.filter(inCluster);
   if (bases.length === 0) return { waiting: 'no Base yet' };
-  // A race of Clusternet's controllers often makes two. Changes reach one of them only, so the others do not count.
+  // A race between Clusternet's controllers often creates two Bases. Only one receives changes, so the others are
+  // ignored.
   const isCurrent = (base: KubeObject): boolean =>
     isDeepStrictEqual(feedsOf(isObject(base.spec) ? base.spec : {}), feeds);
-  if (!bases.some(isCurrent)) return { waiting: 'its Base does not have the present feeds yet' };
+  if (!bases.some(isCurrent)) return { waiting: 'its Base does not have the current feeds yet' };
   const left = new Set(bases.filter((base) => !isCurrent(base)).map(({ metadata }) => metadata.uid));
-  const isLeft = ({ metadata }: KubeObject): boolean => {
+  const isStale = ({ metadata }: KubeObject): boolean => {
     const origin = metadata.labels?.[ORIGIN_UID];
     return origin !== undefined && left.has(origin);
   };
   const all = state.descriptions.filter(inCluster);
-  const descriptions = all.filter((description) => !isLeft(description));
+  const descriptions = all.filter((description) => !isStale(description));
   if (descriptions.length === 0) return { waiting: 'no Description yet' };
-  const missing = feeds.find((feed) => !descriptions.some((description) => holds(description, feed)));
+  const missing = feeds.find((feed) => !descriptions.some((description) => deploysFeed(description, feed)));
   if (missing !== undefined) {
-    return { waiting: `its Description does not hold ${missing.kind} ${missing.name} yet` };
+    return { waiting: `its Description does not contain ${missing.kind} ${missing.name} yet` };
   }
   for (const description of descriptions) {
     const status = isObject(description.status) ? description.status : {};
     if (status.phase === 'Success') continue;
     if (status.phase === 'Failure') {
-      return { failure: `deployment failed: ${textOf(status.reason) || 'Clusternet gives no reason'}` };
+      return { failure: `deployment failed: ${textOf(status.reason) || 'Clusternet reported no reason'}` };
     }
     const cluster = state.clusters.find((one) => bindingOf(one) === binding);
     const lost = cluster !== undefined && !isReachable(cluster) ? '; the cluster is not Ready' : '';
@@ -175,7 +177,7 @@ function judgeBinding(
       waiting: `Description ${description.metadata.name} is ${textOf(status.phase) || 'new'}${lost}`,
     };
   }
-  return { stale: all.filter(isLeft).map(({ metadata }) => `${namespace}/${metadata.name}`) };
+  return { stale: all.filter(isStale).map(({ metadata }) => `${namespace}/${metadata.name}`) };
 }
 
 interface Feed {
@@ -198,15 +200,15 @@ function feedsOf(spec: Record<string, unknown>): Feed[] {
     .sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 }
 
-/** The objects that a Description deploys as they are; none for charts. */
-export function objectsOf(description: KubeObject): KubeObject[] {
+/** The raw objects that a Description deploys. Empty for Helm charts. */
+export function listDeployedObjects(description: KubeObject): KubeObject[] {
   const spec = isObject(description.spec) ? description.spec : {};
   if (spec.deployer === 'Helm' || !Array.isArray(spec.raw)) return [];
   return (spec.raw as unknown[]).map(decode).filter(isKubeObject);
 }
 
-/** Whether a Description deploys a feed: as a chart, or as an object among its raw ones. */
-function holds(description: KubeObject, feed: Feed): boolean {
+/** Whether a Description deploys a feed, either as a chart or as a raw object. */
+function deploysFeed(description: KubeObject, feed: Feed): boolean {
   const spec = isObject(description.spec) ? description.spec : {};
   const charts = Array.isArray(spec.charts) ? (spec.charts as unknown[]) : [];
   if (feed.kind === 'HelmChart') {
@@ -241,7 +243,7 @@ const isKubeObject = (value: unknown): value is KubeObject =>
   isObject(value.metadata) &&
   typeof value.metadata.name === 'string';
 
-const isChangedSince = (subscription: KubeObject, before: Before): boolean =>
+const isChangedSince = (subscription: KubeObject, before: SubscriptionBeforeWrite): boolean =>
   before.generation !== subscription.metadata.generation;
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');

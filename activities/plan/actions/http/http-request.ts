@@ -1,4 +1,4 @@
-import { secretsOf } from '../../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../../api/core/redact.js';
 import type { Redactor } from '../../../../api/core/redact.js';
 import {
   isHostOf,
@@ -9,14 +9,13 @@ import {
 } from '../../../../api/plan/template/render.js';
 import type { HTTPAction } from '../../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { headerFault } from '../../../core/header-names.js';
+import { checkHeaderName } from '../../../core/header-names.js';
 import type { OutgoingRequest } from '../../../core/http-exchange.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
 
-/** The request of an action. */
 export interface HttpRequest extends OutgoingRequest {
-  /** Lower-case names of headers that the action asks for; no other origin may see them. */
+  /** Lowercase names of the headers set by the action. They must never be sent to another origin. */
   ownHeaders: ReadonlySet<string>;
 }
 
@@ -24,12 +23,12 @@ type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
 /**
- * The request of an HTTP action: everything rendered, headers from Secrets read with the action's own identity. Always
- * carries `Idempotency-Key`, unless the action sets its own (S3.7).
+ * Builds the request of an HTTP action: renders its templates and reads headers from Secrets with the action's
+ * identity. Adds `Idempotency-Key` unless the action sets its own (S3.7).
  *
- * @throws RenderError for placeholders; KubeError when a Secret cannot be read
+ * @throws RenderError for bad placeholders; KubeError if a Secret cannot be read
  */
-export async function buildRequest(
+export async function buildHttpRequest(
   http: HTTPAction,
   attempt: Attempt,
 ): Promise<{ request: HttpRequest; redact: Redactor } | Failed> {
@@ -40,7 +39,7 @@ export async function buildRequest(
   if (!METHODS.includes(method)) {
     return invalid(
       'InvalidMethod',
-      `http.method is ${JSON.stringify(method)}; allowed are ${METHODS.join(', ')}`,
+      `http.method is ${JSON.stringify(method)}; must be one of ${METHODS.join(', ')}`,
     );
   }
   const url = new URL(renderUrl(http.url, scope));
@@ -49,15 +48,15 @@ export async function buildRequest(
 
   const headers = new Map<string, string>();
   for (const [name, value] of Object.entries(http.headers ?? {})) {
-    const refused = refuseName(name);
+    const refused = checkName(name);
     if (refused !== undefined) return refused;
     headers.set(name.toLowerCase(), renderHeaderValue(value, scope, name));
   }
-  const secrets = secretsOf();
-  const own = await readHeaders(http.headersFrom ?? [], url, attempt, secrets);
+  const secrets = createSecretRedactor();
+  const own = await readSecretHeaders(http.headersFrom ?? [], url, attempt, secrets);
   if ('kind' in own) return own;
   for (const [name, value] of own.headers) headers.set(name, value);
-  const otherHost = refuseHost(headers, url);
+  const otherHost = checkHostHeader(headers, url);
   if (otherHost !== undefined) return otherHost;
   const ownHeaders = new Set(headers.keys());
   if (!headers.has('user-agent')) headers.set('user-agent', 'drover');
@@ -73,16 +72,19 @@ export async function buildRequest(
   };
 }
 
-/** Headers of a request to `url` whose values are in Secrets, by lower-case name; the values are added to `secrets`. */
-export async function readHeaders(
+/**
+ * Reads the Secret-backed headers for a request to `url`, keyed by lowercase name. Adds their values to `secrets` for
+ * redaction.
+ */
+export async function readSecretHeaders(
   sources: NonNullable<HTTPAction['headersFrom']>,
   url: URL,
   attempt: Attempt,
-  secrets: Pick<ReturnType<typeof secretsOf>, 'add'>,
+  secrets: Pick<ReturnType<typeof createSecretRedactor>, 'add'>,
 ): Promise<{ headers: Map<string, string> } | Failed> {
   const headers = new Map<string, string>();
   for (const source of sources) {
-    const refused = refuseName(source.name);
+    const refused = checkName(source.name);
     if (refused !== undefined) return refused;
     const value = await readSecret(source.secretKeyRef, source.name, url, attempt);
     if (typeof value !== 'string') return value;
@@ -92,8 +94,8 @@ export async function readHeaders(
   return { headers };
 }
 
-function refuseName(name: string): Failed | undefined {
-  switch (headerFault(name)) {
+function checkName(name: string): Failed | undefined {
+  switch (checkHeaderName(name)) {
     case 'NoName':
       return invalid(
         'InvalidHeader',
@@ -102,15 +104,15 @@ function refuseName(name: string): Failed | undefined {
     case 'Framing':
       return invalid(
         'InvalidHeader',
-        `header ${name} is set by the client itself; remove it from http.headers`,
+        `header ${name} is set automatically by the HTTP client; remove it from http.headers`,
       );
     case undefined:
       return undefined;
   }
 }
 
-/** The client sets `Host` itself; one that names another host would get past every check of hosts. */
-function refuseHost(headers: Map<string, string>, url: URL): Failed | undefined {
+/** The HTTP client sets `Host` itself. A header that names a different host would bypass all host checks. */
+function checkHostHeader(headers: Map<string, string>, url: URL): Failed | undefined {
   const host = headers.get('host');
   if (host === undefined) return undefined;
   headers.delete('host');
@@ -118,7 +120,7 @@ function refuseHost(headers: Map<string, string>, url: URL): Failed | undefined 
     ? undefined
     : invalid(
         'InvalidHeader',
-        `header Host differs from ${url.host}, the host of http.url; remove the header, and write the host that is meant in http.url`,
+        `header Host differs from ${url.host}, the host of http.url; remove the header, and put the intended host in http.url`,
       );
 }
 
@@ -129,7 +131,7 @@ async function readSecret(
   { task, kube, signal }: Attempt,
 ): Promise<string | Failed> {
   const { namespace } = task.run.plan;
-  const read = await readSecretKey(ref, `which header ${header} comes from`, {
+  const read = await readSecretKey(ref, `referenced by header ${header}`, {
     kube,
     namespace,
     signal,
@@ -139,7 +141,7 @@ async function readSecret(
   if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(read.text)) {
     return invalid(
       'InvalidHeader',
-      `key "${ref.key}" of Secret ${namespace}/${ref.name} holds characters that header ${header} cannot carry (line ends or characters beyond Latin-1)`,
+      `key "${ref.key}" of Secret ${namespace}/${ref.name} contains characters that are invalid in header ${header} (line breaks or characters outside Latin-1)`,
     );
   }
   return read.text;

@@ -1,37 +1,36 @@
-/** What a Job that has ended has come to, and its TTL. */
+/** Builds the result of a finished Job and sets its TTL. */
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { endOf, explainPods, keyOfJob } from './job-state.js';
+import { jobEndOf, explainPodFailure, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 
-/** Time that the result has to be recorded before a TTL may remove the Job. */
+/** Minimum time for recording the result before a TTL may delete the Job. */
 const MIN_TTL_SECONDS = 60;
 
 type Concluded = Extract<AttemptResult, { kind: 'succeeded' | 'failed' | 'retry' }>;
 
-/** The outputs of an action that ran this Job. */
-export function outputsOf(job: Job): ActionOutputs {
+export function jobOutputs(job: Job): ActionOutputs {
   const { uid } = job.metadata;
   return { jobRef: { ...keyOfJob(job), ...(uid !== undefined && { uid }) } };
 }
 
-/** A Job in messages. */
-export const show = (job: Job): string => `Job ${job.metadata.namespace ?? 'default'}/${job.metadata.name}`;
+export const describeJob = (job: Job): string =>
+  `Job ${job.metadata.namespace ?? 'default'}/${job.metadata.name}`;
 
-/** The result of an attempt whose Job has ended. */
-export async function conclude(
+/** Builds the result of an attempt whose Job has finished. */
+export async function concludeJob(
   job: Job,
   end: JobEnd,
   ttlSeconds: number | undefined,
   attempt: Attempt,
 ): Promise<Concluded> {
-  const outputs = outputsOf(job);
-  const shown = show(job);
+  const outputs = jobOutputs(job);
+  const shown = describeJob(job);
   if (end.kind === 'complete') {
     await setTtl(job, ttlSeconds, attempt);
     return { kind: 'succeeded', outputs, message: `${shown} completed` };
   }
-  const pods = await explainPods(attempt.kube, job);
+  const pods = await explainPodFailure(attempt.kube, job);
   await setTtl(job, ttlSeconds, attempt);
   const why = [`${end.reason}${end.message === '' ? '' : ` (${end.message})`}`, pods].filter(
     (part) => part !== '',
@@ -47,10 +46,10 @@ export async function conclude(
     : { kind: 'failed', ...failure };
 }
 
-/** The Job got a long TTL while it ran, so that its result could not get lost; now it gets the one that was asked for. */
+/** A running Job has a long TTL so that its result cannot be lost. This replaces it with the requested TTL. */
 async function setTtl(job: Job, ttlSeconds: number | undefined, attempt: Attempt): Promise<void> {
   if (ttlSeconds === undefined) return;
-  attempt.remember({ jobUid: job.metadata.uid ?? '', completed: endOf(job)?.kind === 'complete' });
+  attempt.remember({ jobUid: job.metadata.uid ?? '', completed: jobEndOf(job)?.kind === 'complete' });
   const ended = Date.parse(endTime(job) ?? '');
   const since = Number.isNaN(ended) ? 0 : Math.ceil((attempt.kube.now() - ended) / 1000);
   const ttl = Math.max(ttlSeconds, since + MIN_TTL_SECONDS);
@@ -63,7 +62,7 @@ async function setTtl(job: Job, ttlSeconds: number | undefined, attempt: Attempt
   } catch (error) {
     attempt.log.warn(
       { err: error, job: keyOfJob(job) },
-      'ttlSecondsAfterFinished could not be set; the Job stays a day',
+      'failed to set ttlSecondsAfterFinished; the Job is kept for a day',
     );
   }
 }

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { KubeError } from '../../../../kube/error.js';
-import { awaitPods, fateOf, graceOf } from './job-pods.js';
+import { waitForPodsToStop, describeJobFate, gracePeriodMs } from './job-pods.js';
 import type { PodsWait, StopCause } from './job-pods.js';
-import type { PodsEnd } from '../../attempt/handler.js';
+import type { PodsStopState } from '../../attempt/handler.js';
 import type { Pod } from './job-state.js';
 
 const pod = (name: string, phase: string, deletedSecondsAgo?: number): Pod => ({
@@ -17,81 +17,81 @@ const pod = (name: string, phase: string, deletedSecondsAgo?: number): Pod => ({
   status: { phase },
 });
 
-type Look = Pod[] | KubeError;
+type PollResult = Pod[] | KubeError;
 
-interface Watched {
-  end: PodsEnd;
-  looks: number;
-  said: string[];
+interface WaitResult {
+  end: PodsStopState;
+  polls: number;
+  messages: string[];
 }
 
-/** Waits for pods of which each look finds the next of these; the last one stays. */
+/** Waits for pods. Each poll returns the next of the given results, and the last one repeats. */
 async function wait(
-  looks: Look[],
-  options: Partial<Omit<PodsWait, 'shown' | 'find' | 'say'>> = {},
-): Promise<Watched> {
-  const said: string[] = [];
+  polls: PollResult[],
+  options: Partial<Omit<PodsWait, 'shown' | 'find' | 'report'>> = {},
+): Promise<WaitResult> {
+  const messages: string[] = [];
   let taken = 0;
-  const end = await awaitPods({
+  const end = await waitForPodsToStop({
     shown: 'Job shop/j',
     fate: 'was deleted because its action was cancelled',
     now: Date.now,
     find: () => {
-      const look = looks[Math.min(taken, looks.length - 1)] ?? [];
+      const poll = polls[Math.min(taken, polls.length - 1)] ?? [];
       taken += 1;
-      return look instanceof KubeError ? Promise.reject(look) : Promise.resolve(look);
+      return poll instanceof KubeError ? Promise.reject(poll) : Promise.resolve(poll);
     },
     stoppedAt: Date.now(),
     graceMs: 30_000,
     waitMs: 300_000,
-    say: (message) => {
-      said.push(message);
+    report: (message) => {
+      messages.push(message);
     },
     signal: AbortSignal.timeout(5_000),
     ...options,
   });
-  return { end, looks: taken, said };
+  return { end, polls: taken, messages };
 }
 
 const forbidden = new KubeError('pods is forbidden', { code: 403, reason: 'Forbidden' });
-const away = new KubeError('away', { code: 503, reason: 'HTTP503' });
+const unavailable = new KubeError('away', { code: 503, reason: 'HTTP503' });
 
-describe('waiting for the pods of a Job that was stopped [F9]', () => {
-  it('ends at once where all that are there have ended', async () => {
+describe('waiting for the pods of a stopped Job', () => {
+  it('returns immediately if all pods have terminated', async () => {
     expect(await wait([[pod('a', 'Failed', 0), pod('b', 'Succeeded')]])).toMatchObject({
       end: { kind: 'quiet' },
-      looks: 1,
+      polls: 1,
     });
   });
 
-  it('looks twice where there is none: one may come of a Job that was just made', async () => {
+  it('polls twice if there are no pods, because a new Job may still create one', async () => {
     expect(await wait([[], [pod('late', 'Running')], []])).toMatchObject({
       end: { kind: 'quiet' },
-      looks: 3,
-      said: [expect.stringContaining('pod shop/late on node n1')],
+      polls: 3,
+      messages: [expect.stringContaining('pod shop/late on node n1')],
     });
-    expect(await wait([[]])).toMatchObject({ end: { kind: 'quiet' }, looks: 2 });
+    expect(await wait([[]])).toMatchObject({ end: { kind: 'quiet' }, polls: 2 });
   });
 
-  it('goes on while a pod is Terminating, whatever its phase was, and names it', async () => {
-    const { end, said } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
+  it('keeps waiting while a pod is Terminating, and reports the pod', async () => {
+    const { end, messages } = await wait([[pod('a', 'Running', 0), pod('b', 'Failed')], []]);
     expect(end).toEqual({ kind: 'quiet' });
-    expect(said).toEqual([
-      'Job shop/j was deleted because its action was cancelled; waits until its pods are gone: pod shop/a on node n1',
+    expect(messages).toEqual([
+      'Job shop/j was deleted because its action was cancelled; waiting for its pods to terminate: pod shop/a on node n1',
     ]);
   });
 
-  it('gives up so long past the end of their grace, and names pods and nodes [S3.27]', async () => {
-    const { end, looks } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
-    expect(looks).toBe(1);
+  it('gives up when the wait after the grace period expires, and lists the pods and nodes [S3.27]', async () => {
+    const { end, polls } = await wait([[pod('a', 'Running', 11)]], { waitMs: 10_000 });
+    expect(polls).toBe(1);
     expect(end).toMatchObject({
       kind: 'unconfirmed',
       places: ['pod shop/a on node n1'],
-      said: expect.stringMatching(/^StopUnconfirmed: .*10s after their grace.*pod shop\/a on node n1/),
+      message: expect.stringMatching(/^StopUnconfirmed: .*10s after their grace.*pod shop\/a on node n1/),
     });
   });
 
-  it('counts the grace of a pod that nobody has deleted from when its Job was', async () => {
+  it('counts the grace period from the deletion of the Job if the pod itself was not deleted', async () => {
     const { metadata, status } = pod('a', 'Running');
     const slow: Pod = { metadata, spec: { terminationGracePeriodSeconds: 600 }, status: status ?? {} };
     const signal = AbortSignal.timeout(100);
@@ -106,14 +106,14 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
   it.each([
     ['ahead of', -300_000],
     ['behind', 300_000],
-  ])('goes by the clock of the API server where that of the worker is five minutes %s it', async (_, ms) => {
+  ])("uses the API server's clock when the worker's clock is five minutes %s it", async (_, ms) => {
     const now = (): number => Date.now() + ms;
     const options = { now, stoppedAt: now(), waitMs: 10_000 };
     const deleted = (secondsAgo: number): Pod[] => [pod('a', 'Running', secondsAgo - ms / 1000)];
     const signal = AbortSignal.timeout(50);
     expect((await wait([deleted(9)], { ...options, signal })).end).toMatchObject({ kind: 'waiting' });
     expect((await wait([deleted(11)], options)).end).toMatchObject({ kind: 'unconfirmed' });
-    // Those that nobody has deleted, and those that may not be seen.
+    // The same applies to pods that were not deleted and to pods that cannot be listed.
     const stoppedAt = now() - 41_000;
     expect((await wait([[pod('a', 'Running')]], { ...options, stoppedAt })).end).toMatchObject({
       kind: 'unconfirmed',
@@ -121,34 +121,34 @@ describe('waiting for the pods of a Job that was stopped [F9]', () => {
     expect((await wait([forbidden], { ...options, stoppedAt })).end).toMatchObject({ kind: 'unconfirmed' });
   });
 
-  it('goes on through an outage of the API', async () => {
-    expect(await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
+  it('keeps waiting through an API server outage', async () => {
+    expect(await wait([unavailable, [pod('a', 'Running', 0)], [pod('a', 'Failed', 0)]])).toMatchObject({
       end: { kind: 'quiet' },
-      looks: 3,
-      said: [expect.stringContaining('cannot be looked at: away'), expect.stringContaining('pod shop/a')],
+      polls: 3,
+      messages: [expect.stringContaining('cannot be read: away'), expect.stringContaining('pod shop/a')],
     });
   });
 
-  it('waits for the grace of the template where pods may not be listed [S3.27]', async () => {
-    const { end, said } = await wait([forbidden], { graceMs: 600 });
-    expect(said[0]).toContain('their grace is waited for');
+  it("waits for the template's grace period if listing pods is forbidden [S3.27]", async () => {
+    const { end, messages } = await wait([forbidden], { graceMs: 600 });
+    expect(messages[0]).toContain('waits for their grace period');
     expect(end).toMatchObject({
       kind: 'unconfirmed',
       places: ['Job shop/j'],
-      said: expect.stringContaining('pods is forbidden'),
+      message: expect.stringContaining('pods is forbidden'),
     });
   });
 
-  it('says how far it is when it is ended', async () => {
+  it('reports its progress when it is aborted', async () => {
     const signal = AbortSignal.timeout(50);
     expect((await wait([[pod('a', 'Running', 0)]], { signal })).end).toMatchObject({
       kind: 'waiting',
-      said: expect.stringContaining('pod shop/a'),
+      message: expect.stringContaining('pod shop/a'),
     });
   });
 });
 
-describe('what has become of a Job [F9]', () => {
+describe('the description of what happened to a Job', () => {
   it.each<[StopCause, string, string]>([
     [
       { kind: 'cancelled' },
@@ -157,55 +157,55 @@ describe('what has become of a Job [F9]', () => {
     ],
     [
       { kind: 'timedOut', timeoutMs: 300_000 },
-      'was deleted because it did not end within 5m0s',
-      'is gone, it did not end within 5m0s',
+      'was deleted because it did not finish within 5m0s',
+      'is gone, it did not finish within 5m0s',
     ],
     [
       { kind: 'interrupted' },
-      'was deleted because its action ended without an answer',
-      'is gone, its action ended without an answer',
+      'was deleted because its action ended without a result',
+      'is gone, its action ended without a result',
     ],
     [
       { kind: 'stageEnded' },
-      'was deleted because its stage was ended from outside',
-      'is gone, its stage was ended from outside',
+      'was deleted because its stage was terminated externally',
+      'is gone, its stage was terminated externally',
     ],
     [{ kind: 'undone' }, 'was deleted to undo its action', 'is gone, its action is undone'],
     [
       { kind: 'displaced' },
-      'was left by an earlier run and was deleted to make room',
+      'was left by an earlier run and was deleted to make way for this one',
       'was left by an earlier run and is gone',
     ],
     [
       { kind: 'disappeared' },
-      'was deleted by somebody else, or by a time limit',
-      'was deleted by somebody else, or by a time limit',
+      'was deleted by another client or by its TTL',
+      'was deleted by another client or by its TTL',
     ],
     [{ kind: 'unknown' }, 'was deleted', 'is gone'],
-  ])('is said for $kind', (cause, deleted, gone) => {
-    expect(fateOf(cause, false)).toBe(deleted);
-    expect(fateOf(cause, true)).toBe(gone);
+  ])('covers $kind', (cause, deleted, gone) => {
+    expect(describeJobFate(cause, false)).toBe(deleted);
+    expect(describeJobFate(cause, true)).toBe(gone);
   });
 
-  it('stands in everything that is said while its pods are waited for', async () => {
+  it('appears in every message while waiting for its pods', async () => {
     const fate = 'was deleted to undo its action';
-    const { end, said } = await wait([away, [pod('a', 'Running', 0)], [pod('a', 'Running', 11)]], {
+    const { end, messages } = await wait([unavailable, [pod('a', 'Running', 0)], [pod('a', 'Running', 11)]], {
       fate,
       waitMs: 10_000,
     });
     const hidden = await wait([forbidden], { fate, graceMs: 600 });
     const unknown = await wait([[]], { fate, signal: AbortSignal.timeout(50) });
-    const ends = [end, hidden.end, unknown.end].map((one) => ('said' in one ? one.said : ''));
-    const all = new Set([...said, ...hidden.said, ...ends]);
+    const ends = [end, hidden.end, unknown.end].map((one) => ('message' in one ? one.message : ''));
+    const all = new Set([...messages, ...hidden.messages, ...ends]);
     expect(all.size).toBe(6);
     for (const one of all) expect(one).toContain(`Job shop/j ${fate}`);
   });
 });
 
-describe('graceOf', () => {
-  it('is what the pod names, else what Kubernetes grants', () => {
-    expect(graceOf({ terminationGracePeriodSeconds: 0 })).toBe(0);
-    expect(graceOf({})).toBe(30_000);
-    expect(graceOf(undefined)).toBe(30_000);
+describe('gracePeriodMs', () => {
+  it("returns the pod's grace period, or the Kubernetes default", () => {
+    expect(gracePeriodMs({ terminationGracePeriodSeconds: 0 })).toBe(0);
+    expect(gracePeriodMs({})).toBe(30_000);
+    expect(gracePeriodMs(undefined)).toBe(30_000);
   });
 });

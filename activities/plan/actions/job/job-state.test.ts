@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
-import { explainPods, isLive, podsOf, troubleOf } from './job-state.js';
+import { explainPodFailure, isLivePod, listJobPods, explainBlockedPods } from './job-state.js';
 import type { Job, Pod } from './job-state.js';
 
 const job: Job = { metadata: { name: 'j', namespace: 'shop', uid: 'u' } };
@@ -10,7 +10,7 @@ const podOf = (status: Pod['status']): Pod => ({
   status: status ?? {},
 });
 
-/** An API with these pods, or one that refuses to list them: what a kubelet says cannot be had from a fake node. */
+/** A mock client that lists the given pods or rejects the list. A fake node cannot produce real kubelet statuses. */
 const api = (pods: Pod[] | KubeError): KubeClient =>
   ({
     list: () => (pods instanceof KubeError ? Promise.reject(pods) : Promise.resolve({ items: pods })),
@@ -22,7 +22,7 @@ const waiting = (reason: string, message?: string) => ({
   state: { waiting: { reason, ...(message !== undefined && { message }) } },
 });
 
-describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
+describe('why the pods of a Job are not running [S3.28]', () => {
   it.each<[string, Pod['status'], string]>([
     [
       'the scheduler',
@@ -40,34 +40,34 @@ describe('what keeps the pods of a Job from running [F13] [S3.28]', () => {
       'pod j-1 is not scheduled (Unschedulable: 0/3 nodes are available)',
     ],
     [
-      'the kubelet, of an image',
+      'the kubelet for an image pull',
       { phase: 'Pending', containerStatuses: [waiting('ErrImagePull', 'no such host')] },
-      'pod j-1, container c waits: ErrImagePull: no such host',
+      'pod j-1, container c is waiting: ErrImagePull: no such host',
     ],
     [
-      'the kubelet, of an init container',
+      'the kubelet for an init container',
       {
         phase: 'Pending',
         initContainerStatuses: [waiting('CrashLoopBackOff')],
         containerStatuses: [waiting('PodInitializing')],
       },
-      'pod j-1, container c waits: CrashLoopBackOff',
+      'pod j-1, container c is waiting: CrashLoopBackOff',
     ],
-  ])('is said by %s, while it waits and when it ends', async (_who, status, said) => {
+  ])('is reported from %s, both while waiting and at the end', async (_source, status, expected) => {
     const kube = api([podOf({ phase: 'Succeeded' }), podOf(status)]);
-    expect(await troubleOf(kube, job)).toBe(said);
-    expect(await explainPods(api([podOf(status)]), job)).toBe(said);
+    expect(await explainBlockedPods(kube, job)).toBe(expected);
+    expect(await explainPodFailure(api([podOf(status)]), job)).toBe(expected);
   });
 
-  it('is nothing while a pod starts, and where pods may not be listed', async () => {
+  it('is empty while a pod is starting, and if listing pods is forbidden', async () => {
     const starting = podOf({ phase: 'Pending', containerStatuses: [waiting('ContainerCreating')] });
-    expect(await troubleOf(api([starting]), job)).toBe('');
+    expect(await explainBlockedPods(api([starting]), job)).toBe('');
     const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
-    expect(await troubleOf(api(forbidden), job)).toBe('');
+    expect(await explainBlockedPods(api(forbidden), job)).toBe('');
   });
 });
 
-it('[F9] sees a pod that runs behind a hundred that have ended', async () => {
+it('finds a running pod that is listed after 100 terminated pods', async () => {
   const pods = [
     ...Array.from({ length: 100 }, () => podOf({ phase: 'Succeeded' })),
     podOf({ phase: 'Running' }),
@@ -76,6 +76,6 @@ it('[F9] sees a pod that runs behind a hundred that have ended', async () => {
     list: (_type: unknown, { limit = Infinity }: { limit?: number }) =>
       Promise.resolve({ items: pods.slice(0, limit) }),
   } as unknown as KubeClient;
-  const found = await podsOf(kube, job, { signal: AbortSignal.timeout(1000) });
-  expect(found.filter(isLive)).toHaveLength(1);
+  const found = await listJobPods(kube, job, { signal: AbortSignal.timeout(1000) });
+  expect(found.filter(isLivePod)).toHaveLength(1);
 });

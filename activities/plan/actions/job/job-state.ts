@@ -2,7 +2,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { printable } from '../../../../api/core/text.js';
 
-/** A Job as far as it is read. */
+/** The Job fields that Drover reads. */
 export interface Job extends KubeObject {
   spec?: { suspend?: boolean; template?: { spec?: unknown } };
   status?: {
@@ -12,7 +12,6 @@ export interface Job extends KubeObject {
   };
 }
 
-/** Names a Job. */
 export function keyOfJob(job: Job): ObjectKey & { namespace: string } {
   const { name, namespace } = job.metadata;
   return { apiVersion: 'batch/v1', kind: 'Job', namespace: namespace ?? 'default', name };
@@ -21,8 +20,11 @@ export function keyOfJob(job: Job): ObjectKey & { namespace: string } {
 /** How a Job ended. */
 export type JobEnd = { kind: 'complete' } | { kind: 'failed'; reason: string; message: string };
 
-/** Whether a Job has ended, by `Complete` and `Failed`: the conditions that the server sets before them are no end. */
-export function endOf(job: Job): JobEnd | undefined {
+/**
+ * Returns how a Job finished, based on the `Complete` and `Failed` conditions. The interim conditions that precede them
+ * do not count.
+ */
+export function jobEndOf(job: Job): JobEnd | undefined {
   for (const condition of job.status?.conditions ?? []) {
     if (condition.status !== 'True') continue;
     if (condition.type === 'Complete') return { kind: 'complete' };
@@ -33,7 +35,7 @@ export function endOf(job: Job): JobEnd | undefined {
   return undefined;
 }
 
-/** A pod as far as it is read. */
+/** The pod fields that Drover reads. */
 export interface Pod extends KubeObject {
   spec?: { nodeName?: string; terminationGracePeriodSeconds?: number };
   status?: {
@@ -56,17 +58,18 @@ interface ContainerStatus {
 
 const LOG_LINES = 10;
 const LOG_BYTES = 2000;
-const LOOK_MS = 3000;
+const DIAGNOSIS_TIMEOUT_MS = 3000;
 
-/** Enough pods to say what is wrong with a Job. */
-const SAMPLE = 100;
+/** Enough pods to diagnose a Job. */
+const POD_SAMPLE_SIZE = 100;
 
 /**
- * Pods that belong to a Job.
+ * Lists a Job's pods.
  *
- * @param options.limit most pods to return; all by default, as some of them cannot show whether a Job has stopped
+ * @param options.limit maximum number of pods; unlimited by default, because a subset cannot show whether the Job has
+ *   stopped
  */
-export async function podsOf(
+export async function listJobPods(
   kube: KubeClient,
   job: Job,
   { signal, limit }: { signal: AbortSignal; limit?: number },
@@ -84,51 +87,54 @@ export async function podsOf(
 }
 
 /**
- * Why a Job's pods failed, in one line, with the last lines of their log: best effort, at most a few seconds, empty when
- * nothing can be learnt.
+ * Explains in one line why a Job's pods failed, including the last log lines. Best effort: takes at most a few seconds,
+ * and returns an empty string if nothing is found.
  */
-export async function explainPods(kube: KubeClient, job: Job): Promise<string> {
-  const signal = AbortSignal.timeout(LOOK_MS);
+export async function explainPodFailure(kube: KubeClient, job: Job): Promise<string> {
+  const signal = AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS);
   try {
-    const pods = await podsOf(kube, job, { signal, limit: SAMPLE });
+    const pods = await listJobPods(kube, job, { signal, limit: POD_SAMPLE_SIZE });
     const newestFirst = pods.sort((a, b) =>
       (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
     );
     const pod = newestFirst.find(({ status }) => status?.phase === 'Failed') ?? newestFirst[0];
     if (pod === undefined) return '';
-    const { said, container } = describePod(pod);
+    const { summary, container } = describePod(pod);
     const log = container === undefined ? '' : await lastLines(kube, pod, container, signal);
-    return `${said}${log === '' ? '' : `; last log lines: ${log}`}`;
+    return `${summary}${log === '' ? '' : `; last log lines: ${log}`}`;
   } catch {
     return '';
   }
 }
 
-/** Whether a pod may still do something. One that is terminal may stay for a while after its Job. */
-export const isLive = ({ status }: Pod): boolean =>
+/** Whether a pod may still be running. A terminal pod can remain for a while after its Job is deleted. */
+export const isLivePod = ({ status }: Pod): boolean =>
   status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
 
-/** States of waiting that containers leave by themselves. */
-const ORDINARY = new Set(['ContainerCreating', 'PodInitializing']);
+/** Waiting reasons that resolve on their own. */
+const TRANSIENT_WAIT_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
 
 /**
- * What keeps the pods of a Job from running, in the scheduler's and the kubelet's own words; empty when nothing is
- * known. Best effort.
+ * Explains why a Job's pods are not running, quoting the scheduler or the kubelet. Best effort: returns an empty string
+ * if nothing is found.
  */
-export async function troubleOf(kube: KubeClient, job: Job): Promise<string> {
+export async function explainBlockedPods(kube: KubeClient, job: Job): Promise<string> {
   try {
-    const pods = (await podsOf(kube, job, { signal: AbortSignal.timeout(LOOK_MS), limit: SAMPLE })).filter(
-      isLive,
-    );
-    const told = pods.map((pod) => waitingOf(pod)).find((said) => said !== undefined);
-    return told ?? '';
+    const pods = (
+      await listJobPods(kube, job, {
+        signal: AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS),
+        limit: POD_SAMPLE_SIZE,
+      })
+    ).filter(isLivePod);
+    const message = pods.map((pod) => describeBlockedPod(pod)).find((summary) => summary !== undefined);
+    return message ?? '';
   } catch {
     return '';
   }
 }
 
-/** What a pod waits for that it does not go through by itself. */
-function waitingOf({ metadata, status }: Pod): string | undefined {
+/** Describes what blocks a pod, ignoring transient startup states. */
+function describeBlockedPod({ metadata, status }: Pod): string | undefined {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status === 'False') {
     const why = [scheduled.reason, scheduled.message].filter(Boolean).join(': ');
@@ -137,13 +143,13 @@ function waitingOf({ metadata, status }: Pod): string | undefined {
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   for (const { name, state } of containers) {
     const { reason, message } = state?.waiting ?? {};
-    if (reason === undefined || ORDINARY.has(reason)) continue;
-    return `pod ${metadata.name}, container ${name} waits: ${[reason, message].filter(Boolean).join(': ')}`;
+    if (reason === undefined || TRANSIENT_WAIT_REASONS.has(reason)) continue;
+    return `pod ${metadata.name}, container ${name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`;
   }
   return undefined;
 }
 
-function describePod(pod: Pod): { said: string; container?: string } {
+function describePod(pod: Pod): { summary: string; container?: string } {
   const { status } = pod;
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const failed = containers.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
@@ -151,7 +157,7 @@ function describePod(pod: Pod): { said: string; container?: string } {
     const { exitCode, reason, message } = failed.state.terminated;
     const why = [reason, message?.trim()].filter(Boolean).join(': ');
     return {
-      said: `pod ${pod.metadata.name}, container ${failed.name} exited ${exitCode}${why === '' ? '' : ` (${why})`}`,
+      summary: `pod ${pod.metadata.name}, container ${failed.name} exited ${exitCode}${why === '' ? '' : ` (${why})`}`,
       container: failed.name,
     };
   }
@@ -159,14 +165,14 @@ function describePod(pod: Pod): { said: string; container?: string } {
   if (waiting?.state?.waiting !== undefined) {
     const { reason, message } = waiting.state.waiting;
     return {
-      said: `pod ${pod.metadata.name}, container ${waiting.name} waits: ${[reason, message].filter(Boolean).join(': ')}`,
+      summary: `pod ${pod.metadata.name}, container ${waiting.name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`,
     };
   }
-  const trouble = waitingOf(pod);
-  if (trouble !== undefined) return { said: trouble };
+  const blocked = describeBlockedPod(pod);
+  if (blocked !== undefined) return { summary: blocked };
   const why =
     [status?.reason, status?.message].filter(Boolean).join(': ') || (status?.phase ?? 'in an unknown phase');
-  return { said: `pod ${pod.metadata.name}: ${why}` };
+  return { summary: `pod ${pod.metadata.name}: ${why}` };
 }
 
 async function lastLines(

@@ -6,44 +6,44 @@ import type {
   AttemptResult,
   Handler,
   Leftover,
-  Writes,
+  PlannedWrites,
   WritingHandler,
 } from '../../attempt/handler.js';
-import { mustStop } from '../../../core/abort.js';
-import { conclude, outputsOf, show } from './job-conclude.js';
-import { jobsOfPods } from './job-find.js';
-import { endOf, keyOfJob } from './job-state.js';
+import { mustStopEffect } from '../../../core/abort.js';
+import { concludeJob, jobOutputs, describeJob } from './job-conclude.js';
+import { findJobsOfLivePods } from './job-find.js';
+import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job } from './job-state.js';
-import { podsAfter, settle, stop, undo, withPlaces } from './job-stop.js';
-import { namespaceOf, planJob } from './job-template.js';
+import { waitForPodsOfDeletedJob, settleJob, stopJob, undoJob, withUnconfirmedPods } from './job-stop.js';
+import { renderJobNamespace, planJob } from './job-template.js';
 import type { JobPlan } from './job-template.js';
-import { tellTrouble, waitForJob } from './job-wait.js';
+import { reportWhileJobBlocked, waitForJob } from './job-wait.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
-import { validationOf } from '../objects/object-effect.js';
-import { aboutObject } from '../objects/object-errors.js';
+import { fieldValidationFor } from '../objects/object-effect.js';
+import { addObjectContext } from '../objects/object-errors.js';
 
-/** Longest wait for the answer to a create. */
+/** Timeout for the create request. */
 const CREATE_MS = 15_000;
 
-/** Runs Jobs to their end. */
+/** Handles Job actions: creates a Job and waits for it to finish. */
 export const jobHandler: WritingHandler & Required<Pick<Handler, 'leftovers'>> = {
   run,
-  undo,
-  settle,
+  undo: undoJob,
+  settle: settleJob,
   leftovers,
   writes,
 };
 
-const NO_BLOCK = { reason: 'InvalidAction', message: 'the action has no block "job"' };
+const NO_BLOCK = { reason: 'InvalidAction', message: 'the action has no "job" block' };
 
-async function writes(attempt: Attempt): Promise<Writes> {
+async function writes(attempt: Attempt): Promise<PlannedWrites> {
   const { job: block } = attempt.action;
   if (block === undefined) return { ok: false, ...NO_BLOCK };
   const plan = planJob(block, attempt);
   if ('kind' in plan) return { ok: false, reason: plan.reason, message: plan.message };
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined) return { ok: false, reason: 'PolicyRefused', message: refused };
-  const warning = await warnOfHiddenPods(plan.job.metadata.namespace, attempt);
+  const warning = await warnIfPodsForbidden(plan.job.metadata.namespace, attempt);
   return {
     ok: true,
     tasks: [{ operation: 'Create', object: plan.job }],
@@ -51,8 +51,8 @@ async function writes(attempt: Attempt): Promise<Writes> {
   };
 }
 
-/** If a Job's pods cannot be seen, nobody can tell whether it has stopped. */
-async function warnOfHiddenPods(
+/** Without access to a Job's pods, Drover cannot confirm that the Job has stopped. */
+async function warnIfPodsForbidden(
   namespace: string,
   { kube, identity, signal }: Attempt,
 ): Promise<string | undefined> {
@@ -61,7 +61,7 @@ async function warnOfHiddenPods(
     return undefined;
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) return undefined;
-    return `${identity} may not list pods in namespace ${namespace}: after a timeout or a cancel nobody can see whether the Job's pods have stopped, so the action waits for their grace period and ends with StopUnconfirmed, and no message says why a pod does not run; grant it get and list on pods, and get on pods/log`;
+    return `${identity} may not list pods in namespace ${namespace}: after a timeout or cancellation Drover cannot confirm that the Job's pods have stopped, so the action waits for their grace period and ends with StopUnconfirmed, and it cannot report why a pod is not running; grant it get and list on pods, and get on pods/log`;
   }
 }
 
@@ -75,50 +75,53 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
   const refused = attempt.policy.refuseObject(plan.job, 'Create');
   if (refused !== undefined)
     return { kind: 'failed', reason: 'PolicyRefused', message: refused, effect: 'None' };
-  const made = await createOrAdopt(plan, attempt);
-  if ('kind' in made) return made;
-  const { job } = made;
+  const created = await createOrAdopt(plan, attempt);
+  if ('kind' in created) return created;
+  const { job } = created;
   attempt.remember({ jobUid: job.metadata.uid ?? '' });
 
-  const outputs = outputsOf(job);
+  const outputs = jobOutputs(job);
   const waiting = new AbortController();
   const endWaiting = (): void => waiting.abort();
   attempt.signal.addEventListener('abort', endWaiting, { once: true });
-  void tellTrouble(attempt.kube, job, { say: (message) => attempt.say(message), signal: waiting.signal });
+  void reportWhileJobBlocked(attempt.kube, job, {
+    report: (message) => attempt.reportProgress(message),
+    signal: waiting.signal,
+  });
   const waited = await waitForJob(attempt.kube, job, attempt.signal).finally(() => {
     attempt.signal.removeEventListener('abort', endWaiting);
     endWaiting();
   });
   switch (waited.kind) {
     case 'ended':
-      return conclude(waited.job, waited.end, plan.ttlSeconds, attempt);
+      return concludeJob(waited.job, waited.end, plan.ttlSeconds, attempt);
     case 'gone':
-      return disappeared(job, attempt, plan.ttlSeconds);
+      return handleDeletedJob(job, attempt, plan.ttlSeconds);
     case 'aborted':
-      if (!mustStop(attempt.signal)) return { kind: 'interrupted', outputs, effect: 'Unknown' };
-      return stop(job, attempt, plan.ttlSeconds);
+      if (!mustStopEffect(attempt.signal)) return { kind: 'interrupted', outputs, effect: 'Unknown' };
+      return stopJob(job, attempt, plan.ttlSeconds);
   }
 }
 
 type Ended = Exclude<AttemptResult, { kind: 'skipped' }>;
 
-/** Jobs of the same hook that earlier runs, or rounds, have left; of some only pods are left. */
+/** Lists the Jobs of the same hook from earlier runs or rounds, including deleted Jobs whose pods remain. */
 async function leftovers(attempt: Attempt): Promise<Leftover[]> {
   const { job: block } = attempt.action;
   if (block === undefined) return [];
   const labelSelector = `${LABELS.hook}=${hookId(attempt.task)}`;
   const { items } = await attempt.kube.list<Job>(
     { apiVersion: 'batch/v1', kind: 'Job' },
-    { namespace: namespaceOf(block, attempt), labelSelector, signal: attempt.signal },
+    { namespace: renderJobNamespace(block, attempt), labelSelector, signal: attempt.signal },
   );
-  const orphaned = await jobsOfPods(attempt, labelSelector);
+  const orphaned = await findJobsOfLivePods(attempt, labelSelector);
   const known = new Set(items.map(({ metadata }) => metadata.uid));
   return [...items, ...orphaned.filter(({ metadata }) => !known.has(metadata.uid))].map((job) => ({
     key: keyOfJob(job),
     uid: job.metadata.uid,
-    ...(endOf(job) === undefined && {
-      outlived: () =>
-        podsAfter(job, attempt, {
+    ...(jobEndOf(job) === undefined && {
+      waitForPods: () =>
+        waitForPodsOfDeletedJob(job, attempt, {
           cause: { kind: 'displaced' },
           isGone: !known.has(job.metadata.uid),
           signal: attempt.signal,
@@ -132,26 +135,26 @@ async function createOrAdopt(
   attempt: Attempt,
 ): Promise<{ job: Job } | Ended> {
   const { kube, signal } = attempt;
-  const shown = show(wanted);
+  const shown = describeJob(wanted);
   if (attempt.remembered !== undefined) {
-    // Created by an earlier attempt of this round: to create it again would run it twice.
+    // An earlier attempt of this round created the Job. Creating it again would run it twice.
     const known = await kube.get<Job>(keyOfJob(wanted), { signal });
     const { jobUid, completed } = attempt.remembered;
     if (known !== undefined && known.metadata.uid === jobUid) return { job: known };
     const former: Job = { ...wanted, metadata: { ...wanted.metadata, uid: String(jobUid) } };
     return completed === true
-      ? { kind: 'succeeded', outputs: outputsOf(former), message: `${shown} completed` }
-      : disappeared(former, attempt, ttlSeconds);
+      ? { kind: 'succeeded', outputs: jobOutputs(former), message: `${shown} completed` }
+      : handleDeletedJob(former, attempt, ttlSeconds);
   }
   attempt.beforeEffect();
   try {
-    // Not cut short by a cancel: a Job that may or may not have been created could not be stopped.
-    const fieldValidation = validationOf({}, attempt.task.direction);
+    // Cancellation does not abort this request, because a Job that may or may not exist could not be stopped.
+    const fieldValidation = fieldValidationFor({}, attempt.task.direction);
     return { job: await kube.create<Job>(wanted, { timeoutMs: CREATE_MS, fieldValidation }) };
   } catch (error) {
     if (!isAlreadyExists(error)) {
       if (!(error instanceof KubeError) || isRetryable(error)) throw error;
-      return fromKubeError(aboutObject(error, wanted), { identity: attempt.identity, effect: 'None' });
+      return fromKubeError(addObjectContext(error, wanted), { identity: attempt.identity, effect: 'None' });
     }
   }
   const found = await kube.get<Job>(keyOfJob(wanted), { signal });
@@ -159,7 +162,7 @@ async function createOrAdopt(
     return {
       kind: 'retry',
       reason: 'Conflict',
-      message: `${shown} was there and is gone again`,
+      message: `${shown} existed but has just been deleted`,
       round: 'Unclear',
     };
   }
@@ -167,28 +170,28 @@ async function createOrAdopt(
   return {
     kind: 'failed',
     reason: 'NotOurs',
-    message: `${shown} exists already and was not made by this action; delete or rename it`,
+    message: `${shown} already exists and was not created by this action; delete or rename it`,
     effect: 'None',
   };
 }
 
-/** The Job is gone, but its work ends only with its pods. */
-async function disappeared(job: Job, attempt: Attempt, ttlSeconds: number | undefined): Promise<Ended> {
-  const pods = await podsAfter(job, attempt, {
+/** The Job is gone, but its work continues until its pods have stopped. */
+async function handleDeletedJob(job: Job, attempt: Attempt, ttlSeconds: number | undefined): Promise<Ended> {
+  const pods = await waitForPodsOfDeletedJob(job, attempt, {
     cause: { kind: 'disappeared' },
     isGone: true,
     signal: attempt.signal,
   });
   if (pods.kind === 'waiting') {
-    if (mustStop(attempt.signal)) return stop(job, attempt, ttlSeconds);
-    return { kind: 'interrupted', outputs: outputsOf(job), effect: 'Unknown' };
+    if (mustStopEffect(attempt.signal)) return stopJob(job, attempt, ttlSeconds);
+    return { kind: 'interrupted', outputs: jobOutputs(job), effect: 'Unknown' };
   }
-  const after = pods.kind === 'quiet' ? '' : `; ${pods.said}`;
+  const after = pods.kind === 'quiet' ? '' : `; ${pods.message}`;
   return {
     kind: 'failed',
     reason: 'JobDisappeared',
-    message: `${show(job)} was deleted before it had ended, by somebody else or by a time limit; how far it got is not known${after}`,
-    outputs: withPlaces(outputsOf(job), pods),
+    message: `${describeJob(job)} was deleted before it finished, by another client or by its TTL; its progress is unknown${after}`,
+    outputs: withUnconfirmedPods(jobOutputs(job), pods),
     effect: 'Unknown',
   };
 }

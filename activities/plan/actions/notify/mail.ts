@@ -8,41 +8,40 @@ import { causesOf, codeOf } from '../../../core/causes.js';
 import { EgressRefused } from '../../../core/egress.js';
 import type { EgressPolicy } from '../../../core/egress.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { meetsNoTls } from '../../../core/http-faults.js';
-import type { Message } from './notify-message.js';
+import { isNonTlsServerError } from '../../../core/http-faults.js';
+import type { NotifyMessage } from './notify-message.js';
 import { cutText, printable } from '../../../../api/core/text.js';
 
-/** An SMTP server, and how to talk to it. */
+/** Connection settings for an SMTP server. */
 export interface MailServer {
   host: string;
   port: number;
   security: 'TLS' | 'StartTLS' | 'None';
-  /** Whether its certificate goes unchecked. */
+  /** Skips verification of the server's certificate. */
   insecure: boolean;
   credentials?: { user: string; pass: string };
 }
 
-/** An e-mail to send. */
 export interface Mail {
   server: MailServer;
-  message: Message;
+  message: NotifyMessage;
   from: string;
   to: string[];
   redact: Redactor;
 }
 
-/** Longest silence of a server, in milliseconds; the attempt's own timeout ends it sooner. */
-const SILENCE_MS = 30_000;
+/** Idle timeout for the SMTP connection. The attempt's own timeout may end it sooner. */
+const IDLE_TIMEOUT_MS = 30_000;
 const DETAIL_CHARACTERS = 300;
 
 /**
- * Sends an e-mail over a connection that the egress policy made. Its Message-ID is made from the idempotency key, so that
- * a mail system can drop a repetition.
+ * Sends an email over a connection opened by the egress policy. The Message-ID is derived from the idempotency key, so
+ * that mail systems can drop duplicates.
  */
 export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolicy): Promise<AttemptResult> {
   const { server, message } = mail;
-  const shown = showServer(server);
-  const refused = mailRefusal(server, attempt.policy, egress);
+  const shown = describeMail(server);
+  const refused = checkMailAllowed(server, attempt.policy, egress);
   if (refused !== undefined) return refused;
   attempt.beforeEffect();
   let socket: Socket | undefined;
@@ -57,9 +56,9 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       ignoreTLS: server.security === 'None',
       tls: { rejectUnauthorized: !server.insecure },
       ...(server.credentials !== undefined && { auth: server.credentials }),
-      greetingTimeout: SILENCE_MS,
-      socketTimeout: SILENCE_MS,
-      // A template is text, never a file or an address to fetch.
+      greetingTimeout: IDLE_TIMEOUT_MS,
+      socketTimeout: IDLE_TIMEOUT_MS,
+      // Content is always literal text, never a file or URL to fetch.
       disableFileAccess: true,
       disableUrlAccess: true,
     });
@@ -82,7 +81,7 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       const count = mail.to.length - refused;
       return {
         kind: 'succeeded',
-        message: `${shown} was taken for ${count} ${count === 1 ? 'receiver' : 'receivers'}${refused === 0 ? '' : `, refused for ${refused}`}`,
+        message: `${shown} was accepted for ${count} ${count === 1 ? 'recipient' : 'recipients'}${refused === 0 ? '' : `, refused for ${refused}`}`,
       };
     } finally {
       attempt.signal.removeEventListener('abort', close);
@@ -93,19 +92,19 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       return {
         kind: 'interrupted',
         effect: socket === undefined ? 'None' : 'Unknown',
-        message: `${shown} was not sent to its end`,
+        message: `${shown} was interrupted while being sent`,
       };
     }
-    return explain(error, shown, mail.redact);
+    return classifyMailError(error, shown, mail.redact);
   } finally {
     socket?.destroy();
   }
 }
 
-const showServer = ({ host, port }: MailServer): string => `the e-mail by ${host}:${port}`;
+const describeMail = ({ host, port }: MailServer): string => `the email via ${host}:${port}`;
 
-/** Why an e-mail may not be sent, as far as that is known before the name of the server is resolved. */
-export function mailRefusal(
+/** Returns a failure if the email is not allowed, as far as that is known before DNS resolution. */
+export function checkMailAllowed(
   server: MailServer,
   policy: Policy,
   egress: EgressPolicy,
@@ -114,7 +113,7 @@ export function mailRefusal(
     ({
       kind: 'failed',
       reason,
-      message: `${showServer(server)} is not allowed: ${why}`,
+      message: `${describeMail(server)} is not allowed: ${why}`,
       effect: 'None',
     }) as const;
   const forbidden = policy.refuseHost(server.host, server.port);
@@ -125,22 +124,22 @@ export function mailRefusal(
 
 const CERTIFICATE = /certificate|self-signed|SSL routines/i;
 
-/** SMTP's 4yz answers may change by themselves, 5yz do not (RFC 5321, 4.2.1). */
-function explain(error: unknown, shown: string, redact: Redactor): AttemptResult {
+/** SMTP 4yz replies are transient and 5yz replies are permanent (RFC 5321, 4.2.1). */
+function classifyMailError(error: unknown, shown: string, redact: Redactor): AttemptResult {
   const chain = causesOf(error);
   const codes = new Set(chain.map(codeOf));
-  const responseCode = chain.map(answerOf).find((code) => code !== undefined);
-  const told = (text: string): string => cutText(printable(redact(text)), DETAIL_CHARACTERS, '…');
+  const responseCode = chain.map(smtpCodeOf).find((code) => code !== undefined);
+  const sanitize = (text: string): string => cutText(printable(redact(text)), DETAIL_CHARACTERS, '…');
   const refused = chain.find((link) => link instanceof EgressRefused);
   if (refused !== undefined) {
     return {
       kind: 'failed',
       reason: 'EgressRefused',
-      message: `${shown} is not allowed: ${told(refused.message)}`,
+      message: `${shown} is not allowed: ${sanitize(refused.message)}`,
       effect: 'None',
     };
   }
-  const detail = told(errorMessage(error));
+  const detail = sanitize(errorMessage(error));
   if (codes.has('EAUTH')) {
     return {
       kind: 'failed',
@@ -149,8 +148,8 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
       effect: 'None',
     };
   }
-  // The library puts its own code over that of a certificate that was not accepted.
-  if (meetsNoTls(error)) {
+  // The library replaces the code of a certificate error with its own.
+  if (isNonTlsServerError(error)) {
     return {
       kind: 'failed',
       reason: 'TLSError',
@@ -177,14 +176,14 @@ function explain(error: unknown, shown: string, redact: Redactor): AttemptResult
   return {
     kind: 'retry',
     reason: responseCode === undefined ? 'Unreachable' : 'MailRefused',
-    message: `${shown} was not taken: ${detail}`,
-    // The server may have taken the mail before the connection broke; its Message-ID stays the same.
+    message: `${shown} was not accepted: ${detail}`,
+    // The server may have accepted the email before the connection was lost. A retry uses the same Message-ID.
     round: responseCode === undefined ? 'Unclear' : 'Refused',
   };
 }
 
-/** The three digits that the server answered. */
-function answerOf(error: unknown): number | undefined {
+/** The three-digit SMTP reply code. */
+function smtpCodeOf(error: unknown): number | undefined {
   const code = (error as { responseCode?: unknown } | null | undefined)?.responseCode;
   return typeof code === 'number' ? code : undefined;
 }

@@ -5,11 +5,11 @@ import type { RunIdentity } from '../../../../workflows/plan/contract.js';
 import { cutText } from '../../../../api/core/text.js';
 import { signLark } from '../../../core/lark.js';
 
-/** What is sent, and about what. */
-export interface Message {
+/** A notification and the run that it is about. */
+export interface NotifyMessage {
   subject: string;
   text: string;
-  /** Idempotency key: the same for every attempt of a round, so that a receiver can drop a repetition. */
+  /** The idempotency key. It is the same for every attempt of a round, so that receivers can drop duplicates. */
   key: string;
   time: Date;
   run: RunIdentity;
@@ -17,24 +17,26 @@ export interface Message {
   action: string;
 }
 
-/** Chats take no more than about 30 KB. */
+/** Chat services accept at most about 30 KB. */
 export const TEXT_CHARACTERS = 8000;
 const SUBJECT_CHARACTERS = 200;
 const DEFAULT_SUBJECT = '{{ .operation }} of {{ .planName }}: {{ .executionName }}';
 
 /**
- * Fills subject and text in. Values that go to a chat cannot format, link or mention anybody there: only the template
- * can.
+ * Renders the subject and text. Values sent to a chat are escaped, so only the template itself can add formatting,
+ * links or mentions.
  *
- * @throws RenderError for placeholders
+ * @throws RenderError for bad placeholders
  */
-export function renderMessage(
+export function renderNotifyMessage(
   notify: NotifyAction,
   scope: RenderScope,
   run: RunIdentity,
-): Pick<Message, 'subject' | 'text'> {
+): Pick<NotifyMessage, 'subject' | 'text'> {
   const values =
-    notify.type === 'Slack' || notify.type === 'Lark' ? withValues(scope, plain[notify.type]) : scope;
+    notify.type === 'Slack' || notify.type === 'Lark'
+      ? mapScopeValues(scope, escapeForChat[notify.type])
+      : scope;
   const subject = renderString(notify.subject || DEFAULT_SUBJECT, scope);
   const fallback = `${DEFAULT_SUBJECT} in namespace ${run.namespace} (${run.runMode})`;
   return {
@@ -43,15 +45,15 @@ export function renderMessage(
   };
 }
 
-/** How a value is written so that the chat takes it as text. */
-const plain = {
+/** Escapes a value so that the chat service treats it as plain text. */
+const escapeForChat = {
   Slack: (text: string): string =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
-  // Lark has no escape: `<at …>` must not begin.
+  // Lark has no escape syntax, so angle brackets are replaced to prevent `<at …>` tags.
   Lark: (text: string): string => text.replaceAll('<', '‹').replaceAll('>', '›'),
 };
 
-function withValues(scope: RenderScope, change: (text: string) => string): RenderScope {
+function mapScopeValues(scope: RenderScope, change: (text: string) => string): RenderScope {
   const walk = (value: unknown): unknown => {
     if (typeof value === 'string') return change(value);
     if (Array.isArray(value)) return value.map(walk);
@@ -65,8 +67,8 @@ function withValues(scope: RenderScope, change: (text: string) => string): Rende
   };
 }
 
-/** The data in every message for machines. */
-const dataOf = ({ subject, text, run, action }: Message): Record<string, unknown> => ({
+/** The fields included in every machine-readable message. */
+const eventData = ({ subject, text, run, action }: NotifyMessage): Record<string, unknown> => ({
   subject,
   text,
   action,
@@ -78,10 +80,10 @@ const dataOf = ({ subject, text, run, action }: Message): Record<string, unknown
   ...(run.mode !== undefined && { mode: run.mode }),
 });
 
-/** The body of a message that goes over HTTP, and its media type. */
-export function bodyFor(
+/** Builds the HTTP body of a notification, and its media type. */
+export function buildNotifyBody(
   type: Exclude<NotifyAction['type'], 'Email'>,
-  message: Message,
+  message: NotifyMessage,
   signingSecret?: string,
 ): { contentType: string; body: string } {
   const json = (value: unknown): { contentType: string; body: string } => ({
@@ -90,7 +92,7 @@ export function bodyFor(
   });
   switch (type) {
     case 'Webhook':
-      return json({ id: message.key, time: message.time.toISOString(), ...dataOf(message) });
+      return json({ id: message.key, time: message.time.toISOString(), ...eventData(message) });
     case 'CloudEvents':
       return {
         contentType: 'application/cloudevents+json; charset=utf-8',
@@ -102,7 +104,7 @@ export function bodyFor(
           subject: message.subject,
           time: message.time.toISOString(),
           datacontenttype: 'application/json',
-          data: dataOf(message),
+          data: eventData(message),
         }),
       };
     case 'Slack':

@@ -1,99 +1,104 @@
 import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
-import { secretsOf } from '../../../../api/core/redact.js';
+import { createSecretRedactor } from '../../../../api/core/redact.js';
 import { renderString, renderUrl } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../core/egress.js';
-import { notLetOut, untried } from '../../../core/finding.js';
-import type { Finding } from '../../../core/finding.js';
-import type { Attempt, AttemptResult, LookingHandler } from '../../attempt/handler.js';
-import { refusalOf, sendRequest } from '../http/http.js';
-import type { Sending } from '../http/http.js';
-import type { Outgoing } from '../../../core/http-exchange.js';
+import { egressFinding, untriedFinding } from '../../../core/finding.js';
+import type { PreflightFinding } from '../../../core/finding.js';
+import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
+import { checkRequestAllowed, sendWithRedirects } from '../http/http.js';
+import type { HttpSendPlan } from '../http/http.js';
+import type { OutboundDeps } from '../../../core/http-exchange.js';
 import { LARK_TOO_MANY, larkCode } from '../../../core/lark.js';
-import { readHeaders } from '../http/http-request.js';
-import { mailRefusal, sendMail } from './mail.js';
+import { readSecretHeaders } from '../http/http-request.js';
+import { checkMailAllowed, sendMail } from './mail.js';
 import type { Mail, MailServer } from './mail.js';
-import { bodyFor, renderMessage } from './notify-message.js';
-import type { Message } from './notify-message.js';
+import { buildNotifyBody, renderNotifyMessage } from './notify-message.js';
+import type { NotifyMessage } from './notify-message.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
-type Secrets = ReturnType<typeof secretsOf>;
+type Secrets = ReturnType<typeof createSecretRedactor>;
 
-/** Sends messages under one egress policy. */
 export function createNotifyHandler(
   egress: EgressPolicy,
   traceRequest: TraceRequest = untraced,
-): LookingHandler {
+): PreflightHandler {
   return {
     run: (attempt) => run(attempt, { egress, traceRequest }),
-    look: (attempt, { listsUnknown }) => look(attempt, egress, listsUnknown),
+    inspect: (attempt, { listsUnknown }) => preflightMessage(attempt, egress, listsUnknown),
     undo: () =>
       Promise.resolve({
         kind: 'skipped',
         reason: 'NothingToUndo',
-        message: 'a message cannot be taken back',
+        message: 'a sent message cannot be undone',
       }),
     settle: () =>
       Promise.resolve({
         kind: 'failed',
         reason: 'Interrupted',
-        message: 'whether the message arrived is not known',
+        message: 'it is unknown whether the message was delivered',
         effect: 'Unknown',
       }),
   };
 }
 
-async function run(attempt: Attempt, outgoing: Outgoing): Promise<AttemptResult> {
+async function run(attempt: Attempt, outgoing: OutboundDeps): Promise<AttemptResult> {
   const prepared = await prepare(attempt);
   if (prepared.kind === 'failed') return prepared;
   const result =
     prepared.kind === 'mail'
       ? await sendMail(prepared.mail, attempt, outgoing.egress)
       : await post(prepared, attempt, outgoing);
-  // An answer belongs to the receiver; what is reported of it is in the message.
+  // The receiver's response is not exposed as outputs. The message reports what matters from it.
   if ('outputs' in result) delete result.outputs;
   return result;
 }
 
-/** Why the message of an action cannot be sent, as far as that is known before the name of a host is resolved. */
-async function refusalOfMessage(attempt: Attempt, egress: EgressPolicy): Promise<Failed | undefined> {
+/** Returns a failure if the action's message cannot be sent, as far as that is known before DNS resolution. */
+async function checkMessageAllowed(attempt: Attempt, egress: EgressPolicy): Promise<Failed | undefined> {
   const prepared = await prepare(attempt);
   switch (prepared.kind) {
     case 'failed':
       return prepared;
     case 'mail':
-      return mailRefusal(prepared.mail.server, attempt.policy, egress);
+      return checkMailAllowed(prepared.mail.server, attempt.policy, egress);
     case 'post':
-      return refusalOf(prepared.sending, attempt.policy, egress);
+      return checkRequestAllowed(prepared.sending, attempt.policy, egress);
   }
 }
 
-async function look(attempt: Attempt, egress: EgressPolicy, listsUnknown: boolean): Promise<Finding> {
-  const refused = await refusalOfMessage(attempt, egress);
-  return refused === undefined ? untried('the message is not sent') : notLetOut(refused, listsUnknown);
+async function preflightMessage(
+  attempt: Attempt,
+  egress: EgressPolicy,
+  listsUnknown: boolean,
+): Promise<PreflightFinding> {
+  const refused = await checkMessageAllowed(attempt, egress);
+  return refused === undefined
+    ? untriedFinding('the message is not sent during preflight')
+    : egressFinding(refused, listsUnknown);
 }
 
 type Prepared =
   | { kind: 'mail'; mail: Mail }
-  | { kind: 'post'; type: Posted['type']; sending: Sending }
+  | { kind: 'post'; type: Posted['type']; sending: HttpSendPlan }
   | Failed;
 
-/** What is sent, and where to. */
+/** Renders the message and resolves its destination. */
 async function prepare(attempt: Attempt): Promise<Prepared> {
   const { action, scope, task, key } = attempt;
   const { notify } = action;
-  if (notify === undefined) return invalid('InvalidAction', 'the action has no block "notify"');
-  const message: Message = {
-    ...renderMessage(notify, scope, task.run),
+  if (notify === undefined) return invalid('InvalidAction', 'the action has no "notify" block');
+  const message: NotifyMessage = {
+    ...renderNotifyMessage(notify, scope, task.run),
     key,
     time: new Date(),
     run: task.run,
     action: task.name,
   };
-  const secrets = secretsOf();
+  const secrets = createSecretRedactor();
   return notify.type === 'Email'
     ? prepareMail(notify, message, secrets, attempt)
     : preparePost({ ...notify, type: notify.type }, message, secrets, attempt);
@@ -103,17 +108,22 @@ type Posted = NotifyAction & { type: Exclude<NotifyAction['type'], 'Email'> };
 
 async function preparePost(
   notify: Posted,
-  message: Message,
+  message: NotifyMessage,
   secrets: Secrets,
   attempt: Attempt,
 ): Promise<Prepared> {
   const url = await readUrl(notify, secrets, attempt);
   if (!(url instanceof URL)) return url;
-  const own = await readHeaders(notify.headersFrom ?? [], url, attempt, secrets);
+  const own = await readSecretHeaders(notify.headersFrom ?? [], url, attempt, secrets);
   if ('kind' in own) return own;
-  const secret = await readOptional(notify.signingSecretRef, 'which signs the message', secrets, attempt);
+  const secret = await readOptionalSecret(
+    notify.signingSecretRef,
+    'used to sign the message',
+    secrets,
+    attempt,
+  );
   if (typeof secret === 'object') return secret;
-  const { contentType, body } = bodyFor(notify.type, message, secret);
+  const { contentType, body } = buildNotifyBody(notify.type, message, secret);
   const headers = new Map([
     ['user-agent', 'drover'],
     ['content-type', contentType],
@@ -135,17 +145,17 @@ async function preparePost(
 async function post(
   { type, sending }: Extract<Prepared, { kind: 'post' }>,
   attempt: Attempt,
-  outgoing: Outgoing,
+  outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
-  const result = await sendRequest(sending, attempt, outgoing);
-  return type === 'Lark' ? readLark(result) : result;
+  const result = await sendWithRedirects(sending, attempt, outgoing);
+  return type === 'Lark' ? checkLarkResponse(result) : result;
 }
 
-function readLark(result: AttemptResult): AttemptResult {
+function checkLarkResponse(result: AttemptResult): AttemptResult {
   if (result.kind !== 'succeeded') return result;
   const code = larkCode(result.outputs?.httpResponse?.body ?? '');
   if (code === 0) return result;
-  const message = `${result.message ?? ''}; code 0 would mean that the message was taken`;
+  const message = `${result.message ?? ''}; Lark returns code 0 when it accepts a message`;
   return code === LARK_TOO_MANY
     ? { kind: 'retry', reason: 'LarkRefused', message, round: 'Refused' }
     : { kind: 'failed', reason: 'LarkRefused', message, effect: 'None' };
@@ -155,56 +165,56 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   const { url: written, urlFrom, type } = notify;
   if (written !== undefined) {
     const url = new URL(renderUrl(written, attempt.scope));
-    if (type === 'Slack' || type === 'Lark') hide(url, secrets);
+    if (type === 'Slack' || type === 'Lark') redactUrl(url, secrets);
     return url;
   }
   if (urlFrom === undefined)
     return invalid('InvalidAction', 'the action has neither notify.url nor notify.urlFrom');
-  const read = await readSecretKey(urlFrom.secretKeyRef, 'which notify.urlFrom names', readerOf(attempt));
+  const read = await readSecretKey(urlFrom.secretKeyRef, 'referenced by notify.urlFrom', readerOf(attempt));
   if ('kind' in read) return read;
   const where = `key "${urlFrom.secretKeyRef.key}" of Secret ${attempt.task.run.plan.namespace}/${urlFrom.secretKeyRef.name}`;
   let url: URL;
   try {
     url = new URL(read.text.trim());
   } catch {
-    return invalid('InvalidURL', `${where} is no URL`);
+    return invalid('InvalidURL', `${where} is not a URL`);
   }
   if (url.protocol !== 'https:' && url.protocol !== 'http:') {
-    return invalid('InvalidURL', `${where} is no http or https URL`);
+    return invalid('InvalidURL', `${where} is not an http or https URL`);
   }
   if (url.username !== '' || url.password !== '') {
     return invalid(
       'InvalidURL',
-      `${where} carries a user name or a password; write them as a header in notify.headersFrom`,
+      `${where} contains a user name or password; pass them as a header in notify.headersFrom`,
     );
   }
   secrets.add(read.text.trim());
-  hide(url, secrets);
+  redactUrl(url, secrets);
   return url;
 }
 
-/** The right to post is in path and query; the host may be shown. */
-function hide(url: URL, secrets: Secrets): void {
+/** A webhook's credentials are in its path and query. The host may be shown. */
+function redactUrl(url: URL, secrets: Secrets): void {
   url.hash = '';
   secrets.add(url.pathname + url.search);
-  for (const part of url.pathname.split('/')) if (part.length >= SECRET_PART) secrets.add(part);
+  for (const part of url.pathname.split('/')) if (part.length >= MIN_SECRET_SEGMENT_LENGTH) secrets.add(part);
 }
 
-const SECRET_PART = 8;
+const MIN_SECRET_SEGMENT_LENGTH = 8;
 
 async function prepareMail(
   notify: NotifyAction,
-  message: Message,
+  message: NotifyMessage,
   secrets: Secrets,
   attempt: Attempt,
 ): Promise<Prepared> {
   const { email } = notify;
-  if (email === undefined) return invalid('InvalidAction', 'the action has no block "notify.email"');
+  if (email === undefined) return invalid('InvalidAction', 'the action has no "notify.email" block');
   const { scope } = attempt;
   const addresses = [email.from, ...email.to].map((address) => renderString(address, scope));
   const bad = addresses.find((address) => /[\r\n]/.test(address) || !address.includes('@'));
   if (bad !== undefined) {
-    return invalid('InvalidAddress', `${JSON.stringify(bad.slice(0, 100))} is no e-mail address`);
+    return invalid('InvalidAddress', `${JSON.stringify(bad.slice(0, 100))} is not an email address`);
   }
   const server: MailServer = {
     host: renderString(email.host, scope),
@@ -214,9 +224,9 @@ async function prepareMail(
   };
   const ref = email.credentialsSecretRef;
   if (ref !== undefined) {
-    const what = 'which notify.email.credentialsSecretRef names';
-    const user = await readOptional({ ...ref, key: 'username' }, what, secrets, attempt, server.host);
-    const pass = await readOptional({ ...ref, key: 'password' }, what, secrets, attempt, server.host);
+    const what = 'referenced by notify.email.credentialsSecretRef';
+    const user = await readOptionalSecret({ ...ref, key: 'username' }, what, secrets, attempt, server.host);
+    const pass = await readOptionalSecret({ ...ref, key: 'password' }, what, secrets, attempt, server.host);
     if (typeof user === 'object') return user;
     if (typeof pass === 'object') return pass;
     server.credentials = { user: user ?? '', pass: pass ?? '' };
@@ -227,7 +237,7 @@ async function prepareMail(
 
 const DEFAULT_PORTS = { TLS: 465, StartTLS: 587, None: 25 } as const;
 
-async function readOptional(
+async function readOptionalSecret(
   ref: SecretKey | undefined,
   what: string,
   secrets: Secrets,

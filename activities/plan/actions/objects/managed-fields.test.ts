@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../../../kube/object.js';
-import { describeTaken, takenAway } from './managed-fields.js';
+import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 
 const OWN = 'drover/p/a/0123456789ab';
 const container = (fields: object) => ({ 'k:{"name":"web"}': { '.': {}, 'f:name': {}, ...fields } });
@@ -20,7 +20,7 @@ const object = (spec: object, owned: object | undefined): KubeObject => ({
   spec,
 });
 
-it('[F5] names what an apply took away, and what came in its place', () => {
+it('lists the fields that an apply removed, with their new values', () => {
   const before = object(
     { replicas: 0, containers: [{ name: 'web', env: [{ name: 'A' }], image: 'x' }], keys: ['x', 'y'] },
     {
@@ -37,23 +37,23 @@ it('[F5] names what an apply took away, and what came in its place', () => {
     { replicas: 1, containers: [{ name: 'web', image: 'x' }], keys: ['y'] },
     { 'f:spec': { 'f:containers': container({ 'f:image': {} }) } },
   );
-  const taken = takenAway(before, after, OWN);
+  const taken = findRemovedFields(before, after, OWN);
   expect(taken).toEqual([
     { path: 'metadata.labels["app.kubernetes.io/name"]', now: undefined },
     { path: 'spec.replicas', now: 1 },
     { path: 'spec.containers[name="web"].env', now: undefined },
     { path: 'spec.keys["x"]', now: undefined },
   ]);
-  expect(describeTaken(taken)).toContain('spec.replicas (now 1)');
+  expect(describeRemovedFields(taken)).toContain('spec.replicas (now 1)');
 });
 
-it('[F5] does not name what somebody else owns too, which stays', () => {
+it('omits a field that remains because another manager also owns it', () => {
   const before = object({ replicas: 3 }, { 'f:spec': { 'f:replicas': {} } });
-  expect(takenAway(before, object({ replicas: 3 }, undefined), OWN)).toEqual([]);
-  expect(takenAway(undefined, before, OWN)).toEqual([]);
-  expect(takenAway(before, object({}, undefined), 'drover')).toEqual([]);
+  expect(findRemovedFields(before, object({ replicas: 3 }, undefined), OWN)).toEqual([]);
+  expect(findRemovedFields(undefined, before, OWN)).toEqual([]);
+  expect(findRemovedFields(before, object({}, undefined), 'drover')).toEqual([]);
 });
 
-it('shows no texts, which may be secret', () => {
-  expect(describeTaken([{ path: 'data.password', now: 'hunter2' }])).toBe('data.password');
+it('omits string values, which may be secret', () => {
+  expect(describeRemovedFields([{ path: 'data.password', now: 'hunter2' }])).toBe('data.password');
 });

@@ -1,14 +1,14 @@
-/** What is kept of objects before an action. */
+/** Captures the state of objects before an action. */
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isAppliedBy } from './managed-fields.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { lookUp } from '../../objects/objects.js';
+import { getObjectIfServed } from '../../objects/objects.js';
 import type { PriorDocument } from '../../objects/prior.js';
 
-/** What would be recorded of the objects of tasks, as they are now. */
-export async function readPrior(
+/** Reads the current state of the tasks' objects, in the form in which it is recorded. */
+export async function readPriorDocuments(
   tasks: readonly ObjectTask[],
   { kube, manager, signal }: Pick<Attempt, 'kube' | 'manager' | 'signal'>,
 ): Promise<PriorDocument[]> {
@@ -16,11 +16,11 @@ export async function readPrior(
   for (const { object, operation, patchType } of tasks) {
     const key = keyOf(object);
     const { apiVersion, kind } = key;
-    const found = await lookUp(kube, key, signal);
+    const found = await getObjectIfServed(kube, key, signal);
     documents.push({
       key,
       operation,
-      object: found === undefined ? null : recordable({ ...found, apiVersion, kind }, manager),
+      object: found === undefined ? null : toRecordedObject({ ...found, apiVersion, kind }, manager),
       intent: object,
       ...(patchType === 'strategic' && { patchType }),
     });
@@ -28,8 +28,11 @@ export async function readPrior(
   return documents;
 }
 
-/** The object as it is kept: of its field managers only what whoever is about to apply owns matters later. */
-export function recordable(object: KubeObject, manager: string): KubeObject {
+/**
+ * Prepares an object for recording. Of its managedFields, only the entry of the manager that is about to apply is
+ * needed later.
+ */
+export function toRecordedObject(object: KubeObject, manager: string): KubeObject {
   const { managedFields, ...metadata } = object.metadata;
   const own = managedFields?.filter(isAppliedBy(manager)) ?? [];
   return { ...object, metadata: { ...metadata, ...(own.length > 0 && { managedFields: own }) } };

@@ -1,9 +1,9 @@
 /**
- * The five operations on one object: Create, Apply, Patch, Replace, Delete. Each can be repeated after an answer was
- * lost, and says what it made, so that an undo removes no more than that (S3.9, S3.11).
+ * The five operations on one object: Create, Apply, Patch, Replace and Delete. Each is safe to retry after a lost
+ * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
-import { describeLosses, KEEP_THE_REST, lostItems } from '../../../../api/core/named-lists.js';
+import { describeLosses, KEEP_OMITTED_ITEMS_HINT, findLostItems } from '../../../../api/core/named-lists.js';
 import type { LostItems } from '../../../../api/core/named-lists.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
@@ -13,41 +13,39 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { describeTaken, takenAway } from './managed-fields.js';
+import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks } from '../../objects/marks.js';
-import { patchBody, replacement, withoutManagedFields, withPin } from './object-body.js';
+import { patchBody, buildReplaceBody, withoutManagedFields, withResourceVersion } from './object-body.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
 import { referenceTo } from '../../objects/objects.js';
-import { describeConflicts, ownershipConflicts, withOthers } from './ownership.js';
+import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 
-/** How it ended. `KubeError`s are thrown. */
+/** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
   | {
       kind: 'done';
       reference: ObjectReference;
       /** Whether the object did not exist before. */
       created: boolean;
-      /** As the server stored it; null when it was deleted. */
+      /** The object as stored by the server, or null if it was deleted. */
       stored: KubeObject | null;
-      /** Nobody else has written between the record of the state before and this. */
+      /** Set if no other write happened between recording the prior state and this write. */
       exact?: true;
-      /** What a person should know besides. */
+      /** Additional information for the user. */
       note?: string;
     }
   | { kind: 'failed'; reason: string; message: string; effect: 'Done' | 'None' }
   | { kind: 'retry'; reason: string; message: string; effect: 'Done' | 'None' };
 
-/** Bounds of an effect. */
 export interface EffectBounds {
-  /** Longest wait for finalizers of a deleted object, in milliseconds. */
+  /** Timeout when waiting for a deleted object's finalizers. */
   finalizerWaitMs: number;
 }
 
-/** Tries of a read-modify-write before it is left to the next attempt. */
+/** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
 
-/** Carries out one operation. */
-export async function carryOut(
+export async function executeObjectTask(
   task: ObjectTask,
   attempt: Attempt,
   bounds: EffectBounds,
@@ -56,12 +54,12 @@ export async function carryOut(
     return await operate(task, attempt, bounds);
   } catch (error) {
     const { uid, resourceVersion } = task.object.metadata;
-    const isOwnCondition = isConflict(error) && (uid !== undefined || resourceVersion !== undefined);
-    if (!isOwnCondition) throw error;
+    const isManifestPrecondition = isConflict(error) && (uid !== undefined || resourceVersion !== undefined);
+    if (!isManifestPrecondition) throw error;
     return {
       kind: 'failed',
       reason: 'Conflict',
-      message: `${describeKey(keyOf(task.object))}: ${error.message}. The manifest gives metadata.uid or metadata.resourceVersion, which hold for one state of one object only; remove them, unless that is what is meant`,
+      message: `${describeKey(keyOf(task.object))}: ${error.message}. The manifest sets metadata.uid or metadata.resourceVersion, which match only one version of one object; remove them unless that is intended`,
       effect: 'None',
     };
   }
@@ -83,14 +81,19 @@ function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Prom
 }
 
 /**
- * Why an existing object prevents a Create; undefined when it does not. This action's own object is adopted.
+ * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
+ * adopted.
  */
-export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): ObjectEffect | undefined {
+export function checkCreateCollision(
+  found: KubeObject,
+  key: ObjectKey,
+  attempt: Attempt,
+): ObjectEffect | undefined {
   if (found.metadata.deletionTimestamp !== undefined) {
     return {
       kind: 'retry',
       reason: 'StillTerminating',
-      message: `${describeKey(key)} is still being deleted${finalizersOf(found)}; it can be created when it is gone`,
+      message: `${describeKey(key)} is still being deleted${describeFinalizers(found)}; it can be created when it is gone`,
       effect: 'None',
     };
   }
@@ -98,20 +101,23 @@ export function collision(found: KubeObject, key: ObjectKey, attempt: Attempt): 
   return {
     kind: 'failed',
     reason: 'AlreadyExists',
-    message: `${describeKey(key)} exists already and is not this action's (${originOf(found)}); it was left as it is. Remove or rename it, or use operation Apply to take it over`,
+    message: `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
     effect: 'None',
   };
 }
 
-/** How the fields of a write are checked: an undo is never refused for what was there before. */
-export const validationOf = (
+/**
+ * The field validation mode for a write. An undo is not validated, so restoring the prior state is never rejected for
+ * its fields.
+ */
+export const fieldValidationFor = (
   { fieldValidation = 'Strict' }: Pick<ObjectTask, 'fieldValidation'>,
   direction: 'forward' | 'undo',
 ): FieldValidation | undefined => (direction === 'undo' ? undefined : fieldValidation);
 
 const writeOptions = (task: ObjectTask, { manager, signal, task: { direction } }: Attempt) => ({
   fieldManager: manager,
-  fieldValidation: validationOf(task, direction),
+  fieldValidation: fieldValidationFor(task, direction),
   signal,
 });
 
@@ -131,12 +137,12 @@ async function create(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect>
     return {
       kind: 'retry',
       reason: 'Conflict',
-      message: `${describeKey(key)} existed when it was to be created and was gone a moment later`,
+      message: `${describeKey(key)} already existed when the action tried to create it, but was deleted immediately afterward`,
       effect: 'None',
     };
   }
-  const note = 'found as an earlier attempt had made it';
-  return collision(found, key, attempt) ?? done(key, found, { created: true, notes: [note] });
+  const note = 'already created by an earlier attempt';
+  return checkCreateCollision(found, key, attempt) ?? done(key, found, { created: true, notes: [note] });
 }
 
 async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
@@ -145,8 +151,12 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
   const before = await stateBefore(task, key, attempt);
   const body = withMarks(withoutManagedFields(task.object), attempt);
   const send = (force: boolean): Promise<Written> =>
-    pinned(task, (pin) =>
-      kube.patch(key, withPin(body, pin), { kind: 'apply', force, ...writeOptions(task, attempt) }),
+    writeWithPrecondition(task, (pin) =>
+      kube.patch(key, withResourceVersion(body, pin), {
+        kind: 'apply',
+        force,
+        ...writeOptions(task, attempt),
+      }),
     );
   attempt.beforeEffect();
   let written: Written;
@@ -156,33 +166,36 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
   } catch (error) {
     const conflicts = ownershipConflicts(error);
     if (conflicts === undefined) throw error;
-    const others = withOthers(conflicts, manager);
+    const others = conflictsWithOtherManagers(conflicts, manager);
     if (task.force === false && others.length > 0) {
       return {
         kind: 'failed',
         reason: 'Conflict',
-        message: `${describeKey(key)} was not applied: ${describeConflicts(others)}, and force is false. Leave these fields out, let their manager give them up, or set force to true`,
+        message: `${describeKey(key)} was not applied: ${describeConflicts(others)}, and force is false. Omit these fields, have their manager release them, or set force to true`,
         effect: 'None',
       };
     }
     written = await send(true);
-    if (others.length > 0) note = `took over from others: ${describeConflicts(others)}`;
+    if (others.length > 0) note = `took ownership from other managers: ${describeConflicts(others)}`;
   }
-  const taken = takenAway(before.object, written.stored, manager);
+  const removed = findRemovedFields(before.object, written.stored, manager);
   return done(key, written.stored, {
     created: !before.existed,
     exact: written.exact,
-    notes: [note, taken.length === 0 ? undefined : takenMessage('took away', describeTaken(taken))],
+    notes: [
+      note,
+      removed.length === 0 ? undefined : formatRemovedFields('removed', describeRemovedFields(removed)),
+    ],
   });
 }
 
-/** What is said of fields that an apply takes away. */
-export const takenMessage = (verb: string, fields: string): string =>
-  `${verb} what this action had set before and no longer names: ${fields}`;
+/** The message for fields that an apply removes. */
+export const formatRemovedFields = (verb: string, fields: string): string =>
+  `${verb} fields that this action set earlier and no longer specifies: ${fields}`;
 
-/** What is said of items of lists that a merge patch takes away. */
-export const lossMessage = (losses: readonly LostItems[]): string =>
-  `a merge patch replaces whole lists, and what is not written is gone: ${describeLosses(losses)}; ${KEEP_THE_REST}`;
+/** The message for list items that a merge patch removes. */
+export const formatLostListItems = (losses: readonly LostItems[]): string =>
+  `a merge patch replaces whole lists, so omitted items are removed: ${describeLosses(losses)}; ${KEEP_OMITTED_ITEMS_HINT}`;
 
 async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
   const { object, patchType = 'merge', prior } = task;
@@ -190,14 +203,17 @@ async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
   const body = patchBody(withMarks(object, attempt));
   attempt.beforeEffect();
   try {
-    const { stored, exact } = await pinned(task, (pin) =>
-      attempt.kube.patch(key, withPin(body, pin), { kind: patchType, ...writeOptions(task, attempt) }),
+    const { stored, exact } = await writeWithPrecondition(task, (pin) =>
+      attempt.kube.patch(key, withResourceVersion(body, pin), {
+        kind: patchType,
+        ...writeOptions(task, attempt),
+      }),
     );
-    const lost = patchType === 'merge' ? lostItems(patchBody(object), prior?.object, stored) : [];
-    const notes = lost.length === 0 ? [] : [lossMessage(lost)];
+    const lost = patchType === 'merge' ? findLostItems(patchBody(object), prior?.object, stored) : [];
+    const notes = lost.length === 0 ? [] : [formatLostListItems(lost)];
     return done(key, stored, { created: false, exact, notes });
   } catch (error) {
-    if (isNotFound(error)) return notThere(key, 'patched', 'Apply');
+    if (isNotFound(error)) return notFoundEffect(key, 'patched', 'Apply');
     throw error;
   }
 }
@@ -208,13 +224,13 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
   const key = keyOf(object);
   for (let tries = 1; ; tries += 1) {
     const current = await kube.get(key, { signal });
-    if (current === undefined) return notThere(key, 'replaced', 'Apply or Create');
+    if (current === undefined) return notFoundEffect(key, 'replaced', 'Apply or Create');
     attempt.beforeEffect();
     try {
-      const body = replacement(withMarks(object, attempt), current);
+      const body = buildReplaceBody(withMarks(object, attempt), current);
       return done(key, await kube.replace(body, writeOptions(task, attempt)), { created: false });
     } catch (error) {
-      if (isNotFound(error)) return notThere(key, 'replaced', 'Apply or Create');
+      if (isNotFound(error)) return notFoundEffect(key, 'replaced', 'Apply or Create');
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
   }
@@ -225,7 +241,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   const prior = task.prior?.object;
   if (prior === null) {
     const now = await attempt.kube.get(key, { signal: attempt.signal });
-    const note = now === undefined ? `${describeKey(key)} was not there` : replacedMessage(key, now);
+    const note = now === undefined ? `${describeKey(key)} did not exist` : replacedMessage(key, now);
     return { kind: 'done', reference: referenceTo(key), created: false, stored: null, note };
   }
   const result = await deleteObject(
@@ -249,7 +265,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
       return gone;
     case 'absent':
       if (result.replacedBy !== undefined) return { ...gone, note: replacedMessage(key, result.replacedBy) };
-      return prior === undefined ? { ...gone, note: `${describeKey(key)} was not there` } : gone;
+      return prior === undefined ? { ...gone, note: `${describeKey(key)} did not exist` } : gone;
     case 'terminating':
       return {
         kind: result.final ? 'failed' : 'retry',
@@ -260,7 +276,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   }
 }
 
-/** The object before this action, and whether it was there, as far as it can be known after a lost attempt. */
+/** The object before this action and whether it existed, as far as that can be determined after a lost attempt. */
 async function stateBefore(
   task: ObjectTask,
   key: ObjectKey,
@@ -269,36 +285,36 @@ async function stateBefore(
   const recorded = task.prior?.object;
   if (recorded !== undefined && recorded !== null) return { object: recorded, existed: true };
   const object = await attempt.kube.get(key, { signal: attempt.signal });
-  // Recorded as absent: what carries our mark was made by an earlier attempt; anything else came in between.
+  // If it was recorded as absent, an object with our mark came from an earlier attempt. Any other was created by
+  // another client in the meantime.
   const existed = object !== undefined && (task.prior === undefined || !isMarkedBy(object, attempt.key));
   return { object, existed };
 }
 
-/** What a write has left behind. */
 interface Written {
   stored: KubeObject;
   exact: boolean;
 }
 
 /**
- * Sends a write on the condition that nobody has written since the state before was recorded: then whatever is different
- * afterwards comes of this write, and its undo can give back the last field. Where somebody has, it is sent without the
- * condition, and the undo keeps to what the action itself names.
+ * Sends a write with the recorded resourceVersion as a precondition. If it succeeds, every difference comes from this
+ * write, and the undo can restore every field. If another client has written since, the write is resent without the
+ * precondition, and the undo restores only the fields that the action specifies.
  */
-async function pinned(
+async function writeWithPrecondition(
   { prior, object }: ObjectTask,
   send: (pin: string | undefined) => Promise<KubeObject>,
 ): Promise<Written> {
   const { uid, resourceVersion: pin } = prior?.object?.metadata ?? {};
-  // A `resourceVersion` in the manifest is the author's own condition.
+  // A `resourceVersion` in the manifest is the author's own precondition.
   if (pin !== undefined && object.metadata.resourceVersion === undefined) {
     try {
       const stored = await send(pin);
-      // An apply creates an object anew that has been deleted since.
+      // An apply recreates an object that has been deleted since.
       return { stored, exact: stored.metadata.uid === uid };
     } catch (error) {
-      const isMoved = (isConflict(error) && ownershipConflicts(error) === undefined) || isNotFound(error);
-      if (!isMoved) throw error;
+      const hasChanged = (isConflict(error) && ownershipConflicts(error) === undefined) || isNotFound(error);
+      if (!hasChanged) throw error;
     }
   }
   return { stored: await send(undefined), exact: false };
@@ -320,7 +336,7 @@ function done(
   };
 }
 
-function notThere(key: ObjectKey, verb: string, instead: string): ObjectEffect {
+function notFoundEffect(key: ObjectKey, verb: string, instead: string): ObjectEffect {
   return {
     kind: 'failed',
     reason: 'NotFound',
@@ -329,16 +345,16 @@ function notThere(key: ObjectKey, verb: string, instead: string): ObjectEffect {
   };
 }
 
-function originOf(found: KubeObject): string {
+function describeOrigin(found: KubeObject): string {
   const execution = found.metadata.labels?.[LABELS.execution];
   if (execution !== undefined) {
-    return `made by execution ${execution}, key ${found.metadata.annotations?.[ANNOTATIONS.key] ?? 'unknown'}`;
+    return `created by execution ${execution}, key ${found.metadata.annotations?.[ANNOTATIONS.key] ?? 'unknown'}`;
   }
   const manager = found.metadata.managedFields?.[0]?.manager;
   return `created ${found.metadata.creationTimestamp ?? 'at an unknown time'}${manager === undefined ? '' : ` by "${manager}"`}`;
 }
 
-function finalizersOf(object: KubeObject): string {
+function describeFinalizers(object: KubeObject): string {
   const { finalizers } = object.metadata;
   return finalizers === undefined || finalizers.length === 0 ? '' : ` (finalizers: ${finalizers.join(', ')})`;
 }

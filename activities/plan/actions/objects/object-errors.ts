@@ -1,5 +1,5 @@
-/** What errors mean in the middle of what is done with several objects. */
-import { nonTexts } from '../../../../api/plan/validate/text-maps.js';
+/** Interprets errors that occur partway through an action on several objects. */
+import { findNonStringValues } from '../../../../api/plan/validate/string-maps.js';
 import { keyOf } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -9,38 +9,42 @@ import { StaleAttempt } from '../../../core/abort.js';
 import { fromKubeError, isSchemaFault } from '../../../core/kube-errors.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 
-/** What an exception in the middle means. Without a trace of an effect it is left to the frame. */
-export function afterError(
+/**
+ * Converts an error thrown partway through an action into a result. Errors that reveal nothing about the effect are
+ * rethrown to the attempt runner.
+ */
+export function objectErrorToResult(
   error: unknown,
   task: ObjectTask | undefined,
   attempt: Attempt,
-  soFar: 'Done' | 'None' | 'Unknown',
+  effectSoFar: 'Done' | 'None' | 'Unknown',
 ): Extract<AttemptResult, { kind: 'retry' | 'failed' | 'interrupted' }> {
   if (error instanceof StaleAttempt) throw error;
-  if (attempt.signal.aborted) return { kind: 'interrupted', effect: soFar };
+  if (attempt.signal.aborted) return { kind: 'interrupted', effect: effectSoFar };
   if (!(error instanceof KubeError)) throw error;
-  // A refused write had no effect; a refused look after an accepted delete says nothing about the delete.
+  // A rejected write had no effect. But a rejected read after an accepted delete reveals nothing about the delete.
   const deletes = task?.operation === 'Delete' || task?.operation === 'Replace';
   const isRefused = isSchemaFault(error) || (!deletes && !isUnanswered(error));
-  const isCertain = soFar === 'Unknown' && isRefused;
-  const effect = isCertain ? 'None' : soFar;
-  const told = task === undefined ? error : aboutObject(error, task.object);
-  return fromKubeError(told, { identity: attempt.identity, effect });
+  const isCertain = effectSoFar === 'Unknown' && isRefused;
+  const effect = isCertain ? 'None' : effectSoFar;
+  const annotated = task === undefined ? error : addObjectContext(error, task.object);
+  return fromKubeError(annotated, { identity: attempt.identity, effect });
 }
 
 const isUnanswered = (error: KubeError): boolean => error.code === 0 || error.code >= 500;
 
-/** Most fields that are named. */
+/** Maximum number of fields listed in a message. */
 const NAMED_FIELDS = 5;
 
 /**
- * Adds the object to an error that does not name it, and fields that should be text, which the API server names badly.
+ * Adds the object's name to an error that lacks it. Also lists the fields that should be strings, which the API server
+ * identifies poorly.
  */
-export function aboutObject(error: KubeError, object: KubeObject): KubeError {
+export function addObjectContext(error: KubeError, object: KubeObject): KubeError {
   const { code, reason, retryAfterMs, details } = error;
   const shown = error.message.includes(object.metadata.name) ? [] : [`${describeKey(keyOf(object))}: `];
-  const fields = isSchemaFault(error) ? nonTexts(object).map(({ path }) => path) : [];
-  const named = fields.length === 0 ? [] : [` (no text: ${fields.slice(0, NAMED_FIELDS).join(', ')})`];
+  const fields = isSchemaFault(error) ? findNonStringValues(object).map(({ path }) => path) : [];
+  const named = fields.length === 0 ? [] : [` (not a string: ${fields.slice(0, NAMED_FIELDS).join(', ')})`];
   if (shown.length + named.length === 0) return error;
   return new KubeError([...shown, error.message, ...named].join(''), {
     code,

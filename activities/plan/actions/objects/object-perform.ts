@@ -5,42 +5,41 @@ import { describeKey } from '../../../../kube/object.js';
 import type { CaptureOutcome } from '../../../../workflows/plan/contract-tasks.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import { isSameKey, keyIn, withoutServerFields } from '../../objects/objects.js';
+import { isSameKey, keyFromReference, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument, PriorState } from '../../objects/prior.js';
-import { forwardOwner, isUnsealed, refused } from './object-action.js';
-import type { OutputsOf } from './object-action.js';
-import { readPrior } from './object-capture.js';
+import { forwardOwner, isUnsealedRun, refusalResult } from './object-action.js';
+import type { OutputsBuilder } from './object-action.js';
+import { readPriorDocuments } from './object-capture.js';
 import type { ObjectEffect } from './object-effect.js';
-import { afterError } from './object-errors.js';
+import { objectErrorToResult } from './object-errors.js';
 
-/** What was carried out so far, and how it ended. */
-export interface Performed {
+/** The tasks executed so far, and how execution ended. */
+export interface PerformedTasks {
   effects: Extract<ObjectEffect, { kind: 'done' }>[];
   outputs: ActionOutputs;
-  /** Notes for a person, joined; undefined when there are none. */
+  /** Notes for the user, joined. Undefined if there are none. */
   notes: string | undefined;
-  /** Set when not everything could be carried out. */
+  /** Set if execution stopped before all tasks were done. */
   stopped?: AttemptResult;
-  /** Prior state, where it was captured. */
+  /** The prior state, if it was captured. */
   state: PriorState | undefined;
 }
 
 type Done = Extract<ObjectEffect, { kind: 'done' }>;
 
-/** Carries tasks out in order, up to the first that fails. */
-export async function performAll(
+/** Executes tasks in order, stopping at the first failure. */
+export async function performObjectTasks(
   tasks: ObjectTask[],
   attempt: Attempt,
   options: {
-    outputsOf: OutputsOf;
-    /** Carries out one task. */
+    outputsOf: OutputsBuilder;
     perform: (task: ObjectTask, attempt: Attempt) => Promise<ObjectEffect>;
   },
-): Promise<Performed> {
+): Promise<PerformedTasks> {
   const ref = attempt.task.direction === 'forward' ? attempt.task.prior : undefined;
   const effects: Done[] = [];
   let state: PriorState | undefined;
-  const performed = (stopped?: AttemptResult): Performed => {
+  const performed = (stopped?: AttemptResult): PerformedTasks => {
     const created = effects.filter((effect) => effect.created).map((effect) => effect.reference);
     const notes = effects.flatMap((effect) => effect.note ?? []);
     const references = effects.map((effect) => effect.reference);
@@ -57,8 +56,8 @@ export async function performAll(
   };
 
   if (ref !== undefined) {
-    const found = await attempt.priors.find(forwardOwner(attempt), ref, { byDigest: isUnsealed(attempt) });
-    if (!found.ok) return performed(refused(found));
+    const found = await attempt.priors.find(forwardOwner(attempt), ref, { byDigest: isUnsealedRun(attempt) });
+    if (!found.ok) return performed(refusalResult(found));
     state = found.state;
   }
   const perform = performOne(attempt, options.perform);
@@ -70,16 +69,16 @@ export async function performAll(
       effects.push(effect);
       continue;
     }
-    await keepAfter(attempt, state, effects);
-    return performed(complete(effect.stopped, effects, performed().outputs, tasks.length));
+    await recordAfterState(attempt, state, effects);
+    return performed(withPartialProgress(effect.stopped, effects, performed().outputs, tasks.length));
   }
-  await keepAfter(attempt, state, effects);
+  await recordAfterState(attempt, state, effects);
   return performed();
 }
 
 /**
- * Carries out single tasks. What it returns for one that was not done says what may have happened in the whole action:
- * `isAfterOthers` is whether tasks before it were done.
+ * Returns a function that executes one task. If the task fails, the result's effect covers the whole action, so
+ * `isAfterOthers` indicates whether earlier tasks were done.
  */
 function performOne(
   attempt: Attempt,
@@ -99,21 +98,21 @@ function performOne(
       attempt.signal.throwIfAborted();
       effect = await perform(task, tracked);
     } catch (error) {
-      const happened = isAfterOthers ? 'Done' : began ? 'Unknown' : 'None';
-      return { kind: 'stopped', stopped: afterError(error, task, attempt, happened) };
+      const effectSoFar = isAfterOthers ? 'Done' : began ? 'Unknown' : 'None';
+      return { kind: 'stopped', stopped: objectErrorToResult(error, task, attempt, effectSoFar) };
     }
     if (effect.kind === 'done') return effect;
-    const happened = isAfterOthers ? 'Done' : effect.effect;
+    const effectSoFar = isAfterOthers ? 'Done' : effect.effect;
     const stopped: AttemptResult =
       effect.kind === 'failed'
-        ? { ...effect, effect: happened }
-        : { ...effect, effect: happened, round: 'Unclear' };
+        ? { ...effect, effect: effectSoFar }
+        : { ...effect, effect: effectSoFar, round: 'Unclear' };
     return { kind: 'stopped', stopped };
   };
 }
 
-/** Adds to the recorded state how objects are after the effects: what an undo compares with. */
-async function keepAfter(
+/** Records the objects' state after the writes. An undo compares against it. */
+async function recordAfterState(
   attempt: Attempt,
   state: PriorState | undefined,
   effects: readonly Done[],
@@ -121,17 +120,17 @@ async function keepAfter(
   const { prior } = attempt.task;
   if (state === undefined || prior === undefined) return;
   const after = effects.map(({ reference, stored, exact }): AfterDocument => ({
-    key: keyIn(reference) ?? unreachable(reference),
+    key: keyFromReference(reference) ?? unreachable(reference),
     object: stored === null ? null : withoutServerFields(stored),
     ...(exact === true && { exact }),
   }));
   if (after.length > 0) await attempt.priors.addAfter(forwardOwner(attempt), prior, after);
 }
 
-/** Records objects, or their absence, before tasks are carried out. */
-export async function captureAll(tasks: ObjectTask[], attempt: Attempt): Promise<CaptureOutcome> {
+/** Records the objects, or their absence, before the tasks are executed. */
+export async function capturePriorState(tasks: ObjectTask[], attempt: Attempt): Promise<CaptureOutcome> {
   if (tasks.every((task) => task.operation === 'Create')) return { kind: 'none' };
-  const documents = await readPrior(tasks, attempt);
+  const documents = await readPriorDocuments(tasks, attempt);
   attempt.signal.throwIfAborted();
   const recorded = await attempt.priors.record(forwardOwner(attempt), documents, {
     isRepeated: attempt.isRepeated,
@@ -141,10 +140,10 @@ export async function captureAll(tasks: ObjectTask[], attempt: Attempt): Promise
     : { kind: 'failed', reason: recorded.reason, message: recorded.message };
 }
 
-/** Adds to a result what was done before it. */
-function complete(
+/** Adds the tasks that were already done to a failure result. */
+function withPartialProgress(
   stopped: AttemptResult,
-  effects: Performed['effects'],
+  effects: PerformedTasks['effects'],
   outputs: ActionOutputs,
   total: number,
 ): AttemptResult {
@@ -153,7 +152,7 @@ function complete(
   const names = effects.map(({ reference }) => describeKey({ kind: '', ...reference }));
   const message = [
     stopped.message,
-    `done before it: ${effects.length} of ${total} (${names.slice(0, 10).join(', ')}${names.length > 10 ? ', …' : ''})`,
+    `already done: ${effects.length} of ${total} (${names.slice(0, 10).join(', ')}${names.length > 10 ? ', …' : ''})`,
   ];
   return {
     ...stopped,

@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { applyMergePatch, fieldPath, joinMasks, maskOf, mergePatchOf, planRestore } from './restore.js';
+import {
+  applyMergePatch,
+  fieldPath,
+  joinMasks,
+  fieldMaskOf,
+  createMergePatch,
+  planRestore,
+} from './restore.js';
 
 const key = fc.constantFrom('a', 'b', 'c', 'd');
 const scalar = fc.oneof(fc.integer({ min: 0, max: 3 }), fc.constantFrom('x', 'y'), fc.boolean());
@@ -19,7 +26,7 @@ function restored(states: {
   prior: unknown;
   after: unknown;
   current: unknown;
-  mask?: ReturnType<typeof maskOf>;
+  mask?: ReturnType<typeof fieldMaskOf>;
 }): unknown {
   const plan = planRestore(states);
   if (plan.kind === 'conflict') throw new Error(`unexpected conflict: ${JSON.stringify(plan.conflicts)}`);
@@ -27,7 +34,7 @@ function restored(states: {
 }
 
 describe('planRestore', () => {
-  it('gives back exactly the prior object when nobody else wrote', () => {
+  it('restores exactly the prior object if no other client changed it', () => {
     fc.assert(
       fc.property(object, object, (prior, after) => {
         expect(restored({ prior, after, current: after })).toEqual(prior);
@@ -35,7 +42,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('has nothing to do on the prior object', () => {
+  it('does nothing if the object is already in its prior state', () => {
     fc.assert(
       fc.property(object, object, (prior, after) => {
         expect(planRestore({ prior, after, current: prior })).toEqual({ kind: 'nothing' });
@@ -43,7 +50,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('has nothing to do a second time', () => {
+  it('is idempotent', () => {
     fc.assert(
       fc.property(object, object, object, (prior, after, current) => {
         const plan = planRestore({ prior, after, current });
@@ -54,7 +61,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('keeps what others added', () => {
+  it('keeps fields that other clients added', () => {
     fc.assert(
       fc.property(object, object, value, (prior, after, foreign) => {
         const result = restored({ prior, after, current: { ...after, foreign } });
@@ -77,7 +84,7 @@ describe('planRestore', () => {
     );
   });
 
-  it('names field, expected and found when somebody else changed a field since [S3.16]', () => {
+  it('reports the field and its expected and actual values if another client has changed it [S3.16]', () => {
     const plan = planRestore({
       prior: { spec: { replicas: 1, paused: true } },
       after: { spec: { replicas: 3 } },
@@ -94,7 +101,7 @@ describe('planRestore', () => {
     expect(plan.kind).toBe('conflict');
   });
 
-  it('removes a map that the action brought in, not only its keys', () => {
+  it('removes a map that the action added, not only its keys', () => {
     expect(
       restored({ prior: {}, after: { selector: { a: '1' } }, current: { selector: { a: '1' } } }),
     ).toEqual({});
@@ -103,22 +110,22 @@ describe('planRestore', () => {
     ).toEqual({ m: { theirs: '2' } });
   });
 
-  it('leaves alone what changed outside the fields that the action wrote', () => {
+  it('ignores changes outside the fields that the action wrote', () => {
     const states = {
       prior: { spec: { replicas: 1, image: 'a' } },
       after: { spec: { replicas: 3, image: 'b' } },
       current: { spec: { replicas: 3, image: 'b' } },
     };
-    const result = restored({ ...states, mask: maskOf({ spec: { replicas: 3 } }) });
+    const result = restored({ ...states, mask: fieldMaskOf({ spec: { replicas: 3 } }) });
     expect(result).toEqual({ spec: { replicas: 1, image: 'b' } });
   });
 });
 
-describe('mergePatchOf', () => {
+describe('createMergePatch', () => {
   it('turns one object into the other', () => {
     fc.assert(
       fc.property(object, object, (from, to) => {
-        expect(applyMergePatch(from, mergePatchOf(from, to))).toEqual(to);
+        expect(applyMergePatch(from, createMergePatch(from, to))).toEqual(to);
       }),
     );
   });
@@ -126,7 +133,7 @@ describe('mergePatchOf', () => {
 
 describe('masks and paths', () => {
   it('joins masks', () => {
-    expect(joinMasks(maskOf({ a: { b: 1 } }), maskOf({ a: { c: 1 }, d: [] }))).toEqual({
+    expect(joinMasks(fieldMaskOf({ a: { b: 1 } }), fieldMaskOf({ a: { c: 1 }, d: [] }))).toEqual({
       a: { b: true, c: true },
       d: true,
     });

@@ -1,51 +1,50 @@
 /**
- * Puts back what an action changed, and nothing else: only fields that it changed, and only while they hold its values
- * (S3.16). Pure: values in, values out. Maps are compared key by key, lists as a whole.
+ * Pure functions that restore only the fields an action changed, and only while those fields still hold the action's
+ * values (S3.16). Maps are compared key by key, lists as a whole.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../../api/core/json.js';
 
-/** A JSON value, or undefined for its absence. */
+/** A JSON value, or undefined if absent. */
 type Value = unknown;
 
-/** Which fields an action wrote: a whole subtree, or the keys of a map. */
-export type Mask = true | { [key: string]: Mask };
+/** The fields that an action wrote: `true` for a whole subtree, or a mask per map key. */
+export type FieldMask = true | { [key: string]: FieldMask };
 
-/** A field that somebody else has changed since. */
+/** A field that another client has changed since the action. */
 export interface RestoreConflict {
-  /** As a person writes it: `spec.replicas`, `metadata.labels["app.kubernetes.io/name"]`. */
+  /** A readable path, such as `spec.replicas` or `metadata.labels["app.kubernetes.io/name"]`. */
   field: string;
-  /** What the action had set; undefined = it had removed the field. */
+  /** The value that the action set, or undefined if it removed the field. */
   expected: Value;
   found: Value;
-  /** What the field held before the action. */
+  /** The value before the action. */
   prior: Value;
 }
 
-/** What has to be done. */
 export type RestorePlan =
   | { kind: 'nothing' }
-  /** `desired` is what shall stand there. */
+  /** `desired` is the value to write. */
   | { kind: 'change'; desired: Value }
   | { kind: 'conflict'; conflicts: RestoreConflict[] };
 
-/** What there was, what the action left behind, and what there is. */
-export interface States {
+/** An object's state before the action, after the action, and now. */
+export interface RestoreStates {
   prior: Value;
   after: Value;
   current: Value;
-  /** Fields that the action wrote; absent = all. */
-  mask?: Mask | undefined;
+  /** The fields that the action wrote. Absent means all fields. */
+  mask?: FieldMask | undefined;
   /**
-   * Whether nobody but the action wrote between `prior` and `after`. Then what differs outside the mask is what the
-   * server has made of the action's write, and goes back too, as long as it still stands. Else it was made by others,
-   * and is kept.
+   * Whether only the action wrote between `prior` and `after`. If so, differences outside the mask are side effects of
+   * the action's write, and are restored too if they are unchanged since. Otherwise they were made by others and are
+   * kept.
    */
   exact?: boolean | undefined;
 }
 
 /** Plans the restore of one object. */
-export function planRestore(states: States): RestorePlan {
+export function planRestore(states: RestoreStates): RestorePlan {
   const conflicts: RestoreConflict[] = [];
   const { prior, after, current, mask = true, exact = false } = states;
   const desired = restore({ prior, after, current, mask }, [], { conflicts, exact });
@@ -54,16 +53,16 @@ export function planRestore(states: States): RestorePlan {
   return { kind: 'change', desired };
 }
 
-/** The fields that a written body names: its maps are followed, everything else is one field. */
-export function maskOf(body: Value): Mask {
+/** The mask of the fields that a body specifies. Maps are traversed, and any other value is one field. */
+export function fieldMaskOf(body: Value): FieldMask {
   if (!isObject(body) || Object.keys(body).length === 0) return true;
-  return Object.fromEntries(Object.entries(body).map(([key, value]) => [key, maskOf(value)]));
+  return Object.fromEntries(Object.entries(body).map(([key, value]) => [key, fieldMaskOf(value)]));
 }
 
-/** The fields of two masks together. */
-export function joinMasks(a: Mask, b: Mask): Mask {
+/** The union of two masks. */
+export function joinMasks(a: FieldMask, b: FieldMask): FieldMask {
   if (a === true || b === true) return true;
-  const joined: { [key: string]: Mask } = { ...a };
+  const joined: { [key: string]: FieldMask } = { ...a };
   for (const [key, mask] of Object.entries(b)) {
     const known = Object.hasOwn(joined, key) ? joined[key] : undefined;
     joined[key] = known === undefined ? mask : joinMasks(known, mask);
@@ -71,7 +70,7 @@ export function joinMasks(a: Mask, b: Mask): Mask {
   return joined;
 }
 
-/** The value that a JSON merge patch (RFC 7396) makes of another. */
+/** Applies a JSON merge patch (RFC 7396). */
 export function applyMergePatch(target: Value, patch: Value): Value {
   if (!isObject(patch)) return patch;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
@@ -83,13 +82,13 @@ export function applyMergePatch(target: Value, patch: Value): Value {
 }
 
 /** The JSON merge patch that turns one value into another. */
-export function mergePatchOf(from: Value, to: Value): unknown {
+export function createMergePatch(from: Value, to: Value): unknown {
   if (!isObject(from) || !isObject(to)) return to;
   const patch: Record<string, unknown> = {};
   for (const key of keysOf(from, to)) {
     const [a, b] = [at(from, key), at(to, key)];
     if (isDeepStrictEqual(a, b)) continue;
-    patch[key] = b === undefined ? null : mergePatchOf(a, b);
+    patch[key] = b === undefined ? null : createMergePatch(a, b);
   }
   return patch;
 }
@@ -100,9 +99,10 @@ export type JsonPatchOperation =
   | { op: 'remove'; path: string };
 
 /**
- * The JSON patch that turns one map into another: for what a merge patch cannot say, which takes a null for a removal.
+ * Creates the JSON patch that turns one map into another. Needed for null values, which a merge patch treats as
+ * removals.
  */
-export function jsonPatchOf(
+export function createJsonPatch(
   from: Record<string, unknown>,
   to: Record<string, unknown>,
   path = '',
@@ -112,27 +112,27 @@ export function jsonPatchOf(
     const where = `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
     if (isDeepStrictEqual(a, b)) return [];
     if (b === undefined) return [{ op: 'remove', path: where }];
-    if (isObject(a) && isObject(b)) return jsonPatchOf(a, b, where);
+    if (isObject(a) && isObject(b)) return createJsonPatch(a, b, where);
     return [{ op: a === undefined ? 'add' : 'replace', path: where, value: b }];
   });
 }
 
-/** Whether a merge patch turns one value into another: not where the other has a null that the first has not. */
+/** Whether a merge patch can turn `from` into `to`. It cannot if `to` has a null that `from` lacks. */
 export function isMergeable(from: Value, to: Value): boolean {
   if (isDeepStrictEqual(from, to)) return true;
-  if (!isObject(to)) return !holdsNull(to);
-  // Put over what is no map, a patch stands as it is, without its nulls.
-  if (!isObject(from)) return !holdsNull(to);
+  if (!isObject(to)) return !containsNull(to);
+  // A patch over a non-map value replaces it, but drops its own nulls.
+  if (!isObject(from)) return !containsNull(to);
   return Object.entries(to).every(([key, value]) => isMergeable(at(from, key), value));
 }
 
-function holdsNull(value: Value): boolean {
+function containsNull(value: Value): boolean {
   if (value === null) return true;
-  if (Array.isArray(value)) return (value as unknown[]).some(holdsNull);
-  return isObject(value) && Object.values(value).some(holdsNull);
+  if (Array.isArray(value)) return (value as unknown[]).some(containsNull);
+  return isObject(value) && Object.values(value).some(containsNull);
 }
 
-/** A field path as a person writes it. */
+/** Formats a field path for display. */
 export function fieldPath(path: readonly string[]): string {
   return path.reduce((text, key) => {
     if (!/^[A-Za-z_][A-Za-z0-9_-]*$/.test(key)) return `${text}[${JSON.stringify(key)}]`;
@@ -140,17 +140,17 @@ export function fieldPath(path: readonly string[]): string {
   }, '');
 }
 
-interface Place {
+interface FieldState {
   prior: Value;
   after: Value;
   current: Value;
-  /** Undefined: the action did not write it. */
-  mask: Mask | undefined;
+  /** Undefined if the action did not write this field. */
+  mask: FieldMask | undefined;
 }
 
-/** What shall stand at a place. */
+/** Computes the value to restore at one path. */
 function restore(
-  { prior, after, current, mask }: Place,
+  { prior, after, current, mask }: FieldState,
   path: readonly string[],
   context: { conflicts: RestoreConflict[]; exact: boolean },
 ): Value {
@@ -163,7 +163,7 @@ function restore(
     if (isDeepStrictEqual(current, prior)) return current;
   }
   if (!areMaps) {
-    // A field that the action did not write is put back where possible, and is never a reason to stop.
+    // A field that the action did not write is restored if possible, but never causes a conflict.
     if (mask !== undefined) {
       context.conflicts.push({ field: fieldPath(path), expected: after, found: current, prior });
     }
@@ -172,12 +172,17 @@ function restore(
   const result: Record<string, unknown> = {};
   for (const key of new Set([...keysOf(prior, after), ...keysOf(current, undefined)])) {
     const inner = typeof mask === 'object' ? (Object.hasOwn(mask, key) ? mask[key] : undefined) : mask;
-    const place = { prior: at(prior, key), after: at(after, key), current: at(current, key), mask: inner };
-    const value = restore(place, [...path, key], context);
+    const fieldState = {
+      prior: at(prior, key),
+      after: at(after, key),
+      current: at(current, key),
+      mask: inner,
+    };
+    const value = restore(fieldState, [...path, key], context);
     if (value !== undefined) result[key] = value;
   }
   if (Object.keys(result).length > 0) return result;
-  // A map that the action brought in goes with its last key: an empty selector is not the same as none.
+  // A map that the action added is removed with its last key, because an empty selector differs from no selector.
   if (prior === undefined) return after === undefined ? current : undefined;
   return current === undefined ? undefined : result;
 }

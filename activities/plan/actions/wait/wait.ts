@@ -1,6 +1,6 @@
 import { formatDuration } from '../../../../api/core/duration.js';
-import { findByPath, readJsonPath, textOf } from '../../../../api/core/json-path.js';
-import { judgeObject } from '../../../../api/core/object-condition.js';
+import { findByPath, readJsonPath, toComparableText } from '../../../../api/core/json-path.js';
+import { evaluateObjectCondition } from '../../../../api/core/object-condition.js';
 import type { ConditionResult } from '../../../../api/core/object-condition.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
@@ -11,11 +11,11 @@ import type { WatchPool } from '../../objects/watch-pool.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import { cutText, printable } from '../../../../api/core/text.js';
 
-/** Characters of a value that stand in a message. */
+/** Maximum number of characters of a value quoted in a message. */
 const QUOTED_CHARACTERS = 120;
-const LAST_WORDS_MS = 200;
+const DEADLINE_MARGIN_MS = 200;
 
-/** Waits for objects. A wait for a time is a timer of the workflow and never comes here. */
+/** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
 export function createWaitHandler(watches: WatchPool): Handler {
   return {
     run: (attempt) => run(attempt, watches),
@@ -25,52 +25,52 @@ export function createWaitHandler(watches: WatchPool): Handler {
       Promise.resolve({
         kind: 'failed',
         reason: 'Interrupted',
-        message: 'the wait was cut short; it changes nothing',
+        message: 'the wait was interrupted; it changes nothing',
         effect: 'None',
       }),
   };
 }
 
-/** Judges an object, null while there is none. */
-type Judge = (object: KubeObject | null) => ConditionResult;
+/** Evaluates an object, which is null while it does not exist. */
+type Evaluator = (object: KubeObject | null) => ConditionResult;
 
 async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult> {
   const { action, kube, signal, task } = attempt;
   const { wait } = action;
-  const wanted = wait === undefined ? undefined : readWanted(wait, attempt);
+  const wanted = wait === undefined ? undefined : renderWaitTarget(wait, attempt);
   if (wait === undefined || wanted === undefined) {
     return {
       kind: 'failed',
       reason: 'InvalidAction',
-      message: 'the action has no "wait.for" with a condition or a jsonPath; write what it shall wait for',
+      message: 'the action has no "wait.for" with a condition or a jsonPath; specify what to wait for',
       effect: 'None',
     };
   }
-  const { key, judge, shown } = wanted;
+  const { key, evaluate, shown } = wanted;
   const { failWhen } = wait;
-  // A cluster that does not answer at all is reported and tried again; once it has answered, an outage is only waited
-  // out.
-  let last = judge((await kube.get(key, { signal })) ?? null);
+  // If the cluster does not respond to the first read, the error is reported and retried. Later outages are simply
+  // waited out.
+  let last = evaluate((await kube.get(key, { signal })) ?? null);
   let present = false;
-  const look = (found: KubeObject | undefined): 'met' | 'failed' | undefined => {
+  const check = (found: KubeObject | undefined): 'met' | 'failed' | undefined => {
     present = found !== undefined;
-    last = judge(found ?? null);
+    last = evaluate(found ?? null);
     if (last.holds) return 'met';
-    if (failWhen !== undefined && judgeObject(failWhen, found ?? null).holds) return 'failed';
+    if (failWhen !== undefined && evaluateObjectCondition(failWhen, found ?? null).holds) return 'failed';
     return undefined;
   };
-  // Ends by itself, so that it can say what it saw last.
-  const timeoutMs = attempt.deadline - Date.now() - LAST_WORDS_MS;
+  // Stops just before the deadline, so that it can report the last observed state.
+  const timeoutMs = attempt.deadline - Date.now() - DEADLINE_MARGIN_MS;
   const owner = { kube, id: `${attempt.identity} ${kube.server}` };
   try {
-    switch (await watches.until(owner, key, look, { signal, timeoutMs })) {
+    switch (await watches.until(owner, key, check, { signal, timeoutMs })) {
       case 'met':
         return { kind: 'succeeded', message: `${describeKey(key)}: ${shown}` };
       case 'failed':
         return {
           kind: 'failed',
           reason: 'FailWhen',
-          message: `${describeKey(key)} is as it must not be: ${shorten(failWhen ?? '')} (while waiting for: ${shown})`,
+          message: `${describeKey(key)} matches failWhen: ${shorten(failWhen ?? '')} (while waiting for: ${shown})`,
           effect: 'None',
         };
       case undefined:
@@ -82,23 +82,23 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   return {
     kind: 'failed',
     reason: 'Timeout',
-    message: `${describeKey(key)} was not as it should be within ${formatDuration(task.timeoutMs)}: ${shown}${seen(present, last)}`,
+    message: `${describeKey(key)} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${describeLastState(present, last)}`,
     effect: 'None',
   };
 }
 
-/** ` (it is not there; …)`, or nothing. */
-function seen(present: boolean, { why }: ConditionResult): string {
-  const parts = [present ? undefined : 'it is not there', why].filter((part) => part !== undefined);
+/** Returns a suffix such as ` (it does not exist; …)`, or an empty string. */
+function describeLastState(present: boolean, { why }: ConditionResult): string {
+  const parts = [present ? undefined : 'it does not exist', why].filter((part) => part !== undefined);
   return parts.length === 0 ? '' : ` (${parts.join('; ')})`;
 }
 
-function readWanted(
+function renderWaitTarget(
   wait: WaitAction,
   { scope, task }: Attempt,
-): { key: ObjectKey; judge: Judge; shown: string } | undefined {
-  const judge = readJudge(wait, scope);
-  if (wait.for === undefined || judge === undefined) return undefined;
+): { key: ObjectKey; evaluate: Evaluator; shown: string } | undefined {
+  const evaluate = createEvaluator(wait, scope);
+  if (wait.for === undefined || evaluate === undefined) return undefined;
   const namespace = renderString(wait.for.namespace ?? '', scope) || task.run.namespace;
   const key = {
     apiVersion: renderString(wait.for.apiVersion, scope),
@@ -106,16 +106,19 @@ function readWanted(
     namespace,
     name: renderString(wait.for.name, scope),
   };
-  return { key, ...judge };
+  return { key, ...evaluate };
 }
 
 const shorten = (text: string): string => cutText(printable(text), QUOTED_CHARACTERS, '…');
 
-function readJudge(wait: WaitAction, scope: RenderScope): { judge: Judge; shown: string } | undefined {
+function createEvaluator(
+  wait: WaitAction,
+  scope: RenderScope,
+): { evaluate: Evaluator; shown: string } | undefined {
   const { condition, jsonPath } = wait;
   if (condition !== undefined) {
     return {
-      judge: (object) => judgeObject(condition, object),
+      evaluate: (object) => evaluateObjectCondition(condition, object),
       shown: shorten(condition),
     };
   }
@@ -124,8 +127,8 @@ function readJudge(wait: WaitAction, scope: RenderScope): { judge: Judge; shown:
   if (!path.ok) return undefined;
   const value = wait.value === undefined ? undefined : renderString(wait.value, scope);
   return {
-    judge(object) {
-      const found = findByPath(path.steps, object).map(textOf);
+    evaluate(object) {
+      const found = findByPath(path.steps, object).map(toComparableText);
       if (value === undefined ? found.length > 0 : found.includes(value)) return { holds: true };
       const [first] = found;
       if (first === undefined) return { holds: false, why: 'there is no such field' };

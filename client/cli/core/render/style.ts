@@ -1,6 +1,6 @@
 import pc from 'picocolors';
 
-/** Colours and signs of the output. */
+/** Colors and symbols for terminal output. */
 export interface Style {
   readonly unicode: boolean;
   readonly bold: (text: string) => string;
@@ -9,9 +9,9 @@ export interface Style {
   readonly bad: (text: string) => string;
   readonly warn: (text: string) => string;
   readonly active: (text: string) => string;
-  /** A text in the colour of a phase. */
+  /** Colors text according to a phase. */
   readonly phase: (phase: string, text?: string) => string;
-  /** One character that stands for a phase, coloured. */
+  /** The colored one-character symbol for a phase. */
   readonly sign: (phase: string) => string;
 }
 
@@ -31,7 +31,7 @@ const PHASES: Record<string, { tone: Tone; sign: string; ascii: string }> = {
 };
 const UNKNOWN = { tone: 'plain', sign: '·', ascii: '?' } as const;
 
-/** A style; without colour it adds nothing to the text. */
+/** Creates a style. With color disabled, text is returned unchanged. */
 export function createStyle(options: { color: boolean; unicode: boolean }): Style {
   const colors = pc.createColors(options.color);
   const tones: Record<Tone, (text: string) => string> = {
@@ -42,7 +42,8 @@ export function createStyle(options: { color: boolean; unicode: boolean }): Styl
     dim: colors.dim,
     plain: (text) => text,
   };
-  const lookOf = (phase: string): { tone: Tone; sign: string; ascii: string } => PHASES[phase] ?? UNKNOWN;
+  const appearanceOf = (phase: string): { tone: Tone; sign: string; ascii: string } =>
+    PHASES[phase] ?? UNKNOWN;
   return {
     unicode: options.unicode,
     bold: colors.bold,
@@ -51,10 +52,10 @@ export function createStyle(options: { color: boolean; unicode: boolean }): Styl
     bad: colors.red,
     warn: colors.yellow,
     active: colors.cyan,
-    phase: (phase, text = phase) => tones[lookOf(phase).tone](text),
+    phase: (phase, text = phase) => tones[appearanceOf(phase).tone](text),
     sign: (phase) => {
-      const look = lookOf(phase);
-      return tones[look.tone](options.unicode ? look.sign : look.ascii);
+      const appearance = appearanceOf(phase);
+      return tones[appearance.tone](options.unicode ? appearance.sign : appearance.ascii);
     },
   };
 }

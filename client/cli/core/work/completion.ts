@@ -3,11 +3,11 @@ import { openCluster } from '../cluster.js';
 import type { CommandContext } from '../context.js';
 import { EXIT } from '../exit-codes.js';
 
-/** The kinds whose objects arguments name, by the name of the argument; with a namespace where they have a usual one. */
+/** Maps an argument name to the kind of object that it names, with the kind's default namespace if it has one. */
 export type NamedKinds = Readonly<Record<string, { apiVersion: string; kind: string; namespace?: string }>>;
 
 const SCRIPTS = {
-  // COMP_WORDS is split at ":" and "=" too, which would tear names of contexts apart.
+  // COMP_WORDS is also split at ":" and "=", which would break up context names.
   bash: `_drover() {
   local line=\${COMP_LINE:0:COMP_POINT} words
   read -ra words <<<"$line"
@@ -20,23 +20,22 @@ complete -o default -F _drover drover`,
 }
 compdef _drover drover`,
 };
-/** A shell that there is a script for. */
+/** A shell that has a completion script. */
 export type Shell = keyof typeof SCRIPTS;
 
-/** A shell stands still while it completes. */
-const LIST_MS = 3000;
+/** Kept short because the shell blocks during completion. */
+const LIST_TIMEOUT_MS = 3000;
 const MAX_NAMES = 500;
 
-/** Writes the script of a shell. */
-export function printScript({ terminal }: CommandContext, shell: Shell): number {
+export function printCompletionScript({ terminal }: CommandContext, shell: Shell): number {
   terminal.out(SCRIPTS[shell]);
   return EXIT.ok;
 }
 
-/** What the words before the cursor say. */
-interface Typed {
+/** The parsed words before the cursor. */
+interface ParsedWords {
   command: Command;
-  /** How many arguments of the command are there. */
+  /** The number of positional arguments so far. */
   position: number;
   values: Record<string, string | true>;
   /** An option whose value comes next. */
@@ -46,29 +45,29 @@ interface Typed {
 const optionsOf = (command: Command | null): Option[] =>
   command === null ? [] : [...command.options, ...optionsOf(command.parent)];
 
-function read(program: Command, words: readonly string[]): Typed {
-  const typed: Typed = { command: program, position: 0, values: {}, open: undefined };
+function parseWords(program: Command, words: readonly string[]): ParsedWords {
+  const parsed: ParsedWords = { command: program, position: 0, values: {}, open: undefined };
   for (const word of words.flatMap((each) => /^(--[^=]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
-    const option = optionsOf(typed.command).find(({ long, short }) => word === long || word === short);
-    const below = typed.command.commands.find((each) => each.name() === word);
-    if (typed.open !== undefined) {
-      typed.values[typed.open.attributeName()] = word;
-      typed.open = undefined;
-    } else if (option?.required === true) typed.open = option;
-    else if (option !== undefined) typed.values[option.attributeName()] = true;
-    else if (below !== undefined) typed.command = below;
-    else typed.position += 1;
+    const option = optionsOf(parsed.command).find(({ long, short }) => word === long || word === short);
+    const subcommand = parsed.command.commands.find((each) => each.name() === word);
+    if (parsed.open !== undefined) {
+      parsed.values[parsed.open.attributeName()] = word;
+      parsed.open = undefined;
+    } else if (option?.required === true) parsed.open = option;
+    else if (option !== undefined) parsed.values[option.attributeName()] = true;
+    else if (subcommand !== undefined) parsed.command = subcommand;
+    else parsed.position += 1;
   }
-  return typed;
+  return parsed;
 }
 
-/** Writes what the last word may become, one a line. */
-export async function complete(
+/** Prints the completions of the last word, one per line. */
+export async function printCompletions(
   { terminal, environment }: CommandContext,
   { program, words, kinds }: { program: Command; words: readonly string[]; kinds: NamedKinds },
 ): Promise<number> {
   const last = words.at(-1) ?? '';
-  const { command, position, values, open } = read(program, words.slice(0, -1));
+  const { command, position, values, open } = parseWords(program, words.slice(0, -1));
 
   async function candidates(): Promise<string[]> {
     if (open !== undefined) return open.argChoices ?? [];
@@ -86,7 +85,7 @@ export async function complete(
     const { items } = await kube.list(type, {
       namespace,
       limit: MAX_NAMES,
-      signal: AbortSignal.timeout(LIST_MS),
+      signal: AbortSignal.timeout(LIST_TIMEOUT_MS),
     });
     return items.map(({ metadata }) => metadata.name);
   }

@@ -1,17 +1,17 @@
 import { devNull } from 'node:os';
-import { lookup } from '../../../../local/index.js';
+import { lookupPrograms } from '../../../../local/index.js';
 import { chooseKubeconfig } from '../cluster.js';
 import { CliError } from '../cli-error.js';
 import type { CommandContext } from '../context.js';
 import { runAttached } from '../run-attached.js';
 
-/** Takes `--data-dir` out of kubectl's arguments: the hints of other commands end with it. */
-export function takeDataDir(args: readonly string[]): { args: string[]; dataDir?: string } {
+/** Extracts `--data-dir` from kubectl's arguments, because commands suggested in hints end with that flag. */
+export function extractDataDirFlag(args: readonly string[]): { args: string[]; dataDir?: string } {
   const rest: string[] = [];
   let dataDir: string | undefined;
   for (let index = 0; index < args.length; index += 1) {
     const arg = args[index] ?? '';
-    // What follows "--" is a command for kubectl to run elsewhere.
+    // Arguments after "--" are a command that kubectl runs elsewhere.
     if (arg === '--')
       return { args: [...rest, ...args.slice(index)], ...(dataDir !== undefined && { dataDir }) };
     if (arg === '--data-dir') {
@@ -34,23 +34,23 @@ export function asksForHelp(args: readonly string[]): boolean {
   return first === undefined || first === 'help' || own.includes('--help') || own.includes('-h');
 }
 
-/** Runs kubectl for the chosen cluster; gives kubectl's exit code. */
-export async function passOn(context: CommandContext, given: readonly string[]): Promise<number> {
+/** Runs kubectl against the selected cluster and returns its exit code. */
+export async function runKubectlCommand(context: CommandContext, given: readonly string[]): Promise<number> {
   const { environment } = context;
-  const { args, dataDir } = takeDataDir(given);
+  const { args, dataDir } = extractDataDirFlag(given);
   const options = dataDir === undefined ? context.options : { ...context.options, dataDir };
   const source = await chooseKubeconfig(options, environment).catch((error: unknown) => {
     if (asksForHelp(args)) return undefined;
     throw error;
   });
-  const { found } = await lookup(['kubectl'], environment.env);
+  const { found } = await lookupPrograms(['kubectl'], environment.env);
   if (found.kubectl === undefined) {
-    throw new CliError('there is no kubectl on the PATH or in the cache', {
-      hints: ['install kubectl, or run "drover up", which brings one along where it builds Kubernetes'],
+    throw new CliError('kubectl not found on the PATH or in the cache', {
+      hints: ['install kubectl, or run "drover up", which provides it when it builds Kubernetes'],
     });
   }
   const env = { ...environment.env };
-  // Help needs no cluster; kubectl is kept from finding one that was not chosen.
+  // Help needs no cluster. Prevent kubectl from finding one that the user did not select.
   if (source === undefined) env['KUBECONFIG'] = devNull;
   if (source?.kind === 'file') env['KUBECONFIG'] = source.file;
   if (source?.kind === 'embedded') env['KUBECONFIG'] = source.paths.kubeconfig;

@@ -7,30 +7,35 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { type Field, fieldLines } from '../../core/render/fields.js';
 import type { Style } from '../../core/render/style.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 
-/** The definitions that `up` installs. */
+/** The CRDs that `up` installs. */
 export const CRD_DIR = join(packageRoot(), 'deploy', 'crds');
 
-/** Shows what of `up` runs and answers; ends with 3 unless all is up. */
-export async function show(context: CommandContext, format: OutputFormat | undefined): Promise<number> {
+/** Shows the status of the processes that `up` started. Returns exit code 3 unless everything is running. */
+export async function runStatusCommand(
+  context: CommandContext,
+  format: OutputFormat | undefined,
+): Promise<number> {
   const { terminal } = context;
   const result = await status({ dataDir: context.dataDir, crdDir: CRD_DIR });
   if (format !== undefined) await printValue(terminal, result, format);
   else {
-    for (const line of statusLines(result, terminal.outStyle, context.now())) terminal.out(line);
-    if (result.summary !== 'up') terminal.note(`next: ${context.say('up')}`);
+    for (const line of renderEnvironmentStatus(result, terminal.outStyle, context.now())) terminal.out(line);
+    if (result.summary !== 'up') terminal.note(`next: ${context.formatCommand('up')}`);
     if (result.installed.some(({ problem }) => problem !== undefined)) {
-      terminal.note(`or, after an uninstall, to stop what still runs: ${context.say('down')}`);
+      terminal.note(
+        `or, to stop the remaining processes after an uninstall: ${context.formatCommand('down')}`,
+      );
     }
   }
   return result.summary === 'up' ? EXIT.ok : EXIT.error;
 }
 
-/** What runs, what answers, and where it is. */
-export function statusLines(result: StatusResult, style: Style, now: number): string[] {
+/** Renders the state and addresses of the processes and services. */
+export function renderEnvironmentStatus(result: StatusResult, style: Style, now: number): string[] {
   const { summary, mode, endpoints, processes, services, installed } = result;
   const tone = { up: style.good, degraded: style.bad, down: style.dim }[summary];
   const lines = fieldLines(
@@ -40,9 +45,9 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
       ['Mode', mode === undefined ? undefined : modeText(mode)],
       ['kubeconfig', endpoints === undefined ? undefined : result.kubeconfig],
       ['Web UI', endpoints?.temporalUi ?? undefined],
-      ['States', endpoints?.server ?? undefined],
+      ['State server', endpoints?.server ?? undefined],
       ...installed.map(({ name, problem }): Field => [
-        { kinds: 'Kinds', webhooks: 'Webhooks' }[name],
+        { kinds: 'CRDs', webhooks: 'Webhooks' }[name],
         problem === undefined ? style.good('installed') : style.bad(oneLine(problem)),
       ]),
     ],
@@ -56,16 +61,16 @@ export function statusLines(result: StatusResult, style: Style, now: number): st
       age(startedAt, now),
       log,
     ]);
-    lines.push('', ...table(['PROCESS', 'STATE', 'PID', 'AGE', 'LOG'], rows));
+    lines.push('', ...renderTextTable(['PROCESS', 'STATE', 'PID', 'AGE', 'LOG'], rows));
   }
   if (services.length > 0) {
     const rows = services.map(({ name, address, problem }) => [
       name,
-      problem === undefined ? style.good('answers') : style.bad('silent'),
+      problem === undefined ? style.good('reachable') : style.bad('unreachable'),
       address,
       oneLine(problem ?? ''),
     ]);
-    lines.push('', ...table(['SERVICE', 'STATE', 'ADDRESS', ''], rows));
+    lines.push('', ...renderTextTable(['SERVICE', 'STATE', 'ADDRESS', ''], rows));
   }
   return lines;
 }

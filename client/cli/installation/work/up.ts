@@ -9,11 +9,11 @@ import {
   type UpOptions,
   type UpResult,
 } from '../../../../local/index.js';
-import { nodeProgram } from '../../../../local/node-program.js';
+import { buildNodeCommand } from '../../../../local/node-program.js';
 import { oceanbaseOperator } from '../../../../local/operator.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { CliError, usageError } from '../../core/cli-error.js';
-import { confirmIntent } from '../../core/confirm.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
@@ -23,7 +23,6 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { type Field, fieldLines } from '../../core/render/fields.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
-/** Options of `drover up`. */
 export interface UpFlags {
   ephemeral?: boolean;
   foreground?: boolean;
@@ -36,24 +35,24 @@ export interface UpFlags {
   output?: OutputFormat;
 }
 
-/** Brings up the embedded default; with `--foreground` stays until Ctrl-C. */
-export async function bringUp(context: CommandContext, flags: UpFlags): Promise<number> {
+/** Starts the local environment. With `--foreground`, supervises it until Ctrl-C. */
+export async function runUpCommand(context: CommandContext, flags: UpFlags): Promise<number> {
   const { terminal, options: global } = context;
   if (global.context !== undefined) {
     throw usageError(
-      'up takes the current context of a kubeconfig; --context does not go with it',
-      'choose it with "kubectl config use-context NAME", or give a --kubeconfig that has it as its current one',
+      "up does not support --context; it uses the kubeconfig's current context",
+      'switch with "kubectl config use-context NAME", or pass a --kubeconfig that has that current context',
     );
   }
   if (flags.kafka === true && flags.hubs === undefined)
-    throw usageError('--kafka needs --hubs, such as --hubs hub-a,hub-b');
+    throw usageError('--kafka requires --hubs, for example --hubs hub-a,hub-b');
   const root = packageRoot();
   const options: UpOptions = {
     dataDir: context.dataDir,
     crdDir: join(root, 'deploy', 'crds'),
-    bridge: programOf(root, 'crd-bridge'),
-    worker: programOf(root, 'worker'),
-    server: programOf(root, 'drover-server'),
+    bridge: componentCommand(root, 'crd-bridge'),
+    worker: componentCommand(root, 'worker'),
+    server: componentCommand(root, 'drover-server'),
     progress: printProgress(terminal),
     env: context.environment.env,
     ...(flags.ephemeral === true && { ephemeral: true }),
@@ -67,13 +66,13 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     ...(flags.temporalNamespace !== undefined && { temporalNamespace: flags.temporalNamespace }),
     ...(flags.with === 'oceanbase' && { operator: await oceanbaseOperator() }),
     async confirm(what) {
-      await confirmIntent(terminal, { question: 'Go ahead?', facts: [['change', what]] }, flags.yes === true);
+      await confirmAction(terminal, { question: 'Continue?', facts: [['change', what]] }, flags.yes === true);
       return true;
     },
   };
   const interrupt = onInterrupt();
   const result = await upUnlessInterrupted(context, options, interrupt);
-  if (flags.output === undefined) tell(context, result, flags);
+  if (flags.output === undefined) printUpSummary(context, result, flags);
   else
     await printValue(
       terminal,
@@ -91,47 +90,47 @@ export async function bringUp(context: CommandContext, flags: UpFlags): Promise<
     return EXIT.ok;
   }
 
-  terminal.note('staying; Ctrl-C takes all of it down');
+  terminal.note('running in the foreground; press Ctrl-C to stop everything');
   const end = await supervise({ ...options, signal: interrupt.signal });
   interrupt.dispose();
   if (end === 'aborted') await down({ dataDir: context.dataDir, progress: options.progress });
   return EXIT.ok;
 }
 
-/** Ctrl-C in the middle leaves nothing behind that was not there before. */
+/** Runs `up`. On Ctrl-C, stops the processes that this call started. */
 async function upUnlessInterrupted(
   { terminal }: CommandContext,
   options: UpOptions,
   interrupt: ReturnType<typeof onInterrupt>,
 ): Promise<UpResult> {
-  const tellAbort = (): void => {
+  const reportAbort = (): void => {
     if (!interrupt.interrupted()) return;
     terminal.note(
-      'interrupted: stopping what was started; a second Ctrl-C ends at once and leaves it running, for "down" to stop',
+      'interrupted: stopping the processes that were started; press Ctrl-C again to exit now and stop them later with "down"',
     );
   };
-  interrupt.signal.addEventListener('abort', tellAbort);
+  interrupt.signal.addEventListener('abort', reportAbort);
   try {
     return await up({ ...options, signal: interrupt.signal });
   } catch (error) {
     if (!(error instanceof UpInterrupted)) throw error;
     throw new CliError(error.message, { exitCode: EXIT.interrupted, cause: error });
   } finally {
-    interrupt.signal.removeEventListener('abort', tellAbort);
+    interrupt.signal.removeEventListener('abort', reportAbort);
   }
 }
 
-function programOf(root: string, room: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
-  const main = join(root, 'dist', 'programs', `${room}.js`);
+function componentCommand(root: string, component: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
+  const main = join(root, 'dist', 'programs', `${component}.js`);
   if (!existsSync(main)) {
-    throw new CliError(`${main} is not there: the package is incomplete`, {
-      hints: ['install Drover again, or rebuild it if this is a checkout'],
+    throw new CliError(`${main} not found: the package is incomplete`, {
+      hints: ['reinstall Drover, or rebuild it if this is a source checkout'],
     });
   }
-  return nodeProgram(room, main);
+  return buildNodeCommand(component, main);
 }
 
-/** What to try first with what was brought up. */
+/** Returns the commands to suggest after startup. */
 function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
   if (flags.with === 'oceanbase')
     return [`kubectl apply -f ${shippedArgument('examples/oceanbase')}`, 'flow watch obcluster/east'];
@@ -149,11 +148,11 @@ function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
   return [`kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}`, 'run hello --watch'];
 }
 
-function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
+function printUpSummary(context: CommandContext, result: UpResult, flags: UpFlags): void {
   const { terminal } = context;
   const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
   const style = terminal.outStyle;
-  const head = started.length === 0 ? 'all was up already' : `up after ${elapsedSeconds} s`;
+  const head = started.length === 0 ? 'already up' : `up after ${elapsedSeconds} s`;
   terminal.out(`${style.sign('Succeeded')} ${style.bold(head)}`);
   const lines = fieldLines(
     [
@@ -161,17 +160,17 @@ function tell(context: CommandContext, result: UpResult, flags: UpFlags): void {
       ['Kubernetes', endpoints.kubernetes],
       ['Temporal', `${endpoints.temporal}, namespace ${endpoints.temporalNamespace}`],
       ['Web UI', endpoints.temporalUi ?? undefined],
-      ['States', endpoints.server ?? undefined],
+      ['State server', endpoints.server ?? undefined],
       ...Object.entries(result.hubs ?? {}),
       ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
         [name, file],
-        [`${name} knobs`, knobs],
+        [`${name} settings`, knobs],
       ]),
     ],
     style,
   );
   for (const line of lines) terminal.out(`  ${line}`);
   terminal.out('Next:');
-  for (const step of firstSteps(flags, result)) terminal.out(`  ${context.say(step)}`);
-  terminal.out(`  export KUBECONFIG=${kubeconfig}   # for kubectl itself`);
+  for (const step of firstSteps(flags, result)) terminal.out(`  ${context.formatCommand(step)}`);
+  terminal.out(`  export KUBECONFIG=${kubeconfig}   # to use kubectl directly`);
 }

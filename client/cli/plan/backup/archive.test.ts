@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { extract, pack } from 'tar-stream';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { BrokenArchive, openArchive } from './archive.js';
+import { InvalidArchiveError, openArchive } from './archive.js';
 import { createArchiveWriter } from './archive-writer.js';
-import type { About } from './manifest.js';
+import type { BackupMetadata } from './manifest.js';
 
-const ABOUT: About = {
+const ABOUT: BackupMetadata = {
   drover: '1.2.3',
   takenAt: '2026-11-30T12:00:00.000Z',
   cluster: { uid: 'c0ffee00-0000-4000-8000-000000000000', id: 'c0ffee00' },
@@ -20,7 +20,7 @@ const ABOUT: About = {
   definitions: [],
   live: [],
 };
-const objectsOf = (sort: string, count: number) =>
+const buildObjects = (sort: string, count: number) =>
   Array.from({ length: count }, (_, at) => ({
     metadata: { name: `${sort}-${at}` },
     text: 'ä\n'.repeat(at * 40),
@@ -36,12 +36,12 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 async function write() {
   const archive = createArchiveWriter(createWriteStream(file, { mode: 0o600 }), { time: new Date(0) });
-  await archive.add('drplans', objectsOf('plan', 30));
-  await archive.add('drplanexecutions', objectsOf('first', 40));
-  await archive.add('drplanexecutions', objectsOf('second', 3));
+  await archive.add('drplans', buildObjects('plan', 30));
+  await archive.add('drplanexecutions', buildObjects('first', 40));
+  await archive.add('drplanexecutions', buildObjects('second', 3));
   return archive.finish(ABOUT);
 }
-const all = async (sort: string): Promise<unknown[]> => {
+const readObjects = async (sort: string): Promise<unknown[]> => {
   const archive = await openArchive(file);
   try {
     const found: unknown[] = [];
@@ -51,19 +51,22 @@ const all = async (sort: string): Promise<unknown[]> => {
     await archive.close();
   }
 };
-const opened = async () => {
+const openAndClose = async () => {
   const archive = await openArchive(file);
   await archive.close();
   return archive;
 };
 
 describe('an archive', () => {
-  it('gives back what was written, sort by sort and in order', async () => {
+  it('returns the written objects by type and in order', async () => {
     const written = await write();
-    expect(await all('drplans')).toEqual(objectsOf('plan', 30));
-    expect(await all('drplanexecutions')).toEqual([...objectsOf('first', 40), ...objectsOf('second', 3)]);
-    expect(await all('drworkflows')).toEqual([]);
-    const archive = await opened();
+    expect(await readObjects('drplans')).toEqual(buildObjects('plan', 30));
+    expect(await readObjects('drplanexecutions')).toEqual([
+      ...buildObjects('first', 40),
+      ...buildObjects('second', 3),
+    ]);
+    expect(await readObjects('drworkflows')).toEqual([]);
+    const archive = await openAndClose();
     expect(archive.manifest).toEqual({ format: 1, ...ABOUT, entries: written.manifest.entries });
     expect(archive.count('drplanexecutions')).toBe(43);
     const bytes = await readFile(file);
@@ -72,7 +75,7 @@ describe('an archive', () => {
     expect(archive).toMatchObject({ bytes: bytes.length, sha256 });
   });
 
-  it('is a plain tar file that nobody else may read', async () => {
+  it('is a plain tar file that only its owner can read', async () => {
     await write();
     expect((await stat(file)).mode & 0o777).toBe(0o600);
     const names: string[] = [];
@@ -91,27 +94,27 @@ describe('an archive', () => {
     ]);
   });
 
-  it('is refused when it was cut, wherever', async () => {
+  it('is rejected when it is truncated at any point', async () => {
     const { bytes } = await write();
     for (const left of [0, 300, 512, 5000, bytes - 20_000, bytes - 1025]) {
       await write();
       await truncate(file, left);
-      await expect(openArchive(file), String(left)).rejects.toThrow(/was cut/);
+      await expect(openArchive(file), String(left)).rejects.toThrow(/is truncated/);
     }
   });
 
-  it('is refused when a byte of an object was altered, and says where', async () => {
+  it('is rejected when a byte of an object was modified, and the error names the entry', async () => {
     await write();
     const bytes = await readFile(file);
     const at = bytes.indexOf('first-7');
     bytes.write('w', at);
     await writeFile(file, bytes);
     await expect(openArchive(file)).rejects.toThrow(
-      /"drplanexecutions\/000001.ndjson" was altered: its SHA-256/,
+      /"drplanexecutions\/000001.ndjson" was modified: its SHA-256/,
     );
   });
 
-  it('is refused when it was altered after it was opened', async () => {
+  it('is rejected when it is modified after it was opened', async () => {
     await write();
     const archive = await openArchive(file);
     const bytes = await readFile(file);
@@ -120,15 +123,19 @@ describe('an archive', () => {
     const read = async () => {
       for await (const _ of archive.objects('drplanexecutions'));
     };
-    await expect(read()).rejects.toThrow(BrokenArchive);
+    await expect(read()).rejects.toThrow(InvalidArchiveError);
     await archive.close();
   });
 
   it.each([
-    ['holds more than its manifest names', ['drplans/000009.ndjson', 'manifest.json'], /does not name/],
-    ['goes on behind its manifest', ['manifest.json', 'drplans/000009.ndjson'], /something stands behind/],
-    ['has no manifest', ['drplans/000009.ndjson'], /no manifest.json/],
-  ])('is refused when it %s', async (_, names, message) => {
+    [
+      'has an entry that its manifest does not list',
+      ['drplans/000009.ndjson', 'manifest.json'],
+      /is not listed in/,
+    ],
+    ['continues after its manifest', ['manifest.json', 'drplans/000009.ndjson'], /has entries after/],
+    ['has no manifest', ['drplans/000009.ndjson'], /manifest.json, is missing/],
+  ])('is rejected when it %s', async (_, names, message) => {
     const tar = pack();
     const text = JSON.stringify({ format: 1, ...ABOUT, entries: [] });
     for (const name of names) tar.entry({ name }, name === 'manifest.json' ? text : '{}\n');
@@ -140,10 +147,14 @@ describe('an archive', () => {
   });
 
   it.each([
-    ['of a later format', JSON.stringify({ format: 2 }), /it has format 2, and this program reads up to 1/],
-    ['without JSON', 'yes', /not JSON/],
-    ['of another shape', JSON.stringify({ format: 1 }), /its manifest.json is not as it should be: drover/],
-  ])('is refused with a manifest %s', async (_, text, message) => {
+    [
+      'of a later format',
+      JSON.stringify({ format: 2 }),
+      /it has format 2, but this version reads only up to format 1/,
+    ],
+    ['that is not JSON', 'yes', /not valid JSON/],
+    ['with an invalid structure', JSON.stringify({ format: 1 }), /its manifest.json is invalid: drover/],
+  ])('is rejected with a manifest %s', async (_, text, message) => {
     const tar = pack();
     tar.entry({ name: 'manifest.json' }, text);
     tar.finalize();
@@ -152,7 +163,7 @@ describe('an archive', () => {
     await expect(openArchive(file)).rejects.toThrow(message);
   });
 
-  it('that cannot be written says so, and does not wait for ever', async () => {
+  it('reports a write error instead of hanging', async () => {
     const full = new Writable({
       write(_, __, done) {
         done(new Error('no space left on device'));
@@ -160,7 +171,7 @@ describe('an archive', () => {
     });
     const archive = createArchiveWriter(full, { time: new Date(0) });
     const fill = async () => {
-      for (let turn = 0; turn < 100; turn += 1) await archive.add('drplans', objectsOf('plan', 60));
+      for (let turn = 0; turn < 100; turn += 1) await archive.add('drplans', buildObjects('plan', 60));
       await archive.finish(ABOUT);
     };
     await expect(fill()).rejects.toThrow('no space left on device');

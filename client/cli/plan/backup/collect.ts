@@ -1,76 +1,79 @@
-/** What goes into a backup, in the order in which it is read. */
+/** Reads the objects that make up a backup. */
 import { API_VERSION, LABELS, PRIOR_STATE_TYPE } from '../../../../api/core/group.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-words.js';
+import { CLAIM_CONFIG_MAP } from '../../../../kube/claim-tokens.js';
 import type { KubeClient, KubeList, ListOptions } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';
 import { withoutManagedFields } from '../../core/output.js';
-import { ENTRIES } from './manifest.js';
-import type { Manifest } from './manifest.js';
+import { BACKUP_CATEGORIES } from './manifest.js';
+import type { BackupManifest } from './manifest.js';
 
-/** Objects that become an entry of the archive. */
-export interface Chunk {
+/** The objects of one archive entry. */
+export interface BackupChunk {
   sort: string;
   objects: KubeObject[];
 }
 
 /**
- * Reads all of it, page by page. Kinds come in the reverse order of their table: an execution before its plan, so that
- * a plan is never older than its executions and says rather too much than too little. What executions refer to comes last.
+ * Reads all objects to back up, page by page. Kinds are read in reverse order, executions before plans, so that a plan
+ * is never older than its executions: its history may list too many runs, but never too few. Objects that executions
+ * refer to are read last.
  *
- * @param options.namespace of the installation, whose claim is read
- * @param options.withSecrets whether prior state is read; the ring is not read here
- * @throws KubeError, 403 without the right to read something
+ * @param options.namespace the installation namespace, from which the claim ConfigMap is read
+ * @param options.withSecrets whether to read prior state; the keyring is read elsewhere
+ * @throws KubeError, with code 403 if a read permission is missing
  */
-export async function* collect(
+export async function* collectBackupObjects(
   kube: KubeClient,
   options: { kinds: readonly KindDescriptor[]; namespace: string; withSecrets: boolean },
-): AsyncGenerator<Chunk> {
+): AsyncGenerator<BackupChunk> {
   for (const { group, version, kind, plural } of [...options.kinds].reverse())
-    yield* pagesOf(kube, plural, { apiVersion: `${group}/${version}`, kind });
+    yield* listChunks(kube, plural, { apiVersion: `${group}/${version}`, kind });
   const revisions = { apiVersion: 'apps/v1', kind: 'ControllerRevision' };
-  yield* pagesOf(kube, ENTRIES.snapshots, revisions, { labelSelector: LABELS.snapshot });
+  yield* listChunks(kube, BACKUP_CATEGORIES.snapshots, revisions, { labelSelector: LABELS.snapshot });
   const claim = await kube.get<KubeObject>({
     apiVersion: 'v1',
     kind: 'ConfigMap',
     namespace: options.namespace,
     name: CLAIM_CONFIG_MAP,
   });
-  if (claim !== undefined) yield { sort: ENTRIES.claim, objects: [withoutManagedFields(claim)] };
+  if (claim !== undefined) yield { sort: BACKUP_CATEGORIES.claim, objects: [withoutManagedFields(claim)] };
   if (!options.withSecrets) return;
   const secrets = { apiVersion: 'v1', kind: 'Secret' };
-  yield* pagesOf(kube, ENTRIES.priorState, secrets, { fieldSelector: `type=${PRIOR_STATE_TYPE}` });
+  yield* listChunks(kube, BACKUP_CATEGORIES.priorState, secrets, {
+    fieldSelector: `type=${PRIOR_STATE_TYPE}`,
+  });
 }
 
-async function* pagesOf(
+async function* listChunks(
   kube: KubeClient,
-  sort: string,
+  category: string,
   type: { apiVersion: string; kind: string },
   selection: Pick<ListOptions, 'labelSelector' | 'fieldSelector'> = {},
-): AsyncGenerator<Chunk> {
+): AsyncGenerator<BackupChunk> {
   const pages: AsyncGenerator<KubeList<KubeObject>> = listPages(kube, type, selection);
   for await (const { items } of pages) {
-    // What is being deleted is to be gone.
+    // Terminating objects must not come back in a restore.
     const objects = items
       .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .map((item) => withoutManagedFields({ ...type, ...item }));
-    if (objects.length > 0) yield { sort, objects };
+    if (objects.length > 0) yield { sort: category, objects };
   }
 }
 
-/** What a backup tells of the runs that it has passed. */
-export interface RunsSeen {
-  live: Manifest['live'];
+/** Information about the runs in a backup, for its manifest. */
+export interface BackupRunSummary {
+  live: BackupManifest['live'];
   namespaceIds: Set<string>;
-  /** Name of the Temporal namespace that the newest status names. */
+  /** The Temporal namespace in the most recently read status. */
   namespace: string | undefined;
 }
 
-/** Notes the runs among objects that were read. */
-export function noteRuns(seen: RunsSeen, { objects }: Chunk): void {
+/** Adds the executions in a chunk to the summary. */
+export function recordBackupRuns(seen: BackupRunSummary, { objects }: BackupChunk): void {
   for (const object of objects) {
     if (object.apiVersion !== API_VERSION || object.kind !== 'DRPlanExecution') continue;
     const { metadata, status } = object as unknown as DRPlanExecution;
@@ -83,11 +86,11 @@ export function noteRuns(seen: RunsSeen, { objects }: Chunk): void {
   }
 }
 
-/** Which definitions of our kinds a cluster has, and which versions of them it serves. */
-export async function readDefinitions(
+/** Returns the Drover CRDs that are installed in a cluster, with their served versions. */
+export async function readInstalledCrdVersions(
   kube: KubeClient,
   kinds: readonly KindDescriptor[],
-): Promise<Manifest['definitions']> {
+): Promise<BackupManifest['definitions']> {
   const found = await Promise.all(
     kinds.map(({ plural, group }) =>
       kube.get<KubeObject & { spec?: { versions?: { name: string; served: boolean }[] } }>({

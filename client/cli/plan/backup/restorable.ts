@@ -1,14 +1,14 @@
-/** What is made of an object of an archive so that it can be created in another cluster. Pure. */
+/** Pure functions that prepare archived objects for creation in another cluster. */
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../../api/plan/types.js';
 import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
 
-/** Uids of executions: what they were, and what they have become. */
-export type Uids = ReadonlyMap<string, string>;
+/** Maps the archived UID of an execution to its UID in the target cluster. */
+export type RestoredUidMap = ReadonlyMap<string, string>;
 
-/** What a person has written of an object, without what its server has. */
-export function recreatable(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {
+/** Returns the user-authored part of an object, without its status and server-set metadata. */
+export function stripServerFields(object: KubeObject, owners?: KubeMeta['ownerReferences']): KubeObject {
   const { status: _, ...body } = object;
   const { name, namespace, labels, annotations } = object.metadata;
   return {
@@ -23,56 +23,63 @@ export function recreatable(object: KubeObject, owners?: KubeMeta['ownerReferenc
   };
 }
 
-/** Characters of a uid that the id of a run ends in. */
+/** Number of UID characters at the end of a run ID. */
 const RUN_ID_DIGITS = 8;
 
 /**
- * The stamp of a restored execution: the uid of the execution that has run (S5.60). One that was restored before
- * keeps the stamp that it has.
+ * Returns the stamp for a restored execution: the UID of the execution that actually ran (S5.60). An execution that was
+ * restored before keeps its stamp.
  */
-export function stampOf({ metadata, status }: DRPlanExecution): string {
+export function resolveRestoreStamp({ metadata, status }: DRPlanExecution): string {
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
-  const isOfRun =
+  const matchesRun =
     stamp !== undefined &&
     status?.temporal?.workflowId.endsWith(`/${stamp.slice(0, RUN_ID_DIGITS)}`) === true;
-  return isOfRun ? stamp : (metadata.uid ?? '');
+  return matchesRun ? stamp : (metadata.uid ?? '');
 }
 
 /**
- * The executions that own an object, by the uids that they have now; undefined while one of them has none. Other owners are
- * not restored, and garbage collection would take the object for an orphan of theirs.
+ * Returns the object's references to owning executions, with their new UIDs, or undefined if one of them is not
+ * restored yet. Other owners are dropped: they are not restored, so the garbage collector would delete the object as an
+ * orphan.
  */
-export function newOwnersOf(
+export function remapOwnerReferences(
   { ownerReferences = [] }: Pick<KubeMeta, 'ownerReferences'>,
-  uids: Uids,
+  uids: RestoredUidMap,
 ): NonNullable<KubeMeta['ownerReferences']> | undefined {
-  const ours = ownerReferences.filter(({ kind }) => kind === 'DRPlanExecution');
-  const owners = ours.flatMap((owner) => {
+  const executionOwners = ownerReferences.filter(({ kind }) => kind === 'DRPlanExecution');
+  const owners = executionOwners.flatMap((owner) => {
     const uid = uids.get(owner.uid);
     return uid === undefined ? [] : [{ ...owner, uid }];
   });
-  return owners.length === ours.length ? owners : undefined;
+  return owners.length === executionOwners.length ? owners : undefined;
 }
 
 /**
- * An execution that never starts: its stamp says of which execution it is a copy. Without finalizers, which the bridge puts
- * on what needs one.
+ * Builds a copy of an execution that never starts. Its stamp identifies the source execution. Finalizers are dropped,
+ * because the bridge adds them where they are needed.
  *
- * @param uids of executions that own it
- * @returns undefined while one that owns it has not been restored
+ * @param uids new UIDs of the executions that own it
+ * @returns undefined if an owner is not restored yet
  */
-export function copyOf(execution: DRPlanExecution, uids: Uids): KubeObject | undefined {
+export function buildRestoredExecution(
+  execution: DRPlanExecution,
+  uids: RestoredUidMap,
+): KubeObject | undefined {
   const { annotations = {} } = execution.metadata;
-  const owners = newOwnersOf(execution.metadata, uids);
+  const owners = remapOwnerReferences(execution.metadata, uids);
   if (owners === undefined) return undefined;
   const { [ANNOTATIONS.heldFor]: _, ...kept } = annotations;
   const object = execution as unknown as KubeObject;
-  const marked = { ...object.metadata, annotations: { ...kept, [ANNOTATIONS.stamp]: stampOf(execution) } };
-  return recreatable({ ...object, metadata: marked }, owners);
+  const marked = {
+    ...object.metadata,
+    annotations: { ...kept, [ANNOTATIONS.stamp]: resolveRestoreStamp(execution) },
+  };
+  return stripServerFields({ ...object, metadata: marked }, owners);
 }
 
-/** A value in which executions are named by what their uids have become. */
-export function withNewUids<T>(value: T, uids: Uids): T {
+/** Replaces archived execution UIDs with the new ones, recursively. */
+export function withNewUids<T>(value: T, uids: RestoredUidMap): T {
   if (Array.isArray(value)) return value.map((item: unknown) => withNewUids(item, uids)) as T;
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
@@ -85,17 +92,18 @@ export function withNewUids<T>(value: T, uids: Uids): T {
   ) as T;
 }
 
-/** Condition of a plan that says whether it is executed, whatever its phase. */
+/** The plan condition that reports whether the plan is executed, regardless of its phase. */
 const EXECUTED = 'Executed';
 
 /**
- * The status of a plan that was just created, with what only the archive knows: its history, and whether it is
- * executed. The plan is free: what ran when the backup was taken does not run here, and its row says Failed.
+ * Builds the status of a newly created plan by adding what only the archive knows: its history and whether it is
+ * executed. The plan is left unlocked. A run that was in progress during the backup does not run here, so its history
+ * entry is marked Failed.
  */
-export function planStatusOf(
+export function buildRestoredPlanStatus(
   current: DRPlanStatus | undefined,
   archived: DRPlanStatus,
-  { uids, takenAt }: { uids: Uids; takenAt: string },
+  { uids, takenAt }: { uids: RestoredUidMap; takenAt: string },
 ): DRPlanStatus {
   const { executedBy, executionHistory, lastExecutionRef, lastExecutionTime } = withNewUids(archived, uids);
   const executed = archived.conditions?.find(({ type }) => type === EXECUTED);
@@ -109,22 +117,20 @@ export function planStatusOf(
     ...(lastExecutionRef !== undefined && { lastExecutionRef }),
     ...(lastExecutionTime !== undefined && { lastExecutionTime }),
     ...(executionHistory !== undefined && {
-      executionHistory: executionHistory.map((row) =>
-        isTerminalExecution(row.phase) ? row : { ...row, phase: 'Failed', completionTime: takenAt },
+      executionHistory: executionHistory.map((record) =>
+        isTerminalExecution(record.phase) ? record : { ...record, phase: 'Failed', completionTime: takenAt },
       ),
     }),
     ...(conditions.length > 0 && { conditions }),
-    // Until a bridge has looked at it, the phase decides whether it may be executed again.
+    // Until a bridge reconciles the plan, the phase decides whether it can be executed again.
     ...(wasExecuted && current?.phase !== 'Invalid' && { phase: EXECUTED }),
   };
 }
 
-/**
- * The status that a copy is given; undefined where the archive has none that says more than that it never ran.
- */
-export const statusOf = ({ status }: DRPlanExecution): DRPlanExecution['status'] =>
+/** Returns the status to write to a restored copy, or undefined if the archived execution never started. */
+export const getRestorableStatus = ({ status }: DRPlanExecution): DRPlanExecution['status'] =>
   isTerminalExecution(status?.phase) || status?.temporal !== undefined ? status : undefined;
 
-/** Whether a copy still lacks the status of the archive: a bridge may have ended it as a copy meanwhile. */
-export const lacksStatus = (current: DRPlanExecution['status']): boolean =>
+/** Reports whether a copy still needs its archived status. A bridge may already have finished it as `RestoredCopy`. */
+export const needsArchivedStatus = (current: DRPlanExecution['status']): boolean =>
   (current?.phase ?? '') === '' || (current?.reason === 'RestoredCopy' && current.temporal === undefined);

@@ -1,12 +1,12 @@
-/** What the revert of a restored execution lacks. */
+/** Finds the prior state that the revert of a restored execution would be missing. */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import type { ActionStatus, DRPlanExecution } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 
-/** Where a restored execution has run, and what is missing for its undo, in one sentence. */
+/** Where a restored execution ran, and a sentence that describes any prior state that its revert is missing. */
 export interface RestoredFrom {
-  /** Id of the cluster. */
+  /** The cluster ID. */
   cluster: string;
   missing?: string;
 }
@@ -14,30 +14,30 @@ export interface RestoredFrom {
 const MAX_NAMED = 3;
 
 /**
- * Looks whether an execution is a restored copy, and whether what its actions have kept was restored with it.
+ * Checks whether an execution is a restored copy, and whether the prior state of its actions was restored with it.
  *
- * @returns undefined where it has run in this cluster itself
+ * @returns undefined if the execution ran in this cluster
  */
-export async function restoredFrom(
+export async function inspectRestoredExecution(
   kube: KubeClient,
   { metadata, status }: DRPlanExecution,
 ): Promise<RestoredFrom | undefined> {
   const stamp = metadata.annotations?.[ANNOTATIONS.stamp];
   const [, cluster] = /^dr\/([^/]+)\//.exec(status?.temporal?.workflowId ?? '') ?? [];
   if (cluster === undefined || stamp === undefined || stamp === metadata.uid) return undefined;
-  const kept = new Set(priorSecretsOf(status));
-  const there = await secretsOf(kube, metadata.namespace, stamp);
-  const missing = there === undefined ? [] : [...kept].filter((name) => !there.has(name));
+  const referenced = new Set(listPriorStateSecretRefs(status));
+  const existing = await listExecutionSecrets(kube, metadata.namespace, stamp);
+  const missing = existing === undefined ? [] : [...referenced].filter((name) => !existing.has(name));
   if (missing.length === 0) return { cluster };
   const named = missing.slice(0, MAX_NAMED).join(', ');
   const more = missing.length > MAX_NAMED ? ` and ${missing.length - MAX_NAMED} more` : '';
   return {
     cluster,
-    missing: `what ${missing.length} of its actions have changed cannot be put back, PriorStateMissing: the backup was restored without Secrets ${named}${more}; restore an archive that has them with --merge first`,
+    missing: `the changes of ${missing.length} of its actions cannot be reverted (PriorStateMissing): the backup was restored without Secrets ${named}${more}; first restore an archive that includes them, with --merge`,
   };
 }
 
-function priorSecretsOf(status: DRPlanExecution['status']): string[] {
+function listPriorStateSecretRefs(status: DRPlanExecution['status']): string[] {
   const actions: ActionStatus[] = (status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }) => actionStatuses),
   );
@@ -49,8 +49,8 @@ function priorSecretsOf(status: DRPlanExecution['status']): string[] {
     .flatMap((ref) => (ref === undefined || /^(-|$)/.test(ref.name) ? [] : [ref.name]));
 }
 
-/** Names of Secrets that belong to the execution; undefined where they may not be listed. */
-async function secretsOf(
+/** Returns the names of the execution's Secrets, or undefined if the user is not allowed to list them. */
+async function listExecutionSecrets(
   kube: KubeClient,
   namespace: string | undefined,
   stamp: string,

@@ -1,4 +1,4 @@
-/** The cluster that a backup is to be restored into: what is there, and whether it can take the objects. */
+/** Inspects the target cluster of a restore: what it already contains, and whether it can accept the objects. */
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -8,44 +8,39 @@ import type { KubeObject } from '../../../../kube/object.js';
 import { listPages } from '../../../../kube/pages.js';
 import type { Archive } from './archive.js';
 
-/** An archive beside the cluster. */
-export interface Comparison {
+/** The result of comparing an archive with the target cluster. */
+export interface ArchiveComparison {
   cluster: { uid: string; id: string };
-  /** One for each kind that the archive has objects of, or the cluster. */
-  rows: KindRow[];
-  /** Namespaces of objects in the archive that the cluster lacks. */
+  /** One row for each kind that has objects in the archive or the cluster. */
+  rows: KindCounts[];
+  /** Namespaces that archived objects need but the cluster does not have. */
   missingNamespaces: string[];
-  /** Kinds of the archive that the cluster does not serve, in the version that the archive has. */
+  /** Archived kinds that the cluster does not serve in the archived version. */
   missingKinds: string[];
 }
 
-/** One kind. */
-export interface KindRow {
+export interface KindCounts {
   kind: KindDescriptor;
   inArchive: number;
-  /** Objects of the kind in the cluster, and how many of them have the name of one in the archive. */
+  /** Number of objects in the cluster. `both` counts those that are also in the archive, by name. */
   inCluster: number;
   both: number;
 }
 
-/**
- * Compares names; nothing else is read of the cluster's objects.
- *
- * @param options.onProgress called as objects are compared
- */
-export async function compare(
+/** Compares the archive with the cluster by object name. Only metadata is read from the cluster. */
+export async function compareArchiveWithCluster(
   kube: KubeClient,
   archive: Archive,
   options: { kinds: readonly KindDescriptor[]; onProgress: (text: () => string) => void },
-): Promise<Comparison> {
+): Promise<ArchiveComparison> {
   const { kinds, onProgress } = options;
   const uid = await readClusterUid(kube);
   const namespaces = new Set<string>();
-  const rows: KindRow[] = [];
+  const rows: KindCounts[] = [];
   const missingKinds: string[] = [];
   for (const kind of kinds) {
-    const there = await namesOf(kube, kind);
-    if (there === undefined) {
+    const existing = await listObjectNames(kube, kind);
+    if (existing === undefined) {
       if (archive.count(kind.plural) > 0) missingKinds.push(`${kind.plural}.${kind.group}/${kind.version}`);
       continue;
     }
@@ -55,9 +50,9 @@ export async function compare(
       compared += 1;
       onProgress(() => `${kind.plural}: ${compared} of ${archive.count(kind.plural)} compared`);
       if (metadata.namespace !== undefined) namespaces.add(metadata.namespace);
-      if (there.has(placeOf(metadata))) both += 1;
+      if (existing.has(namespacedName(metadata))) both += 1;
     }
-    rows.push({ kind, inArchive: archive.count(kind.plural), inCluster: there.size, both });
+    rows.push({ kind, inArchive: archive.count(kind.plural), inCluster: existing.size, both });
   }
   const present = await Promise.all(
     [...namespaces].map(async (name) => ({
@@ -73,11 +68,11 @@ export async function compare(
   };
 }
 
-const placeOf = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
+const namespacedName = ({ namespace = '', name }: { namespace?: string; name: string }): string =>
   `${namespace}/${name}`;
 
-/** Undefined where the cluster does not serve the kind. */
-async function namesOf(
+/** Returns undefined if the cluster does not serve the kind. */
+async function listObjectNames(
   kube: KubeClient,
   { group, version, kind }: KindDescriptor,
 ): Promise<Set<string> | undefined> {
@@ -88,7 +83,8 @@ async function namesOf(
       { apiVersion: `${group}/${version}`, kind },
       { metadataOnly: true },
     );
-    for await (const { items } of pages) for (const { metadata } of items) names.add(placeOf(metadata));
+    for await (const { items } of pages)
+      for (const { metadata } of items) names.add(namespacedName(metadata));
   } catch (error) {
     if (error instanceof KubeError && (error.reason === 'KindNotFound' || error.code === 404))
       return undefined;

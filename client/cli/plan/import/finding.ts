@@ -1,53 +1,54 @@
 import type { DrObject } from '../manifests/objects.js';
 
 /**
- * What a finding means for the person who moves:
+ * What a finding means for the migration:
  *
- * - `blocked`: the object is refused or Invalid until a person changes it;
- * - `differs`: it is accepted and behaves differently than under the original;
- * - `changed`: the conversion takes care of it;
- * - `note`: good to know.
+ * - `blocked`: the object is rejected or Invalid until the user changes it;
+ * - `differs`: it is accepted, but behaves differently than in bcs-drplan-controller;
+ * - `changed`: the conversion handles it;
+ * - `note`: informational.
  */
-export type Effect = 'blocked' | 'differs' | 'changed' | 'note';
+export type ImportEffect = 'blocked' | 'differs' | 'changed' | 'note';
 
-/** Something that would be different. */
-export interface Finding {
-  effect: Effect;
+/** A difference between bcs-drplan-controller and Drover that affects an object. */
+export interface ImportFinding {
+  effect: ImportEffect;
   /** Stable CamelCase code. */
   code: string;
   path: string;
   message: string;
 }
 
-/** One change of a conversion. */
-export type Edit =
+/** One change that the conversion makes. */
+export type ImportEdit =
   | { op: 'set'; path: readonly (string | number)[]; value: unknown }
   | { op: 'remove'; path: readonly (string | number)[] };
 
-/** What a person has decided beforehand. */
+/** The user's conversion options. */
 export interface ImportChoices {
-  /** ServiceAccount for plans that name none. */
+  /** ServiceAccount for plans that do not specify one. */
   serviceAccount?: string | undefined;
   /** Timeout for Jobs whose timeout is the stored default. */
   jobTimeout?: string | undefined;
-  /** Take values that equal the original's stored defaults for stored defaults, also where nothing proves it. */
+  /** Treats values that equal the stored defaults of bcs-drplan-controller as defaulted, even without proof. */
   dropStoredDefaults?: boolean | undefined;
 }
 
-/** Whether a value was written by a person: the original's CRDs and webhooks fill in defaults that look the same. */
-export type Written = 'yes' | 'no' | 'unknown';
+/**
+ * Whether the user set a value. The CRDs and webhooks of bcs-drplan-controller add defaults that are indistinguishable
+ * from user input.
+ */
+export type SetByUser = 'yes' | 'no' | 'unknown';
 
-/** What rules get. */
-export interface RuleInput {
+export interface ImportRuleInput {
   object: DrObject;
   choices: ImportChoices;
-  written: (path: readonly (string | number)[]) => Written;
-  /** All objects that were read, for what several say together. */
+  written: (path: readonly (string | number)[]) => SetByUser;
+  /** All imported objects, for rules that span several objects. */
   all: readonly DrObject[];
 }
 
-/** What rules give. */
-export interface RuleOutput {
-  findings: Finding[];
-  edits: Edit[];
+export interface ImportRuleOutput {
+  findings: ImportFinding[];
+  edits: ImportEdit[];
 }

@@ -1,18 +1,18 @@
 import { parseDuration } from '../../../../api/core/duration.js';
 import { isObject } from '../../../../api/core/json.js';
 import { findPlaceholders } from '../../../../api/plan/template/placeholders.js';
-import { textsOf } from '../../../../api/plan/validate/sample.js';
-import type { Edit, Finding, RuleInput, RuleOutput } from './finding.js';
+import { collectStrings } from '../../../../api/plan/validate/sample.js';
+import type { ImportEdit, ImportFinding, ImportRuleInput, ImportRuleOutput } from './finding.js';
 
 const DEFAULT_TIMEOUT_MS = 300_000;
 type Path = readonly (string | number)[];
-type Loose = Record<string, unknown>;
+type UntypedObject = Record<string, unknown>;
 
 const BLOCKS = ['http', 'job', 'localization', 'globalization', 'helmChart', 'subscription', 'resource'];
 
-/** What a DRWorkflow of the original would do differently. */
-export function importWorkflow(input: RuleInput): RuleOutput {
-  const out: RuleOutput = { findings: [], edits: [] };
+/** Import rules for a DRWorkflow. */
+export function importWorkflow(input: ImportRuleInput): ImportRuleOutput {
+  const out: ImportRuleOutput = { findings: [], edits: [] };
   const { spec } = input.object.object;
   const actions = isObject(spec) && Array.isArray(spec.actions) ? (spec.actions as unknown[]) : [];
   for (const [index, action] of actions.entries()) {
@@ -20,15 +20,15 @@ export function importWorkflow(input: RuleInput): RuleOutput {
     const at: Path = ['spec', 'actions', index];
     importStep(action, at, input, out);
     if (isObject(action.rollback)) {
-      const rollback: Loose = { ...action.rollback, type: action.rollback.type ?? action.type };
+      const rollback: UntypedObject = { ...action.rollback, type: action.rollback.type ?? action.type };
       importStep(rollback, [...at, 'rollback'], input, out);
     }
   }
   return out;
 }
 
-/** An action, or the rollback of one. */
-function importStep(action: Loose, at: Path, input: RuleInput, out: RuleOutput): void {
+/** Applies the rules to an action or to its rollback. */
+function importStep(action: UntypedObject, at: Path, input: ImportRuleInput, out: ImportRuleOutput): void {
   switch (action.type) {
     case 'Job':
       importJob(action, at, input, out);
@@ -44,68 +44,74 @@ function importStep(action: Loose, at: Path, input: RuleInput, out: RuleOutput):
       break;
     default:
   }
-  importTexts(action, at, out);
+  importPlaceholders(action, at, out);
 }
 
-function importJob(action: Loose, at: Path, { choices, written }: RuleInput, out: RuleOutput): void {
+function importJob(
+  action: UntypedObject,
+  at: Path,
+  { choices, written }: ImportRuleInput,
+  out: ImportRuleOutput,
+): void {
   const timeout = typeof action.timeout === 'string' ? action.timeout : undefined;
   const path = [...at, 'timeout'];
   const isDefault = timeout === undefined || parseDuration(timeout) === DEFAULT_TIMEOUT_MS;
-  // A person may have meant five minutes; nobody can tell once the original has stored the same.
-  const isOwn = timeout !== undefined && written(path) === 'yes';
-  const heeded = 'the original called a Job Succeeded as soon as it was created, and never heeded a timeout';
-  if (isDefault && !isOwn) {
-    const longest = choices.jobTimeout ?? deadlineOf(action);
+  // The user may have chosen five minutes. Once the same value is stored as a default, the two are indistinguishable.
+  const isSetByUser = timeout !== undefined && written(path) === 'yes';
+  const legacyBehavior =
+    'bcs-drplan-controller marked a Job Succeeded as soon as it was created, and ignored the timeout';
+  if (isDefault && !isSetByUser) {
+    const longest = choices.jobTimeout ?? timeoutFromJobDeadline(action);
     if (longest !== undefined) {
       out.edits.push({ op: 'set', path, value: longest });
-      say(
+      addFinding(
         out,
         'changed',
         'JobTimeout',
         path,
-        `becomes ${longest}: ${heeded}; here the action waits for the Job`,
+        `becomes ${longest}: ${legacyBehavior}; in Drover the action waits for the Job`,
       );
     } else {
-      say(
+      addFinding(
         out,
         'differs',
         'JobTimeout',
         path,
-        `is 5m: ${heeded}; here the action waits for the Job, and one that takes longer is deleted and Failed. Write the longest time the Job may take`,
+        `is 5m: ${legacyBehavior}; in Drover the action waits for the Job, and a Job that takes longer is deleted and fails. Set it to the longest time the Job may take`,
       );
     }
   } else {
-    say(
+    addFinding(
       out,
       'differs',
       'JobTimeout',
       path,
-      `is ${String(timeout)}: ${heeded}; here a Job that takes longer is deleted and Failed`,
+      `is ${String(timeout)}: ${legacyBehavior}; in Drover a Job that takes longer is deleted and fails`,
     );
   }
-  if (isObject(action.retryPolicy) && !isStoredPolicy(action.retryPolicy)) {
-    say(
+  if (isObject(action.retryPolicy) && !isDefaultRetryPolicy(action.retryPolicy)) {
+    addFinding(
       out,
       'differs',
       'JobRetried',
       [...at, 'retryPolicy'],
-      'runs a failed Job again, beside the backoffLimit of the Job; the original never did',
+      "reruns a failed Job, in addition to the Job's backoffLimit; bcs-drplan-controller never did",
     );
   }
   const job = isObject(action.job) ? action.job : {};
   if (hasPlaceholder(job.template)) {
-    say(
+    addFinding(
       out,
       'differs',
       'JobTemplateFilledIn',
       [...at, 'job', 'template'],
-      'holds placeholders, which are filled in here; the original left the template as it was written',
+      'contains placeholders, which Drover substitutes; bcs-drplan-controller left the template unchanged',
     );
   }
 }
 
-/** The Job's own deadline, when it is longer than the stored default. */
-function deadlineOf(action: Loose): string | undefined {
+/** Returns a timeout based on the Job's activeDeadlineSeconds, if that is longer than the stored default. */
+function timeoutFromJobDeadline(action: UntypedObject): string | undefined {
   const job = isObject(action.job) ? action.job : {};
   const template = isObject(job.template) ? job.template : {};
   const spec = isObject(template.spec) ? template.spec : {};
@@ -115,7 +121,7 @@ function deadlineOf(action: Loose): string | undefined {
     : undefined;
 }
 
-function isStoredPolicy(policy: Loose): boolean {
+function isDefaultRetryPolicy(policy: UntypedObject): boolean {
   return (
     (policy.limit ?? 3) === 3 &&
     parseDuration(typeof policy.interval === 'string' ? policy.interval : '5s') === 5000 &&
@@ -123,39 +129,44 @@ function isStoredPolicy(policy: Loose): boolean {
   );
 }
 
-function importHttp(action: Loose, at: Path, { written }: RuleInput, out: RuleOutput): void {
+function importHttp(
+  action: UntypedObject,
+  at: Path,
+  { written }: ImportRuleInput,
+  out: ImportRuleOutput,
+): void {
   const policy = isObject(action.retryPolicy) ? action.retryPolicy : undefined;
   const path = [...at, 'retryPolicy'];
   if (policy?.limit === 0) {
-    say(
+    addFinding(
       out,
       'differs',
       'NoRetry',
       [...path, 'limit'],
-      'is 0, which means one attempt; for the original it meant the default of three retries',
+      'is 0, which means one attempt; in bcs-drplan-controller it meant the default of three retries',
     );
-  } else if (policy !== undefined && written(path) !== 'no' && !isStoredPolicy(policy)) {
-    say(
+  } else if (policy !== undefined && written(path) !== 'no' && !isDefaultRetryPolicy(policy)) {
+    addFinding(
       out,
       'differs',
       'ClientErrorsNotRetried',
       path,
-      'repeats on network errors, 408, 425, 429 and 5xx; the original repeated on every other status too',
+      'retries on network errors, 408, 425, 429 and 5xx; bcs-drplan-controller also retried on every other status',
     );
   }
   const timeout = [...at, 'timeout'];
   if (typeof action.timeout === 'string' && parseDuration(action.timeout) !== DEFAULT_TIMEOUT_MS) {
-    say(
+    addFinding(
       out,
       'note',
       'HttpTimeout',
       timeout,
-      `is ${action.timeout} for each attempt; the original gave each one 30s, whatever was written`,
+      `is ${action.timeout} per attempt; bcs-drplan-controller always used 30s, regardless of this field`,
     );
   }
 }
 
-function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput): void {
+function importObject(action: UntypedObject, at: Path, input: ImportRuleInput, out: ImportRuleOutput): void {
   const field = {
     Localization: 'localization',
     Globalization: 'globalization',
@@ -166,7 +177,7 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
   const operation =
     typeof block.operation === 'string' && block.operation !== '' ? block.operation : 'Create';
   const where = [...at, field, 'operation'];
-  // Globalizations came with the releases that patch and delete.
+  // Globalization actions exist only in releases that already support Patch and Delete.
   if (action.type === 'Globalization') {
     importOverride(block, [...at, field], operation, input, out);
     return;
@@ -174,30 +185,36 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
   if (operation === 'Patch') {
     const before =
       action.type === 'KubernetesResource'
-        ? 'the original refused it at run time'
+        ? 'bcs-drplan-controller rejected it at run time'
         : action.type === 'Subscription'
-          ? 'the original tried to create the Subscription and failed'
-          : 'early releases of the original created a Localization instead';
-    say(out, 'differs', 'PatchWorks', where, `is Patch, which changes the object here; ${before}`);
+          ? 'bcs-drplan-controller tried to create the Subscription and failed'
+          : 'early releases of bcs-drplan-controller created a Localization instead';
+    addFinding(
+      out,
+      'differs',
+      'PatchWorks',
+      where,
+      `is Patch, which patches the object in Drover; ${before}`,
+    );
   } else if (operation === 'Delete' && action.type !== 'KubernetesResource') {
-    say(
+    addFinding(
       out,
       'differs',
       'DeleteWorks',
       where,
-      'is Delete, which deletes the object here; early releases of the original created one instead',
+      'is Delete, which deletes the object in Drover; early releases of bcs-drplan-controller created one instead',
     );
   }
   if (
     action.type === 'Subscription' &&
     hasPlaceholder([block.subscribers, isObject(block.spec) ? block.spec.subscribers : undefined])
   ) {
-    say(
+    addFinding(
       out,
       'differs',
       'SubscribersFilledIn',
       [...at, field],
-      'subscribers hold placeholders, which are filled in here; the original left them as they were written',
+      'subscribers contain placeholders, which Drover substitutes; bcs-drplan-controller left them unchanged',
     );
   }
   if (
@@ -205,68 +222,74 @@ function importObject(action: Loose, at: Path, input: RuleInput, out: RuleOutput
     action.type === 'Subscription' &&
     action.waitReady === true
   ) {
-    say(
+    addFinding(
       out,
       'differs',
       'PerClusterNames',
       [...at, 'clusterExecutionMode'],
-      'writes Subscriptions named <name>--<namespace>.<cluster>; those of the original, <name>--<cluster>, stay beside them: delete them once the new ones are there',
+      'creates Subscriptions named <name>--<namespace>.<cluster>; those of bcs-drplan-controller, named <name>--<cluster>, remain: delete them after the new ones are created',
     );
   }
   if (action.type === 'Localization') importOverride(block, [...at, field], operation, input, out);
 }
 
-function importOverride(block: Loose, at: Path, operation: string, input: RuleInput, out: RuleOutput): void {
+function importOverride(
+  block: UntypedObject,
+  at: Path,
+  operation: string,
+  input: ImportRuleInput,
+  out: ImportRuleOutput,
+): void {
   const nested = isObject(block.spec);
-  const body: Loose = isObject(block.spec) ? block.spec : block;
+  const body: UntypedObject = isObject(block.spec) ? block.spec : block;
   const base = nested ? [...at, 'spec'] : at;
   if (operation === 'Delete') return;
   if (body.overridePolicy === 'ApplyLater') {
     dropDefault([...base, 'overridePolicy'], input, out, {
       code: 'ApplyLater',
       changed:
-        'is removed: the original stored ApplyLater where nothing was written, and with it an override changes nothing that already runs; absent it means ApplyNow here',
-      kept: 'is ApplyLater, so the override changes nothing that already runs. The original stored this where nothing was written: remove it, unless it was meant',
+        'is removed: bcs-drplan-controller defaulted it to ApplyLater, with which an override does not affect running workloads; in Drover the default is ApplyNow',
+      kept: 'is ApplyLater, so the override does not affect running workloads. bcs-drplan-controller stored this value as a default: remove it unless it is intentional',
     });
   }
   if (operation === 'Patch' && body.priority === 500) {
     dropDefault([...base, 'priority'], input, out, {
       code: 'PatchedPriority',
       changed:
-        'is removed: the original stored 500 where nothing was written, and a patch would reset the priority of the object to it',
-      kept: 'is 500, to which the patch sets the priority of the object. The original stored this where nothing was written: remove it, unless it was meant',
+        "is removed: bcs-drplan-controller defaulted it to 500, and a patch would reset the object's priority to that value",
+      kept: "is 500, so the patch sets the object's priority to 500. bcs-drplan-controller stored this value as a default: remove it unless it is intentional",
     });
   }
 }
 
 function dropDefault(
   path: Path,
-  { choices, written }: RuleInput,
-  out: RuleOutput,
+  { choices, written }: ImportRuleInput,
+  out: ImportRuleOutput,
   text: { code: string; changed: string; kept: string },
 ): void {
   const author = written(path);
   if (author === 'no' || (author === 'unknown' && choices.dropStoredDefaults === true)) {
     out.edits.push({ op: 'remove', path });
-    say(out, 'changed', text.code, path, text.changed);
+    addFinding(out, 'changed', text.code, path, text.changed);
   } else {
-    say(out, 'differs', text.code, path, text.kept);
+    addFinding(out, 'differs', text.code, path, text.kept);
   }
 }
 
-const FOREIGN = /\{\{[^{}]*\}\}/g;
+const GO_TEMPLATE_PATTERN = /\{\{[^{}]*\}\}/g;
 
-function importTexts(action: Loose, at: Path, out: RuleOutput): void {
+function importPlaceholders(action: UntypedObject, at: Path, out: ImportRuleOutput): void {
   for (const field of BLOCKS) {
     const path = [...at, field];
-    const texts = textsOf(action[field]);
+    const texts = collectStrings(action[field]);
     const foreign = new Set<string>();
     let dashed: string | undefined;
     let named = false;
     for (const text of texts) {
       const { placeholders } = findPlaceholders(text);
       const taken = new Set(placeholders.map((one) => one.text));
-      for (const [found] of text.matchAll(FOREIGN)) if (!taken.has(found)) foreign.add(found);
+      for (const [found] of text.matchAll(GO_TEMPLATE_PATTERN)) if (!taken.has(found)) foreign.add(found);
       for (const { text: written, reference } of placeholders) {
         if (reference.kind === 'param' && written.startsWith('$(') && /[_-]/.test(reference.name))
           dashed ??= written;
@@ -275,49 +298,48 @@ function importTexts(action: Loose, at: Path, out: RuleOutput): void {
     }
     const [first] = foreign;
     if (first !== undefined) {
-      say(
+      addFinding(
         out,
         'differs',
         'ForeignTemplate',
         path,
-        `holds ${first.slice(0, 60)}, which stays as it is written; early releases of the original read it as a Go template`,
+        `contains ${first.slice(0, 60)}, which is left unchanged; early releases of bcs-drplan-controller evaluated it as a Go template`,
       );
     }
     if (dashed !== undefined) {
-      say(
+      addFinding(
         out,
         'differs',
         'PlaceholderFilledIn',
         path,
-        `holds ${dashed}, which is filled in; the original left names with "_" or "-" as they were written`,
+        `contains ${dashed}, which Drover substitutes; bcs-drplan-controller did not substitute names that contain "_" or "-"`,
       );
     }
     if (named)
-      say(
+      addFinding(
         out,
         'differs',
         'PlanNameFilledIn',
         path,
-        'holds planName, which is the name of the plan here; for the original it was empty',
+        'contains planName, which Drover replaces with the name of the plan; in bcs-drplan-controller it was empty',
       );
   }
 }
 
 const hasPlaceholder = (value: unknown): boolean =>
-  textsOf(value).some((text) => findPlaceholders(text).placeholders.length > 0);
+  collectStrings(value).some((text) => findPlaceholders(text).placeholders.length > 0);
 
-function say(
-  out: { findings: Finding[]; edits: Edit[] },
-  effect: Finding['effect'],
+function addFinding(
+  out: { findings: ImportFinding[]; edits: ImportEdit[] },
+  effect: ImportFinding['effect'],
   code: string,
   path: Path,
   message: string,
 ): void {
-  out.findings.push({ effect, code, path: pathText(path), message });
+  out.findings.push({ effect, code, path: formatImportPath(path), message });
 }
 
-/** A path as messages show it. */
-export function pathText(path: Path): string {
+export function formatImportPath(path: Path): string {
   return path.reduce<string>(
     (text, segment) =>
       typeof segment === 'number' ? `${text}[${segment}]` : text === '' ? segment : `${text}.${segment}`,

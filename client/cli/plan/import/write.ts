@@ -1,17 +1,17 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Document, isCollection, stringify } from 'yaml';
-import { shorten } from '../../../../api/plan/naming.js';
+import { shortenDnsLabel } from '../../../../api/plan/naming.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ParsedFile } from '../manifests/parse.js';
 import { documentEdits, type ImportedObject } from './convert.js';
 
 /**
- * Writes every converted object into a file of its own, `<namespace>/<kind>-<name>.yaml`; executions go to a folder of
- * their own, as applying one starts a run. Never overwrites.
+ * Writes each converted object to its own file, `<namespace>/<kind>-<name>.yaml`. Executions go in a separate
+ * directory, because applying one starts a run. Existing files are never overwritten.
  *
- * @returns the files
- * @throws CliError when a file is there already
+ * @returns the written files
+ * @throws CliError if a file already exists
  */
 export async function writeConverted(folder: string, objects: readonly ImportedObject[]): Promise<string[]> {
   const written: string[] = [];
@@ -19,20 +19,20 @@ export async function writeConverted(folder: string, objects: readonly ImportedO
     if (converted === undefined) continue;
     const { kind, name, namespace } = source;
     const part = kind === 'DRPlanExecution' ? 'executions' : '';
-    // Names of files come from objects: made safe, so that none leads out of the folder.
+    // File names come from the objects, so they are sanitized to prevent path traversal.
     const file = join(
       folder,
-      shorten(namespace, 63),
+      shortenDnsLabel(namespace, 63),
       part,
-      `${kind.toLowerCase()}-${shorten(name, 100)}.yaml`,
+      `${kind.toLowerCase()}-${shortenDnsLabel(name, 100)}.yaml`,
     );
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, stringify(converted, { lineWidth: 0, aliasDuplicateObjects: false }), {
       flag: 'wx',
     }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;
-      throw new CliError(`${file} is there already; nothing is overwritten`, {
-        hints: ['choose another folder with --to DIR, or remove the file'],
+      throw new CliError(`${file} already exists and was not overwritten`, {
+        hints: ['choose another directory with --to DIR, or remove the file'],
       });
     });
     written.push(file);
@@ -41,10 +41,9 @@ export async function writeConverted(folder: string, objects: readonly ImportedO
 }
 
 /**
- * Changes files in place: only the fields of the conversion; comments stay. A file is replaced as a whole or not at
- * all.
+ * Edits files in place, changing only the converted fields and preserving comments. Each file is replaced atomically.
  *
- * @returns the files that have changed
+ * @returns the changed files
  */
 export async function rewriteFiles(
   files: readonly ParsedFile[],
@@ -54,7 +53,7 @@ export async function rewriteFiles(
   for (const file of files) {
     const here = objects.filter(({ source, edits }) => source.source.file === file.file && edits.length > 0);
     if (here.length === 0) continue;
-    for (const object of here) edit(object.source.source.document, object);
+    for (const object of here) applyEdits(object.source.source.document, object);
     const text = file.documents.map((document) => document.toString({ lineWidth: 0 })).join('');
     const temporary = `${file.file}.${process.pid}.tmp`;
     await writeFile(temporary, text, { flag: 'wx' });
@@ -64,7 +63,7 @@ export async function rewriteFiles(
   return written;
 }
 
-function edit(document: Document, object: ImportedObject): void {
+function applyEdits(document: Document, object: ImportedObject): void {
   for (const change of documentEdits(object)) {
     const path = [...change.path];
     if (change.op === 'remove') document.deleteIn(path);

@@ -2,61 +2,61 @@ import type { Client } from '@temporalio/client';
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
 import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 import { isObject } from '../../../../api/core/json.js';
-import { historyPages, type HistoryEvent } from '../../../runs/history-pages.js';
+import { readHistoryPages, type HistoryEvent } from '../../../runs/history-pages.js';
 import type { LogEntry } from './entry.js';
-import { openHistory } from './open-history.js';
+import { decryptHistory } from './decrypt-history.js';
 
 type Failure = NonNullable<NonNullable<HistoryEvent['activityTaskFailedEventAttributes']>['failure']>;
 
-/** Reads what Temporal knows of a run: attempts, failures, signals; of the run itself and its stages. */
+/** Reads attempts, failures and signals from the Temporal history of a run and its stages. */
 export interface HistoryReader {
-  /** Undefined when Temporal no longer knows the run. `stages` are the names of its stages, by index. */
+  /** Returns undefined if Temporal no longer has the run. `stages` lists the stage names by index. */
   readonly read: (workflowId: string, stages: readonly string[]) => Promise<LogEntry[] | undefined>;
 }
 
-/** A reader that fetches the history of a closed stage once. */
+/** Creates a reader that caches the history of closed stages. */
 export function createHistoryReader(client: Client): HistoryReader {
   const closed = new Map<string, LogEntry[]>();
 
-  async function one(
+  async function readWorkflow(
     workflowId: string,
     label: string,
   ): Promise<{ entries: LogEntry[]; children: readonly string[] }> {
     const known = closed.get(workflowId);
     if (known !== undefined) return { entries: known, children: [] };
     const converter = client.options.loadedDataConverter;
-    const story = createStory(label);
-    const told: LogEntry[] = [];
-    for await (const events of historyPages(client, { workflowId })) {
-      await openHistory(events, converter);
-      told.push(...story.read(events));
+    const parser = createHistoryParser(label);
+    const parsed: LogEntry[] = [];
+    for await (const events of readHistoryPages(client, { workflowId })) {
+      await decryptHistory(events, converter);
+      parsed.push(...parser.read(events));
     }
     const description = await client.workflow.getHandle(workflowId).describe();
-    await openHistory(description.raw, converter);
+    await decryptHistory(description.raw, converter);
     const pending = (description.raw.pendingActivities ?? []).flatMap((activity) => {
       const id = activity.activityId ?? '';
-      const attempt = attemptReport(story.activity(id) ?? { name: 'activity', id }, activity);
+      const attempt = attemptReport(parser.activity(id) ?? { name: 'activity', id }, activity);
       if (attempt === undefined) return [];
       return entry(timeOf(activity.lastStartedTime) ?? timeOf(activity.scheduledTime), label, attempt);
     });
-    const entries = [...told, ...pending];
+    const entries = [...parsed, ...pending];
     if (label !== '' && description.status.name !== 'RUNNING') closed.set(workflowId, entries);
-    return { entries, children: story.children };
+    return { entries, children: parser.children };
   }
 
   return {
     async read(workflowId, stages) {
       try {
-        const run = await one(workflowId, '');
+        const run = await readWorkflow(workflowId, '');
         const entries = [...run.entries];
-        // One after the other: a run may have 200 stages, and each of them a long history.
+        // Sequential, because a run can have 200 stages, each with a long history.
         for (const child of run.children) {
-          const stage = await one(child, `${stageNameOf(child, stages)}/`).catch(unlessGone);
+          const stage = await readWorkflow(child, `${stageNameOf(child, stages)}/`).catch(ignoreNotFound);
           entries.push(...(stage?.entries ?? []));
         }
         return entries;
       } catch (error) {
-        return unlessGone(error);
+        return ignoreNotFound(error);
       }
     },
   };
@@ -68,28 +68,28 @@ function stageNameOf(workflowId: string, stages: readonly string[]): string {
   return stages[Number(last.slice(1))] ?? last;
 }
 
-function unlessGone(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof WorkflowNotFoundError) return undefined;
   const NOT_FOUND = 5;
   if (isGrpcServiceError(error) && Number(error.code) === NOT_FOUND) return undefined;
   throw error;
 }
 
-/** What a history says, read a page after the other. */
-export interface Story {
-  /** What a further page says. */
+/** Converts a workflow history to log entries, page by page. */
+export interface HistoryParser {
+  /** Returns the entries for the next page. */
   read: (events: readonly HistoryEvent[]) => LogEntry[];
-  /** Ids of the children that were started so far. */
+  /** IDs of the child workflows started so far. */
   readonly children: readonly string[];
-  /** An activity that was scheduled so far, by its id. */
+  /** Finds an already scheduled activity by ID. */
   activity: (id: string) => Activity | undefined;
 }
 
 /**
- * Reports what the status does not show: further attempts and why, failures, time-outs, signals, cancels. Steps that went
- * well at once are left out, since the status has them.
+ * Reports what the status does not show: retries and their causes, failures, timeouts, signals and cancellations. Steps
+ * that succeeded on the first attempt are omitted, because the status has them.
  */
-export function createStory(label: string): Story {
+export function createHistoryParser(label: string): HistoryParser {
   const scheduled = new Map<string, Activity>();
   const children: string[] = [];
   return {
@@ -97,9 +97,9 @@ export function createStory(label: string): Story {
       events.flatMap((event) => {
         const child = event.childWorkflowExecutionStartedEventAttributes?.workflowExecution?.workflowId;
         if (child) children.push(child);
-        const activity = scheduledBy(event);
+        const activity = getScheduledActivity(event);
         if (activity !== undefined) scheduled.set(String(event.eventId), activity);
-        const report = reportOf(event, scheduled);
+        const report = describeEvent(event, scheduled);
         return report === undefined ? [] : entry(timeOf(event.eventTime), label, report);
       }),
     children,
@@ -115,8 +115,7 @@ interface Activity {
   id: string;
 }
 
-/** The activity that an event schedules. */
-function scheduledBy({
+function getScheduledActivity({
   activityTaskScheduledEventAttributes: scheduled,
   userMetadata,
 }: HistoryEvent): Activity | undefined {
@@ -129,7 +128,10 @@ function scheduledBy({
   };
 }
 
-/** A further attempt. The history has it once it has ended, the description while it goes on, under the same key. */
+/**
+ * Reports a retry. It is in the workflow description while it runs and in the history afterward, so both use the same
+ * key.
+ */
 function attemptReport(
   activity: Activity,
   state: { attempt?: number | null; lastFailure?: Failure | null },
@@ -140,12 +142,12 @@ function attemptReport(
   return {
     level: 'warn',
     subject: activity.name,
-    text: `attempt ${attempt}${last === '' ? '' : `; the one before: ${last}`}`,
+    text: `attempt ${attempt}${last === '' ? '' : `; previous failure: ${last}`}`,
     key: `activity ${activity.id} attempt ${attempt}`,
   };
 }
 
-function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | undefined {
+function describeEvent(event: HistoryEvent, names: Map<string, Activity>): Report | undefined {
   const activityOf = (id: unknown): Activity => names.get(String(id)) ?? { name: 'activity', id: String(id) };
   const nameOf = (id: unknown): string => activityOf(id).name;
   const started = event.activityTaskStartedEventAttributes;
@@ -166,9 +168,13 @@ function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | u
       text: `timed out: ${failureText(timedOut.failure)}`,
     };
   }
-  const cancelAsked = event.activityTaskCancelRequestedEventAttributes;
-  if (cancelAsked) {
-    return { level: 'warn', subject: nameOf(cancelAsked.scheduledEventId), text: 'told to stop' };
+  const cancelRequested = event.activityTaskCancelRequestedEventAttributes;
+  if (cancelRequested) {
+    return {
+      level: 'warn',
+      subject: nameOf(cancelRequested.scheduledEventId),
+      text: 'cancellation requested',
+    };
   }
   const signaled = event.workflowExecutionSignaledEventAttributes;
   if (signaled) {
@@ -193,7 +199,7 @@ function reportOf(event: HistoryEvent, names: Map<string, Activity>): Report | u
   }
   if (event.workflowExecutionTerminatedEventAttributes) {
     const { reason } = event.workflowExecutionTerminatedEventAttributes;
-    return { level: 'error', subject: 'run', text: `terminated from outside${reason ? `: ${reason}` : ''}` };
+    return { level: 'error', subject: 'run', text: `terminated externally${reason ? `: ${reason}` : ''}` };
   }
   const runFailed = event.workflowExecutionFailedEventAttributes;
   if (runFailed) return { level: 'error', subject: 'run', text: `failed: ${failureText(runFailed.failure)}` };
@@ -217,21 +223,21 @@ function timeOf(time: { seconds?: unknown; nanos?: number | null } | null | unde
   return new Date(Number(time.seconds ?? 0) * 1000 + (time.nanos ?? 0) / NANOS_PER_MS).toISOString();
 }
 
-/** The innermost message: outer ones only say that an activity failed. */
+/** Returns the innermost message, because the outer ones only report that an activity failed. */
 function failureText(failure: Failure | null | undefined): string {
   let text = '';
   for (let current = failure; current; current = current.cause) text = current.message || text;
   return text;
 }
 
-/** What a signal carries: the message of a note is for people as it is. */
+/** Formats a signal's argument. The message of a note is already human-readable and is shown as is. */
 function argumentText(argument: unknown): string {
   if (argument === undefined) return '';
   const isNote = isObject(argument) && 'at' in argument && typeof argument.message === 'string';
   return isNote ? `: ${String(argument.message)}` : ` ${JSON.stringify(argument)}`;
 }
 
-/** A payload's value; one that is still encrypted stays closed. */
+/** Decodes a payload. Returns undefined if it is still encrypted. */
 function decode(payload: Payload | null | undefined): unknown {
   if (!payload) return undefined;
   try {

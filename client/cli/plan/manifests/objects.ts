@@ -1,41 +1,39 @@
-/** The objects in files, of every kind that Drover knows. */
-import { nearNames } from '../../../../api/core/near.js';
+/** Selects the objects of Drover kinds from parsed files. */
+import { findSimilarNames } from '../../../../api/core/similar-names.js';
 import { isObject } from '../../../../api/core/json.js';
 import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { DR_KINDS } from '../../../../api/plan/kinds.js';
-import type { Kind } from '../resources.js';
+import type { PlanKind } from '../resources.js';
 import type { ManifestObject } from './parse.js';
 import type { SourceFault } from './sources.js';
 
-/** An object in a file. */
 export interface FileObject {
   descriptor: KindDescriptor;
   kind: string;
-  /** Empty where its kind has none. */
+  /** Empty for cluster-scoped kinds. */
   namespace: string;
   name: string;
   source: ManifestObject;
-  /** With the namespace it would get, where its kind has them. */
+  /** The object, with its namespace defaulted if the kind is namespaced. */
   object: Record<string, unknown> & { metadata: Record<string, unknown> };
 }
 
-/** An object in a file, of a kind of DR plans. */
+/** A file object of one of the DR plan kinds. */
 export interface DrObject extends FileObject {
-  kind: Kind;
+  kind: PlanKind;
 }
 
-/** Whether an object is of a kind of DR plans. */
 export const isDrObject = (entry: FileObject): entry is DrObject =>
   (DR_KINDS as readonly KindDescriptor[]).includes(entry.descriptor);
 
 /**
- * Picks the objects of our kinds, and counts the others by kind. A kind that a group of ours does not have is a fault:
- * the API server refuses such an object, and left out it would look as if it had been checked.
+ * Selects the objects of Drover kinds, and counts the others by kind. An unknown kind in a Drover API group is an
+ * error: the API server would reject it, and skipping it would suggest that it passed validation.
  *
- * @param kinds the kinds there are (default: all)
+ * @param kinds the known kinds (default: all)
  */
-export function pickObjects(
+export function selectDroverObjects(
   sources: readonly ManifestObject[],
   defaultNamespace: string,
   kinds: readonly KindDescriptor[] = KINDS,
@@ -46,13 +44,13 @@ export function pickObjects(
   for (const source of sources) {
     const { kind, apiVersion } = source.value;
     const group = groupOf(apiVersion);
-    // One of our kinds without a group is most likely a mistake; in a foreign group it has its own meaning.
+    // A Drover kind without a group is probably a mistake. In another group, it is an unrelated kind.
     const inGroup = kinds.filter((one) => group === undefined || one.group === group);
     const descriptor = inGroup.find((one) => one.kind === kind);
     if (descriptor !== undefined) {
       objects.push(fileObject(source, descriptor, defaultNamespace));
     } else if (group !== undefined && inGroup.length > 0) {
-      const message = unknownKind(kind, group, inGroup);
+      const message = describeUnknownKind(kind, group, inGroup);
       faults.push({ file: source.file, ...source.locate('kind'), reason: 'UnknownKind', message });
     } else {
       const name = typeof kind === 'string' && kind !== '' ? kind : 'without a kind';
@@ -79,16 +77,16 @@ function fileObject(
   };
 }
 
-/** Undefined where an apiVersion names no group. */
+/** Returns undefined if the apiVersion has no group. */
 const groupOf = (apiVersion: unknown): string | undefined =>
   typeof apiVersion === 'string' && apiVersion.includes('/') ? apiVersion.split('/', 1)[0] : undefined;
 
-function unknownKind(kind: unknown, group: string, kinds: readonly KindDescriptor[]): string {
+function describeUnknownKind(kind: unknown, group: string, kinds: readonly KindDescriptor[]): string {
   const names = kinds.map((one) => one.kind);
   if (typeof kind !== 'string' || kind === '') return `kind is missing; ${group} has ${names.join(', ')}`;
-  const [near] = nearNames(kind, names, 1);
+  const [near] = findSimilarNames(kind, names, 1);
   const hint = near === undefined ? `it has ${names.join(', ')}` : `did you mean ${near}?`;
-  return `kind ${JSON.stringify(kind.slice(0, 100))} is none of ${group}; ${hint}`;
+  return `kind ${JSON.stringify(kind.slice(0, 100))} does not exist in ${group}; ${hint}`;
 }
 
 const textOr = (value: unknown, fallback: string): string =>

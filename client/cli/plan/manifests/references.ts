@@ -1,7 +1,7 @@
 import { isObject } from '../../../../api/core/json.js';
 
-/** Workflows that a plan refers to; tolerates a spec of any shape. */
-export function referencesOf(plan: {
+/** Returns the workflows that a plan refers to. Tolerates a malformed spec. */
+export function listWorkflowReferences(plan: {
   namespace: string;
   spec: unknown;
 }): { namespace: string; name: string }[] {

@@ -4,22 +4,22 @@ import { findDescriptor } from '../../../../api/plan/actions/table.js';
 import { describeCondition } from './attention.js';
 import type { DescribeOptions } from './describe-execution.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
-import { lastEnded } from './last-ended.js';
-import { table } from '../../core/render/table.js';
+import { findLastFinishedExecution } from './last-finished.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 import { renderTree, type TreeNode } from '../../core/render/tree.js';
 import { describeWaves } from './waves.js';
 
-/** Finds a workflow by the reference in a stage; undefined when it is not there. */
+/** Finds the workflow that a stage refers to, or returns undefined if it does not exist. */
 export type WorkflowLookup = (reference: WorkflowReference['workflowRef']) => DRWorkflow | undefined;
 
-/** A plan, whole: state, what could run together, its stages with their workflows and actions, its history. */
+/** Renders the details of a plan: its state, which stages could run in parallel, its stage tree and its history. */
 export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: DescribeOptions): string[] {
   const { style, now, width } = options;
   const { metadata, spec, status = {} } = plan;
   const phase = status.phase ?? 'Unknown';
-  const last = lastEnded(status);
+  const last = findLastFinishedExecution(status);
   const lines = fieldLines(
     [
       ['Plan', `${style.bold(metadata.name)} in namespace ${metadata.namespace}`],
@@ -31,9 +31,9 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       ['Last success', last?.name === status.lastExecutionRef ? undefined : status.lastExecutionRef],
       ['Failure policy', spec.failurePolicy ?? 'Stop'],
       ['On failure', spec.onFailure ?? 'Stop'],
-      ['Acts as', spec.serviceAccountName ?? 'the default of the installation'],
+      ['Runs as', spec.serviceAccountName ?? 'the installation default'],
       ['Parameters', parametersText(spec.globalParams)],
-      ['Could run together', describeWaves(spec.stages, spec.maxConcurrentStages ?? 1)],
+      ['Could run in parallel', describeWaves(spec.stages, spec.maxConcurrentStages ?? 1)],
     ],
     style,
   );
@@ -54,7 +54,7 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       record.startTime === undefined ? '' : `${age(record.startTime, now)} ago`,
     ]);
     const head = ['EXECUTION', 'OPERATION', 'PHASE', 'DURATION', 'STARTED'];
-    lines.push('', style.dim('History:'), ...table(head, rows).map((line) => `  ${line}`));
+    lines.push('', style.dim('History:'), ...renderTextTable(head, rows).map((line) => `  ${line}`));
   }
   return lines;
 }
@@ -63,7 +63,7 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
   return spec.stages.map((stage) => ({
     label: stage.name,
     kind: stage.parallel === true ? 'parallel' : '',
-    note: remarks([
+    note: joinNotes([
       stage.dependsOn?.length ? `after ${stage.dependsOn.join(', ')}` : '',
       stage.when === undefined ? '' : `when ${stage.when}`,
       stage.failurePolicy === undefined ? '' : `failure policy ${stage.failurePolicy}`,
@@ -71,16 +71,16 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
     ]),
     children: stage.workflows.map(({ workflowRef, params }) => {
       const workflow = lookup(workflowRef);
-      const place = workflowRef.namespace === undefined ? '' : `${workflowRef.namespace}/`;
+      const prefix = workflowRef.namespace === undefined ? '' : `${workflowRef.namespace}/`;
       return {
         ...(workflow === undefined
           ? { phase: 'Invalid' }
           : workflow.status?.phase === 'Invalid'
             ? { phase: 'Invalid' }
             : {}),
-        label: `${place}${workflowRef.name}`,
-        note: remarks([
-          workflow === undefined ? 'there is no such workflow' : '',
+        label: `${prefix}${workflowRef.name}`,
+        note: joinNotes([
+          workflow === undefined ? 'workflow not found' : '',
           workflow?.status?.phase === 'Invalid' ? readyMessage(workflow) : '',
           parametersText(params) ?? '',
         ]),
@@ -90,7 +90,7 @@ function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {
   }));
 }
 
-/** A workflow, whole: state, parameters and actions. */
+/** Renders the details of a workflow: its state, parameters and actions. */
 export function describeWorkflow(workflow: DRWorkflow, options: DescribeOptions): string[] {
   const { style, width } = options;
   const { metadata, spec, status = {} } = workflow;
@@ -100,7 +100,7 @@ export function describeWorkflow(workflow: DRWorkflow, options: DescribeOptions)
       ['Workflow', `${style.bold(metadata.name)} in namespace ${metadata.namespace}`],
       ['Phase', `${style.sign(phase)} ${style.phase(phase)}`],
       ['Failure policy', spec.failurePolicy ?? 'FailFast'],
-      ['Could run together', describeWaves(spec.actions)],
+      ['Could run in parallel', describeWaves(spec.actions)],
     ],
     style,
   );
@@ -115,7 +115,7 @@ export function describeWorkflow(workflow: DRWorkflow, options: DescribeOptions)
       oneLine(parameter.description ?? ''),
     ]);
     const head = ['PARAMETER', 'TYPE', '', 'DEFAULT', 'DESCRIPTION'];
-    lines.push('', ...table(head, rows));
+    lines.push('', ...renderTextTable(head, rows));
   }
   const layout = { style, wrapNotes: true, ...(width !== undefined && { width }) };
   return [...lines, '', style.dim('Actions:'), ...renderTree(spec.actions.map(actionNode), layout)];
@@ -126,12 +126,12 @@ function actionNode(action: Action): TreeNode {
   return {
     label: action.name,
     kind: operation === undefined ? action.type : `${action.type} ${operation}`,
-    note: remarks([
+    note: joinNotes([
       summaryOf(action),
       action.target === undefined ? '' : `on the cluster of Secret ${action.target.kubeconfigSecretRef.name}`,
       action.dependsOn?.length ? `after ${action.dependsOn.join(', ')}` : '',
       action.when === undefined ? '' : `when ${action.when}`,
-      action.rollback === undefined ? '' : 'own rollback',
+      action.rollback === undefined ? '' : 'custom rollback',
     ]),
     children: [],
   };
@@ -154,4 +154,4 @@ function parametersText(parameters: readonly Parameter[] | undefined): string | 
     .join(' ');
 }
 
-const remarks = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');
+const joinNotes = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');

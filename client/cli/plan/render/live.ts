@@ -1,41 +1,43 @@
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { attentionOf, describeCondition } from './attention.js';
+import { findConditionsNeedingAttention, describeCondition } from './attention.js';
 import { compactTree, executionTree } from './execution-tree.js';
 import { progressText } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
-import { clip, cut, oneLine } from '../../core/render/text.js';
+import { clipLine, truncateToWidth, oneLine } from '../../core/render/text.js';
 import { elapsed } from '../../core/render/time.js';
 import { renderTree } from '../../core/render/tree.js';
 
-/** What the live picture of a run is made of. */
+/** The input for one frame of a run's live view. */
 export interface LiveFrame {
   execution: DRPlanExecution;
   now: number;
   style: Style;
   columns: number;
-  /** Lines there are; the picture never takes more. */
+  /** Available terminal lines. The view never uses more. */
   rows: number;
-  /** Something about the watching itself, such as a lost connection. */
+  /** A message about the watch itself, such as a lost connection. */
   notice?: string;
-  /** Last line, while the run goes on. */
+  /** The last line, shown while the run is in progress. */
   footer?: string;
 }
 
-/** The picture of a run that is redrawn while it goes on. */
+/** Renders one frame of a run's live view. */
 export function liveLines(frame: LiveFrame): string[] {
   const { execution, now, style, columns, rows } = frame;
   const { status } = execution;
   const ended = isTerminalExecution(status?.phase);
-  const attention = attentionOf(status?.conditions ?? [], ended).map(describeCondition);
+  const attention = findConditionsNeedingAttention(status?.conditions ?? [], ended).map(describeCondition);
   if (frame.notice !== undefined) attention.push(frame.notice);
-  const top = [clip(headline(execution, now, style), columns, style.unicode)];
-  if (!ended && status?.message) top.push(style.dim(cut(oneLine(status.message), columns, style.unicode)));
-  const bottom = attention.map((text) => style.warn(cut(oneLine(text), columns, style.unicode)));
-  if (!ended && frame.footer !== undefined) bottom.push(style.dim(cut(frame.footer, columns, style.unicode)));
+  const top = [clipLine(headline(execution, now, style), columns, style.unicode)];
+  if (!ended && status?.message)
+    top.push(style.dim(truncateToWidth(oneLine(status.message), columns, style.unicode)));
+  const bottom = attention.map((text) => style.warn(truncateToWidth(oneLine(text), columns, style.unicode)));
+  if (!ended && frame.footer !== undefined)
+    bottom.push(style.dim(truncateToWidth(frame.footer, columns, style.unicode)));
 
-  const room = Math.max(1, rows - top.length - bottom.length);
-  const tree = compactTree(executionTree(status?.stageStatuses ?? [], now), room);
+  const availableLines = Math.max(1, rows - top.length - bottom.length);
+  const tree = compactTree(executionTree(status?.stageStatuses ?? [], now), availableLines);
   return [...top, ...renderTree(tree, { style, width: columns }), ...bottom].slice(0, rows);
 }
 

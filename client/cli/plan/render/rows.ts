@@ -1,13 +1,13 @@
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
-import type { Kind, ObjectOf } from '../resources.js';
-import { lastEnded } from './last-ended.js';
+import type { PlanKind, PlanObjects } from '../resources.js';
+import { findLastFinishedExecution } from './last-finished.js';
 import { progressCell } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 
-/** How objects of a kind stand in a table. */
+/** The table columns for one kind. */
 interface Columns<T> {
   header: readonly string[];
   row(object: T, options: { style: Style; now: number }): string[];
@@ -30,7 +30,7 @@ const executions: Columns<DRPlanExecution> = {
 const plans: Columns<DRPlan> = {
   header: ['NAME', 'PHASE', 'STAGES', 'RUNNING', 'LAST EXECUTION', 'RESULT', 'ENDED', 'AGE', 'MESSAGE'],
   row: ({ metadata, spec, status }, { style, now }) => {
-    const last = lastEnded(status);
+    const last = findLastFinishedExecution(status);
     return [
       metadata.name,
       style.phase(status?.phase ?? 'Unknown'),
@@ -76,18 +76,18 @@ function problemOf(status: (DRPlan | DRWorkflow)['status']): string {
   return ready === undefined || ready.status === 'True' ? '' : oneLine(`${ready.reason}: ${ready.message}`);
 }
 
-const COLUMNS: { [K in Kind]: Columns<ObjectOf[K]> } = {
+const COLUMNS: { [K in PlanKind]: Columns<PlanObjects[K]> } = {
   DRPlan: plans,
   DRPlanExecution: executions,
   DRWorkflow: workflows,
   DRPolicy: policies,
 };
 
-/** The header of a table of one kind, and what makes its rows; with namespaces in front when several are shown. */
-export function tableOf<K extends Kind>(
+/** Returns the header and the row formatter for a kind's table, optionally with a leading NAMESPACE column. */
+export function buildKindTable<K extends PlanKind>(
   kind: K,
   options: { style: Style; now: number; withNamespace: boolean },
-): { header: string[]; rowOf: (object: ObjectOf[K]) => string[] } {
+): { header: string[]; rowOf: (object: PlanObjects[K]) => string[] } {
   const columns = COLUMNS[kind];
   return {
     header: [...(options.withNamespace ? ['NAMESPACE'] : []), ...columns.header],

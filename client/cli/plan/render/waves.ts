@@ -1,27 +1,28 @@
-import { layers } from '../../../../api/core/graph.js';
+import { computeGraphLayers } from '../../../../api/core/graph.js';
 
-/** What a plan says about a stage's place. */
+/** The fields that determine a stage's position in the dependency graph. */
 interface PlacedStage {
   name: string;
   dependsOn?: readonly string[];
 }
 
 /**
- * Which stages could run together (S4.4), in one line such as `a + b; c + d`; undefined when none could.
+ * Lists the stages that could run in parallel (S4.4) on one line, such as `a + b; c + d`. Returns undefined if there
+ * are none.
  *
- * @param maxConcurrentStages - the plan's; when given, the line says what it makes of it
+ * @param maxConcurrentStages the plan's limit; if given, the line also explains its effect
  */
 export function describeWaves(
   stages: readonly PlacedStage[],
   maxConcurrentStages?: number,
 ): string | undefined {
-  const together = layers(stages).filter((layer) => layer.length > 1);
+  const together = computeGraphLayers(stages).filter((layer) => layer.length > 1);
   if (together.length === 0) return undefined;
   const groups = together.map((layer) => layer.map((index) => stages[index]!.name).join(' + ')).join('; ');
   if (maxConcurrentStages === undefined) return groups;
   const rule =
     maxConcurrentStages === 1
-      ? 'maxConcurrentStages is 1, so they run one after the other'
+      ? 'maxConcurrentStages is 1, so they run one at a time'
       : `at most ${maxConcurrentStages} at once`;
   return `${groups} (${rule})`;
 }

@@ -1,33 +1,33 @@
-/** The runs that are under way, as far as an upgrade must know them. */
+/** Collects the facts about active runs that the upgrade check needs. */
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import type { RunBuild, Runs } from '../../../runs/runs.js';
 
-/** An execution that has not ended. */
+/** An execution that has not finished. */
 export interface LiveRun {
   namespace: string;
   name: string;
   phase: string;
-  /** Id of its workflow; absent while it waits for its start, which any release carries out. */
+  /** Its workflow ID. Absent if the run has not started, in which case any release can start it. */
   workflowId?: string;
-  /** The build that carries it on. */
+  /** The worker build that executes it. */
   build?: RunBuild;
-  /** Version of the bridge that has begun it; absent of bridges before 0.1.0. */
+  /** Version of the bridge that started it. Absent for bridges older than 0.1.0. */
   release?: string;
   isSealed: boolean;
-  /** How its input is written in Temporal. */
+  /** The payload encoding of its input in Temporal. */
   inputEncoding?: string;
-  /** Why its code cannot go on, where it cannot. */
+  /** Why its workflow tasks are failing, if they are. */
   failing?: string;
 }
 
-/** Runs that are asked about at once. */
-const AT_ONCE = 8;
+/** Maximum number of runs described concurrently. */
+const CONCURRENCY = 8;
 
 /**
- * Looks at all executions that have not ended.
+ * Describes all unfinished executions.
  *
- * @throws the client library's errors when Temporal does not answer
+ * @throws the Temporal client's errors if Temporal does not respond
  */
 export async function findLiveRuns(
   executions: readonly DRPlanExecution[],
@@ -35,33 +35,33 @@ export async function findLiveRuns(
 ): Promise<LiveRun[]> {
   const live = executions.filter(({ status }) => !isTerminalExecution(status?.phase));
   const found: LiveRun[] = [];
-  for (let at = 0; at < live.length; at += AT_ONCE) {
-    const some = live.slice(at, at + AT_ONCE);
-    found.push(...(await Promise.all(some.map((execution) => lookAt(execution, runs)))));
+  for (let at = 0; at < live.length; at += CONCURRENCY) {
+    const batch = live.slice(at, at + CONCURRENCY);
+    found.push(...(await Promise.all(batch.map((execution) => inspectRun(execution, runs)))));
   }
   return found;
 }
 
-async function lookAt(
+async function inspectRun(
   { metadata, status }: DRPlanExecution,
   runs: Pick<Runs, 'describe' | 'inputEncoding'>,
 ): Promise<LiveRun> {
-  const about = {
+  const base = {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     phase: status?.phase ?? 'Pending',
     isSealed: false,
   };
   const workflowId = status?.temporal?.workflowId;
-  if (workflowId === undefined) return about;
+  if (workflowId === undefined) return base;
   const [run, inputEncoding] = await Promise.all([
     runs.describe(workflowId, { withStages: true }),
     runs.inputEncoding(workflowId),
   ]);
-  // What Temporal has forgotten, or has seen end, is under way no more: only its status is late.
-  if (run?.state !== 'Running') return about;
+  // A run that is closed or unknown in Temporal is no longer active. Its status is only lagging.
+  if (run?.state !== 'Running') return base;
   return {
-    ...about,
+    ...base,
     workflowId,
     isSealed: run.memo?.sealKey !== undefined || status?.temporal?.sealKey !== undefined,
     ...(run.build !== undefined && { build: run.build }),

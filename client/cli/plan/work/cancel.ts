@@ -1,22 +1,22 @@
 import { userInfo } from 'node:os';
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { CancelAsked } from '../../../../api/core/cancel.js';
+import type { CancelKind } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { requestCancel } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
-import type { Cluster } from '../../core/cluster.js';
-import { confirmIntent } from '../../core/confirm.js';
+import type { ClusterConnection } from '../../core/cluster.js';
+import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { getObject, keyFor } from '../resources.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { terminateGone } from '../terminate-gone.js';
+import { terminateOrphanedRun } from '../terminate-orphaned-run.js';
 import { watchExecution } from '../watch-execution.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
-import { executionArgument } from '../name-argument.js';
+import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover cancel`. */
 export interface CancelOptions {
@@ -29,26 +29,32 @@ export interface CancelOptions {
 }
 
 /** Cancels or terminates a run. */
-export async function cancel(context: CommandContext, text: string, options: CancelOptions): Promise<number> {
-  const name = executionArgument(text);
+export async function runCancelCommand(
+  context: CommandContext,
+  text: string,
+  options: CancelOptions,
+): Promise<number> {
+  const name = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const isTermination = options.terminate === true;
   const key = keyFor('DRPlanExecution', namespace, name);
   if (isTermination && (await kube.get(key)) === undefined)
-    return terminateGone(context, cluster, name, options);
-  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.say);
+    return terminateOrphanedRun(context, cluster, name, options);
+  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.formatCommand);
   const { spec, status } = execution;
   if (isTerminalExecution(status?.phase)) {
     throw new CliError(
-      `execution "${name}" has ended already (${status?.phase}); there is nothing to cancel`,
+      `execution "${name}" has already finished (${status?.phase}); there is nothing to cancel`,
       {
         hints:
-          spec.operationType === 'Execute' ? [`to undo what it did: ${context.say(`revert ${name}`)}`] : [],
+          spec.operationType === 'Execute'
+            ? [`to revert it: ${context.formatCommand(`revert ${name}`)}`]
+            : [],
       },
     );
   }
-  await confirmIntent(
+  await confirmAction(
     context.terminal,
     {
       question: isTermination ? `Terminate execution ${name}?` : `Cancel execution ${name}?`,
@@ -58,63 +64,63 @@ export async function cancel(context: CommandContext, text: string, options: Can
         ['plan', spec.planRef],
         ['execution', `${name}, ${spec.operationType}, ${status?.phase ?? 'Pending'}`],
         ...(options.reason === undefined ? [] : [['reason', options.reason] as const]),
-        ...(isTermination ? WHAT_TERMINATION_DOES : []),
+        ...(isTermination ? TERMINATION_STEPS : []),
       ],
-      ...(isTermination && { warnings: warningsOfTermination(execution) }),
-      ...(options.temporalLost === true && { warnings: WARNINGS_OF_LOSS }),
+      ...(isTermination && { warnings: listTerminationWarnings(execution) }),
+      ...(options.temporalLost === true && { warnings: TEMPORAL_LOST_WARNINGS }),
     },
     options.yes === true,
   );
 
-  // The signal goes first: the annotation alone carries no reason, and the first request is the one recorded.
+  // Send the signal first: the annotation carries no reason, and only the first request is recorded.
   if (options.reason !== undefined || options.force === true)
-    await signal(context, cluster, execution, options);
-  const annotated = await requestCancel(kube, { namespace, name }, askedBy(options));
+    await sendCancelSignal(context, cluster, execution, options);
+  const annotated = await requestCancel(kube, { namespace, name }, getCancelKind(options));
   if (isTermination) return awaitTermination(context, kube, annotated, options.output);
-  context.terminal.note(`asked for the cancel of ${namespace}/${name}`);
-  context.terminal.note(`next: ${context.say(`watch ${name}`)}`);
+  context.terminal.note(`requested cancellation of ${namespace}/${name}`);
+  context.terminal.note(`next: ${context.formatCommand(`watch ${name}`)}`);
   if (options.output !== undefined)
     await printValue(context.terminal, withoutManagedFields(annotated), options.output);
   return EXIT.ok;
 }
 
-const askedBy = ({ terminate = false, temporalLost = false }: CancelOptions): CancelAsked =>
+const getCancelKind = ({ terminate = false, temporalLost = false }: CancelOptions): CancelKind =>
   terminate ? 'terminate' : temporalLost ? 'temporalLost' : 'cancel';
 
-/** Nothing of a run is settled that nobody can reach. */
-const WARNINGS_OF_LOSS = [
-  'if the recorded Temporal is there after all, its run goes on by itself: make sure that it is gone for good',
-  'what its actions had begun is not stopped: look at it before the plan runs again',
+/** Nothing can be settled for a run that cannot be reached. */
+const TEMPORAL_LOST_WARNINGS = [
+  'if the recorded Temporal still exists, the run continues there: make sure that it is permanently lost',
+  'actions that the run had started are not stopped: check their effects before the plan runs again',
 ];
 
-/** As the bridge does it, in order. */
-const WHAT_TERMINATION_DOES = [
-  ['ends', 'the run in Temporal, without asking it; stages that can still act cancel themselves'],
+/** The bridge's termination steps, in order. */
+const TERMINATION_STEPS = [
+  ['ends', 'the run in Temporal, without graceful cancellation; stages that still respond cancel themselves'],
   [
     'settles',
-    'what actions had begun: each is looked for and stopped; what cannot be found out is Interrupted',
+    'the actions in progress: each is located and stopped; one whose outcome is unknown becomes Interrupted',
   ],
-  ['then', 'the execution is Failed, RunTerminated, and the plan is free'],
+  ['then', 'the execution fails with RunTerminated, and the plan is unlocked'],
 ] as const;
 
-/** Reasons of condition Progressing of runs that a cancel does not reach. */
-const OUT_OF_REACH: ReadonlySet<string> = new Set(['WorkflowTaskFailing', 'NoWorker', 'Settling']);
+/** Reasons of the Progressing condition that mean a normal cancel cannot reach the run. */
+const UNCANCELABLE_REASONS: ReadonlySet<string> = new Set(['WorkflowTaskFailing', 'NoWorker', 'Settling']);
 
-function warningsOfTermination({ metadata, spec, status }: DRPlanExecution): string[] {
+function listTerminationWarnings({ metadata, spec, status }: DRPlanExecution): string[] {
   const reason = status?.conditions?.find(({ type }) => type === 'Progressing')?.reason ?? '';
   return [
-    ...(OUT_OF_REACH.has(reason)
+    ...(UNCANCELABLE_REASONS.has(reason)
       ? []
       : [
-          `workers carry this run on, as far as its status shows: "cancel ${metadata.name}" stops it in order`,
+          `the status shows that workers are still executing this run: "cancel ${metadata.name}" stops it gracefully`,
         ]),
     ...(spec.operationType === 'Revert' || spec.mode === 'Rollback'
-      ? ['what it has not undone yet stays as it is; it can be reverted again']
+      ? ['changes that are not undone yet remain; you can run the revert again']
       : []),
   ];
 }
 
-/** Shows how the run is ended, until it is. */
+/** Watches the run until its termination is complete. */
 async function awaitTermination(
   context: CommandContext,
   kube: KubeClient,
@@ -122,16 +128,16 @@ async function awaitTermination(
   output: OutputFormat | undefined,
 ): Promise<number> {
   const { name, namespace = '', uid } = metadata;
-  context.terminal.note(`asked for the end of ${namespace}/${name}; what it had begun is being settled`);
+  context.terminal.note(`requested termination of ${namespace}/${name}; settling its interrupted actions`);
   const key = { namespace, name, ...(uid !== undefined && { uid }) };
   const code = await watchExecution(context, kube, key, output, { isEnding: true });
-  // A terminated run is meant to end Failed.
+  // A terminated run is expected to end as Failed.
   return code === EXIT.interrupted ? code : EXIT.ok;
 }
 
-async function signal(
+async function sendCancelSignal(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
   options: CancelOptions,
 ): Promise<void> {
@@ -149,9 +155,9 @@ async function signal(
       await temporal.close();
     }
   } catch (error) {
-    // An annotation cannot force; without a reason, cancelling still does what was asked for.
+    // --force needs the signal. Otherwise the annotation still cancels the run, only without the reason.
     if (options.force === true) throw error;
     const why = errorMessage(error);
-    context.terminal.note(context.terminal.noteStyle.warn(`the reason is not recorded: ${why}`));
+    context.terminal.note(context.terminal.noteStyle.warn(`the reason was not recorded: ${why}`));
   }
 }

@@ -4,42 +4,43 @@ import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { anyKindOf } from '../other-kinds.js';
-import { describeAny, getAny } from '../../core/any-kind.js';
-import type { Cluster } from '../../core/cluster.js';
+import { findOtherKind } from '../other-kinds.js';
+import { describeGenericObject, getObjectOfKind } from '../../core/any-kind.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { type DescribeOptions, describeExecution } from '../render/describe-execution.js';
 import { describePlan, describeWorkflow } from '../render/describe-plan.js';
-import { keyFor, KINDS, notFound } from '../resources.js';
-import type { Kind, ObjectOf } from '../resources.js';
+import { keyFor, PLAN_KINDS, buildNotFoundError } from '../resources.js';
+import type { PlanKind, PlanObjects } from '../resources.js';
 import { describePolicy } from '../render/describe-policy.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
-import { temporalTarget } from '../../core/temporal.js';
-import { nameOf } from '../name-argument.js';
+import { resolveTemporalTarget } from '../../core/temporal.js';
+import { parseNameArgument } from '../name-argument.js';
 
-/** Kinds that a bare name may mean. Policies are not among them: not everybody may read those. */
-const NAMED: readonly Kind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
+/** The kinds that a bare name can refer to. Policies are excluded, because not every user can read them. */
+const DEFAULT_KINDS: readonly PlanKind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
 
-/** Shows the objects that a name means. */
-export async function describe(
+/** Describes the objects that match a name. */
+export async function runDescribeCommand(
   context: CommandContext,
   text: string,
   format: OutputFormat | undefined,
 ): Promise<number> {
-  const other = text.includes('/') ? await anyKindOf(text.split('/', 1)[0] ?? '') : undefined;
+  const other = text.includes('/') ? await findOtherKind(text.split('/', 1)[0] ?? '') : undefined;
   if (other !== undefined)
     return describeOther(context, other, { name: text.slice(text.indexOf('/') + 1), format });
-  const { kind, name } = nameOf(text, KINDS);
+  const { kind, name } = parseNameArgument(text, PLAN_KINDS);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const kinds = kind === undefined ? NAMED : [kind];
+  const kinds = kind === undefined ? DEFAULT_KINDS : [kind];
   const objects = (
-    await Promise.all(kinds.map((each) => kube.get<ObjectOf[Kind]>(keyFor(each, namespace, name))))
+    await Promise.all(kinds.map((each) => kube.get<PlanObjects[PlanKind]>(keyFor(each, namespace, name))))
   ).filter((object) => object !== undefined);
-  if (objects.length === 0) throw await notFound(kube, kinds, { namespace, name, say: context.say });
+  if (objects.length === 0)
+    throw await buildNotFoundError(kube, kinds, { namespace, name, formatCommand: context.formatCommand });
 
   const { terminal } = context;
   if (format !== undefined) {
@@ -60,31 +61,31 @@ async function describeOther(
   { name, format }: { name: string; format: OutputFormat | undefined },
 ): Promise<number> {
   const { kube, namespace } = await context.openCluster();
-  const object = await getAny(kube, kind, { namespace, name, say: context.say });
+  const object = await getObjectOfKind(kube, kind, { namespace, name, formatCommand: context.formatCommand });
   const { terminal } = context;
   if (format !== undefined) await printValue(terminal, withoutManagedFields(object), format);
   else {
     const options = { style: terminal.outStyle, now: context.now() };
-    for (const line of describeAny(kind, object, options)) terminal.out(line);
+    for (const line of describeGenericObject(kind, object, options)) terminal.out(line);
   }
   return EXIT.ok;
 }
 
 async function describeObject(
   context: CommandContext,
-  cluster: Cluster,
-  object: ObjectOf[Kind],
+  cluster: ClusterConnection,
+  object: PlanObjects[PlanKind],
 ): Promise<string[]> {
   const options: DescribeOptions = {
     style: context.terminal.outStyle,
     now: context.now(),
     width: context.terminal.width,
   };
-  switch (object.kind as Kind) {
+  switch (object.kind as PlanKind) {
     case 'DRPlanExecution': {
       const execution = object as DRPlanExecution;
-      const temporalUi = cluster.embedded?.endpoints.temporalUi ?? undefined;
-      const temporalState = await stateInTemporal(context, cluster, execution);
+      const temporalUi = cluster.local?.endpoints.temporalUi ?? undefined;
+      const temporalState = await describeTemporalState(context, cluster, execution);
       return describeExecution(execution, {
         ...options,
         ...(temporalUi !== undefined && { temporalUi }),
@@ -106,39 +107,43 @@ async function workflowLookup(
   kube: KubeClient,
   plan: DRPlan,
 ): Promise<(reference: { name: string; namespace?: string }) => DRWorkflow | undefined> {
-  const placeOf = (reference: { name: string; namespace?: string }): string =>
+  const namespacedName = (reference: { name: string; namespace?: string }): string =>
     `${reference.namespace ?? plan.metadata.namespace ?? 'default'}/${reference.name}`;
-  const places = new Set(
-    plan.spec.stages.flatMap((stage) => stage.workflows.map(({ workflowRef }) => placeOf(workflowRef))),
+  const keys = new Set(
+    plan.spec.stages.flatMap((stage) =>
+      stage.workflows.map(({ workflowRef }) => namespacedName(workflowRef)),
+    ),
   );
   const found = new Map<string, DRWorkflow>();
   await Promise.all(
-    [...places].map(async (place) => {
-      const [namespace = '', name = ''] = place.split('/');
+    [...keys].map(async (key) => {
+      const [namespace = '', name = ''] = key.split('/');
       const workflow = await kube.get<DRWorkflow>(keyFor('DRWorkflow', namespace, name));
-      if (workflow !== undefined) found.set(place, workflow);
+      if (workflow !== undefined) found.set(key, workflow);
     }),
   );
-  return (reference) => found.get(placeOf(reference));
+  return (reference) => found.get(namespacedName(reference));
 }
 
-/** For a run that goes on: whether Temporal agrees, and whether somebody works on it. */
-async function stateInTemporal(
+/** For an active run, describes its state in Temporal and whether a worker is processing it. */
+async function describeTemporalState(
   context: CommandContext,
-  cluster: Cluster,
+  cluster: ClusterConnection,
   execution: DRPlanExecution,
 ): Promise<string | undefined> {
   const { status } = execution;
   if (isTerminalExecution(status?.phase) || status?.temporal === undefined) return undefined;
-  if (temporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) return undefined;
+  if (resolveTemporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined)
+    return undefined;
   try {
     const temporal = await openTemporal(context, cluster, execution);
     try {
       const run = await temporal.runs.describe(workflowIdOf(execution));
-      if (run === undefined) return `${temporal.address} does not know this run`;
+      if (run === undefined) return `${temporal.address} has no record of this run`;
       const waiting =
-        run.waiting === undefined ? '' : `, waits for a worker since ${run.waiting.since.toISOString()}`;
-      const failing = run.failing === undefined ? '' : `, its code fails: ${run.failing.message}`;
+        run.waiting === undefined ? '' : `, waiting for a worker since ${run.waiting.since.toISOString()}`;
+      const failing =
+        run.failing === undefined ? '' : `, its workflow task is failing: ${run.failing.message}`;
       return `${run.state}${waiting}${failing}`;
     } finally {
       await temporal.close();

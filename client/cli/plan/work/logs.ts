@@ -2,20 +2,20 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import type { Cluster } from '../../core/cluster.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { entryKey, type LogEntry, sortEntries } from '../log-sources/entry.js';
-import { readEvents } from '../log-sources/events.js';
+import { readExecutionEvents } from '../log-sources/events.js';
 import { readLogFiles } from '../log-sources/files.js';
 import type { HistoryReader } from '../log-sources/history.js';
 import { statusEntries } from '../log-sources/status.js';
 import { logLine } from '../render/log-line.js';
 import { getObject } from '../resources.js';
 import { openTemporal } from '../temporal.js';
-import { type TemporalAccess, temporalTarget } from '../../core/temporal.js';
-import { executionArgument } from '../name-argument.js';
+import { type TemporalAccess, resolveTemporalTarget } from '../../core/temporal.js';
+import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover logs`. */
 export interface LogsOptions {
@@ -25,9 +25,13 @@ export interface LogsOptions {
 
 const FOLLOW_PAUSE_MS = 1000;
 
-/** Tells what happened in a run; with `--follow` until it ends. */
-export async function logs(context: CommandContext, text: string, options: LogsOptions): Promise<number> {
-  const name = executionArgument(text);
+/** Prints a run's timeline. With `--follow`, continues until the run finishes. */
+export async function runLogsCommand(
+  context: CommandContext,
+  text: string,
+  options: LogsOptions,
+): Promise<number> {
+  const name = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const sources = createSources(context, cluster);
   const interrupt = onInterrupt();
@@ -40,7 +44,7 @@ export async function logs(context: CommandContext, text: string, options: LogsO
         'DRPlanExecution',
         cluster.namespace,
         name,
-        context.say,
+        context.formatCommand,
       );
       const ended = isTerminalExecution(execution.status?.phase);
       for (const entry of sortEntries(await sources.read(execution))) {
@@ -54,7 +58,7 @@ export async function logs(context: CommandContext, text: string, options: LogsO
             : logLine(entry, terminal.outStyle),
         );
       }
-      // The last Events and log lines come a moment after the status: one more look.
+      // The last Events and log lines arrive shortly after the final status, so poll once more.
       if (options.follow !== true || sawEnd) return EXIT.ok;
       sawEnd = ended;
       await sleep(FOLLOW_PAUSE_MS, undefined, { signal: interrupt.signal }).catch(() => undefined);
@@ -71,28 +75,28 @@ interface Sources {
   close(): Promise<void>;
 }
 
-/** All sources there are. One that fails is reported once and left out: the others still say something. */
-function createSources(context: CommandContext, cluster: Cluster): Sources {
-  const complaints = new Set<string>();
+/** Combines all log sources. A source that fails is reported once and skipped, because the others are still useful. */
+function createSources(context: CommandContext, cluster: ClusterConnection): Sources {
+  const failedSources = new Set<string>();
   let temporal: Promise<TemporalAccess> | undefined;
   let reader: HistoryReader | undefined;
 
-  async function orNothing(what: string, work: () => Promise<LogEntry[]>): Promise<LogEntry[]> {
+  async function readOrSkip(what: string, work: () => Promise<LogEntry[]>): Promise<LogEntry[]> {
     try {
       return await work();
     } catch (error) {
-      const text = `without ${what}: ${errorMessage(error)}`;
-      if (!complaints.has(what)) context.terminal.note(context.terminal.noteStyle.warn(text));
-      complaints.add(what);
+      const text = `skipping ${what}: ${errorMessage(error)}`;
+      if (!failedSources.has(what)) context.terminal.note(context.terminal.noteStyle.warn(text));
+      failedSources.add(what);
       return [];
     }
   }
 
   async function history(execution: DRPlanExecution): Promise<LogEntry[]> {
     const workflowId = execution.status?.temporal?.workflowId;
-    if (workflowId === undefined || complaints.has('Temporal')) return [];
-    if (temporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) {
-      throw new Error('its address is not known; pass --temporal HOST:PORT or set TEMPORAL_ADDRESS');
+    if (workflowId === undefined || failedSources.has('Temporal')) return [];
+    if (resolveTemporalTarget(context, cluster, execution.status?.temporal?.namespace) === undefined) {
+      throw new Error('its address is unknown; pass --temporal HOST:PORT or set TEMPORAL_ADDRESS');
     }
     temporal ??= openTemporal(context, cluster, execution);
     const { client } = await temporal;
@@ -102,23 +106,21 @@ function createSources(context: CommandContext, cluster: Cluster): Sources {
     }
     const stages = (execution.status?.stageStatuses ?? []).map((stage) => stage.name);
     const entries = await reader.read(workflowId, stages);
-    if (entries === undefined) throw new Error('it does not know this run (any more)');
+    if (entries === undefined) throw new Error('it has no record of this run; the history may have expired');
     return entries;
   }
 
   return {
     async read(execution) {
-      const marks = [execution.metadata.uid, execution.status?.temporal?.workflowId].filter(
-        (mark) => mark !== undefined,
+      const markers = [execution.metadata.uid, execution.status?.temporal?.workflowId].filter(
+        (marker) => marker !== undefined,
       );
       const groups = await Promise.all([
         Promise.resolve(statusEntries(execution)),
-        orNothing('Events', () => readEvents(cluster.kube, execution)),
-        orNothing('Temporal', () => history(execution)),
-        orNothing('log files', () =>
-          cluster.embedded === undefined
-            ? Promise.resolve([])
-            : readLogFiles(cluster.embedded.paths.logs, marks),
+        readOrSkip('Events', () => readExecutionEvents(cluster.kube, execution)),
+        readOrSkip('Temporal', () => history(execution)),
+        readOrSkip('log files', () =>
+          cluster.local === undefined ? Promise.resolve([]) : readLogFiles(cluster.local.paths.logs, markers),
         ),
       ]);
       return groups.flat();

@@ -1,23 +1,23 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform, yesOption } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import type { SteerFlags, Verb } from '../work/steer.js';
+import type { FlowVerbFlags, FlowVerb } from '../work/steer.js';
 
-const VERBS: Record<Verb, string> = {
-  retry: 'try the current task again, now',
-  skip: 'count the current task as done, and go on',
-  reset: 'drop the flow, and go to a status',
-  cancel: 'stop the flow until somebody retries, skips or resets it',
+const VERBS: Record<FlowVerb, string> = {
+  retry: 'retry the current task now',
+  skip: 'mark the current task as done and continue',
+  reset: 'discard the flow and move to a given status',
+  cancel: 'stop the flow until it is retried, skipped or reset',
   abandon: 'delete the object without cleaning up',
-  pause: 'begin nothing more for the object',
-  resume: 'end a pause',
-  protect: 'keep the object from being deleted',
+  pause: 'start no further work on the object',
+  resume: 'resume a paused object',
+  protect: 'protect the object from deletion',
 };
 
-/** `drover flow`. */
-export function addFlow(program: Command, perform: Perform): void {
-  const flow = program.command('flow').description('look at the flows of operators, and steer them');
-  const about = (name: string, description: string): Command =>
+/** Registers `drover flow`. */
+export function addFlowCommand(program: Command, perform: CommandRunner): void {
+  const flow = program.command('flow').description('inspect and control the flows of operators');
+  const addObjectCommand = (name: string, description: string): Command =>
     flow.command(name).description(description).argument('<kind/name>', 'the object');
   flow
     .command('get')
@@ -25,29 +25,36 @@ export function addFlow(program: Command, perform: Perform): void {
     .argument('[kind[/name]]', 'default: all kinds that have flows')
     .addOption(outputOption())
     .action((target: string | undefined, { output }: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).get(context, target, output)),
-    );
-  about('describe', 'show where a flow stands, what it waits for and what to do').action(
-    (target: string, _flags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).describe(context, target)),
-  );
-  about('watch', 'follow an object until it is ready (0), has failed (1) or waits for a person (5)').action(
-    (target: string, _flags, self: Command) =>
-      perform(self, async (context) => (await import('../work/look.js')).watch(context, target)),
-  );
-  for (const [verb, description] of Object.entries(VERBS) as [Verb, string][]) {
-    const command = about(verb, description).action((target: string, flags: SteerFlags, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/steer.js')).steer(context, verb, target, flags),
+        (await import('../work/inspect.js')).getFlows(context, target, output),
       ),
     );
-    if (verb === 'reset') command.requiredOption('--to <status>', 'the status to go to');
+  addObjectCommand('describe', "show a flow's progress, what it is waiting for and what to do next").action(
+    (target: string, _flags, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/inspect.js')).describeFlowObject(context, target),
+      ),
+  );
+  addObjectCommand(
+    'watch',
+    'watch an object until it is ready (0), fails (1) or needs manual action (5)',
+  ).action((target: string, _flags, self: Command) =>
+    perform(self, async (context) => (await import('../work/inspect.js')).watchFlow(context, target)),
+  );
+  for (const [verb, description] of Object.entries(VERBS) as [FlowVerb, string][]) {
+    const command = addObjectCommand(verb, description).action(
+      (target: string, flags: FlowVerbFlags, self: Command) =>
+        perform(self, async (context) =>
+          (await import('../work/steer.js')).runFlowVerb(context, verb, target, flags),
+        ),
+    );
+    if (verb === 'reset') command.requiredOption('--to <status>', 'the status to move to');
     if (verb === 'abandon') command.addOption(yesOption());
-    if (verb === 'protect') command.option('--off', 'end the protection');
+    if (verb === 'protect') command.option('--off', 'remove the protection');
   }
   addExamples(flow, [
-    ['flow get', 'everything in the namespace that has flows'],
-    ['flow describe obcluster/east', 'why it does not move'],
-    ['flow reset obtenant/shop --to creating', 'begin again after a failure'],
+    ['flow get', 'list all objects with flows in the namespace'],
+    ['flow describe obcluster/east', 'find out why it is not progressing'],
+    ['flow reset obtenant/shop --to creating', 'start again after a failure'],
   ]);
 }

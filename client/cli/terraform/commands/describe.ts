@@ -1,24 +1,24 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type Perform } from '../../core/commands/shared.js';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { OutputFormat } from '../../core/output-format.js';
 
 /** `drover tf describe NAME`. */
-export function addTfDescribe(tf: Command, perform: Perform): void {
+export function addTfDescribe(tf: Command, perform: CommandRunner): void {
   const command = tf
     .command('describe')
-    .summary('a workspace or a run: who holds it, what it would change, who must act, what is in doubt')
+    .summary('show details of a workspace or a run')
     .description(
-      'Shows a workspace or a run: who holds the state since when, counts and digest of the plan, who has to approve it, the verdict of each task, what is in doubt, and what to type next.',
+      'Show details of a workspace or a run: who has held the state lock since when, the change counts and digest of the plan, who must approve it, the result of each task, the resources in doubt, and suggested next commands.',
     )
     .argument('<name>', 'name of a run or a workspace, or KIND/NAME')
     .addOption(outputOption())
     .action((name: string, options: { output?: OutputFormat }, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/describe.js')).describe(context, name, options.output),
+        (await import('../work/describe.js')).describeTfObjects(context, name, options.output),
       ),
     );
   addExamples(command, [
-    ['tf describe network-x7k2p', 'a run'],
-    ['tf describe workspace/network', 'the workspace of that name'],
+    ['tf describe network-x7k2p', 'describe a run'],
+    ['tf describe workspace/network', 'describe a workspace'],
   ]);
 }

@@ -3,9 +3,9 @@ import { notificationTargetSpecSchema } from '../../../../api/terraform/schema/n
 import { runTaskSpecSchema } from '../../../../api/terraform/schema/run-task.js';
 import { runTriggerSpecSchema } from '../../../../api/terraform/schema/run-trigger.js';
 import { workspaceSpecSchema } from '../../../../api/terraform/schema/workspace.js';
-import { readAnswers } from './answers.js';
+import { parseResponseFile } from './responses.js';
 import type { ConvertOptions } from './conversion.js';
-import { convertAnswers } from './convert.js';
+import { convertResponses } from './convert.js';
 
 const SCHEMAS = {
   Workspace: workspaceSpecSchema,
@@ -89,18 +89,20 @@ const convert = (
   options: Partial<ConvertOptions> = {},
   files: Record<string, string> = { workspaces, rest, state },
 ) =>
-  convertAnswers(
-    Object.entries(files).flatMap(([file, text]) => readAnswers({ file, bytes: Buffer.from(text) }) ?? []),
+  convertResponses(
+    Object.entries(files).flatMap(
+      ([file, text]) => parseResponseFile({ file, bytes: Buffer.from(text) }) ?? [],
+    ),
     { namespace: 'iac', configurations: new Map(), ...options },
   );
 
-describe('saved answers', () => {
+describe('importing saved API responses', () => {
   const { objects, states, findings } = convert({ serviceAccount: 'infra' });
-  const said = findings.map(({ effect, about, message }) => `${effect} ${about}: ${message}`);
+  const findingLines = findings.map(({ effect, about, message }) => `${effect} ${about}: ${message}`);
   const specOf = (kind: string, name: string) =>
     objects.find((object) => object.kind === kind && object.metadata.name === name)?.spec;
 
-  it('become objects that their kinds take', () => {
+  it('produces objects that match their schemas', () => {
     expect(objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
       'Workspace network-prod',
       'Workspace app',
@@ -112,7 +114,7 @@ describe('saved answers', () => {
       expect(SCHEMAS[kind].strict().safeParse(spec).error).toBeUndefined();
   });
 
-  it('carry over what workspaces say, their variables, tasks, targets and data', () => {
+  it('converts workspace settings, variables, tasks, notification targets and remote data', () => {
     expect(specOf('Workspace', 'network-prod')).toMatchObject({
       executionMode: 'agent',
       agentPool: 'pool-7',
@@ -145,14 +147,14 @@ describe('saved answers', () => {
     expect(specOf('RunTrigger', 'network-prod-to-app')).toMatchObject({ enabled: false });
   });
 
-  it('apply nothing yet, since a plan without configuration and state would take everything down', () => {
+  it('makes workspaces plan-only, because a plan without configuration and state would destroy everything', () => {
     for (const name of ['network-prod', 'app']) {
       expect(specOf('Workspace', name)).toMatchObject({ planOnly: true });
       expect(specOf('Workspace', name)).not.toHaveProperty('autoApply');
     }
   });
 
-  it('give states byte by byte: no number is rounded', () => {
+  it('preserves states byte for byte, without rounding numbers', () => {
     expect(states).toHaveLength(1);
     expect(states[0]).toMatchObject({ workspace: 'network-prod', version: 3 });
     expect(states[0]?.bytes.toString()).toBe(`{"version":4, "lineage":"l","serial":3,"big":${LARGE}}`);
@@ -166,21 +168,21 @@ describe('saved answers', () => {
 
   it.each([
     /missing workspace network-prod: variable TOKEN is sensitive/,
-    /missing run task cost: no answer has its secret/,
-    /missing workspace network-prod: no answer has its configuration/,
+    /missing run task cost: its secret is not in the input files/,
+    /missing workspace network-prod: its configuration is not in the input files/,
     /missing workspace app: an image with the engine/,
-    /left workspace network-prod: it uses a run task that is in none/,
-    /left trigger in rest: it names a workspace that is in none/,
+    /left workspace network-prod: it uses a run task that is not in the input files/,
+    /left trigger in rest: it references a workspace that is not in the input files/,
     /left rest: 1 objects of other kinds/,
-    /note workspace network-prod: was called "Network Prod"/,
+    /note workspace network-prod: renamed from "Network Prod"/,
     /note workspace network-prod: was locked: freeze/,
-    /note workspace network-prod: applied by itself/,
-    /note workspace app: its version "~> 1\.5" is none that is exact/,
-  ])('list what cannot be carried over: %s', (line) => {
-    expect(said.some((each) => line.test(each))).toBe(true);
+    /note workspace network-prod: had auto-apply enabled/,
+    /note workspace app: its version "~> 1\.5" is not an exact version/,
+  ])('reports what cannot be converted: %s', (line) => {
+    expect(findingLines.some((each) => line.test(each))).toBe(true);
   });
 
-  it('take configurations and the image that are given', () => {
+  it('uses the given configurations and image', () => {
     const { objects: given } = convert({
       jobImage: 'runner:1',
       configurations: new Map([['app', { 'main.tf': 'x' }]]),
@@ -191,23 +193,23 @@ describe('saved answers', () => {
     });
   });
 
-  it('tell of a downloaded state whose workspace nobody says, of a list without contents, and of twins', () => {
+  it('reports a state without a workspace, a version list without content, and duplicate names', () => {
     const alone = '{"version":4,"lineage":"l","serial":1,"resources":[]}';
     const list = '[{"workspace_id":"ws-2","version":1,"lineage":"l","serial":1}]';
-    const twins =
+    const duplicates =
       '[{"id":1,"name":"A b","execution_mode":"local"},{"id":2,"name":"a-b","execution_mode":"local"}]';
-    const told = convert({}, { workspaces, alone, list, twins });
-    expect(told.states).toEqual([]);
-    expect(told.findings.map(({ message }) => message)).toEqual(
+    const converted = convert({}, { workspaces, alone, list, twins: duplicates });
+    expect(converted.states).toEqual([]);
+    expect(converted.findings.map(({ message }) => message)).toEqual(
       expect.arrayContaining([
-        expect.stringContaining('it is not said of which workspace'),
-        expect.stringContaining('the answer has no content'),
-        expect.stringContaining('two of this name'),
+        expect.stringContaining('its workspace is unknown'),
+        expect.stringContaining('the response has no content'),
+        expect.stringContaining('two objects have this name'),
       ]),
     );
   });
 
-  it('that are none are told', () => {
-    expect(readAnswers({ file: 'x', bytes: Buffer.from('<html>') })).toBeUndefined();
+  it('returns undefined for a file that is not JSON', () => {
+    expect(parseResponseFile({ file: 'x', bytes: Buffer.from('<html>') })).toBeUndefined();
   });
 });

@@ -1,75 +1,84 @@
-/** A run for a person: where it is, what it would change, who has to act, what is in doubt, what to type next. */
+/** Describes a run: its phase, planned changes, required approvals, resources in doubt and suggested commands. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import type { Style } from '../../core/render/style.js';
-import { table } from '../../core/render/table.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
-import { changesOf, hasEnded, phaseOf, SHOWN_DIGITS, typeOf } from '../plan-summary.js';
-import { waitingOf } from '../watch/transitions.js';
-import { personWaitOf } from '../watch/waits.js';
+import {
+  formatChangeCounts,
+  hasTfRunEnded,
+  formatTfRunPhase,
+  SHORT_DIGEST_LENGTH,
+  formatTfRunType,
+} from '../plan-summary.js';
+import { formatWaitReason } from '../watch/transitions.js';
+import { findRequiredUserAction } from '../watch/waits.js';
 
-/** How it is written. */
-export interface DescribeHow {
+export interface TfDescribeOptions {
   style: Style;
   now: number;
-  /** A command line to type next. */
-  say: (command: string) => string;
+  /** Formats a suggested command by prefixing the CLI's name. */
+  formatCommand: (command: string) => string;
 }
 
-/** @param workspace its workspace; absent: it is not there any more */
-export function describeRun(run: TerraformRun, workspace: Workspace | undefined, how: DescribeHow): string[] {
-  const { style, now } = how;
+/** @param workspace the run's workspace, or undefined if it no longer exists */
+export function describeTfRun(
+  run: TerraformRun,
+  workspace: Workspace | undefined,
+  options: TfDescribeOptions,
+): string[] {
+  const { style, now } = options;
   return [
-    ...headLines(run, how),
+    ...headLines(run, options),
     ...section('Approval', approvalLines(run, workspace), style),
     ...section('Tasks', taskLines(run), style),
     ...section('Resources', resourceLines(run), style),
-    ...section('In doubt', doubtLines(run, style), style),
+    ...section('In doubt', inDoubtLines(run, style), style),
     ...section('Triggers', triggerLines(run), style),
     ...section('Deliveries', deliveryLines(run, now), style),
     ...section('Outputs', outputLines(run), style),
-    ...section('Next', nextLines(run, how), style),
+    ...section('Next', nextCommandLines(run, options), style),
   ];
 }
 
 const section = (title: string, lines: readonly string[], style: Style): string[] =>
   lines.length === 0 ? [] : ['', style.bold(`${title}:`), ...lines.map((line) => `  ${line}`)];
 
-function headLines(run: TerraformRun, { style, now }: DescribeHow): string[] {
+function headLines(run: TerraformRun, { style, now }: TfDescribeOptions): string[] {
   const { metadata, spec, status } = run;
-  const partial = status?.partial === true ? '; a part of the plan was carried out, and its state saved' : '';
+  const partial = status?.partial === true ? '; the plan was partially applied and the state was saved' : '';
   return fieldLines(
     [
       ['Run', style.bold(oneLine(metadata.name))],
       ['Namespace', oneLine(metadata.namespace ?? '')],
       ['Workspace', oneLine(spec.workspaceRef.name)],
-      ['Type', typeOf(run)],
-      ['Phase', `${phaseOf(run)}${partial}`],
+      ['Type', formatTfRunType(run)],
+      ['Phase', `${formatTfRunPhase(run)}${partial}`],
       ['Message', status?.message === undefined ? undefined : oneLine(status.message)],
-      ['Waits', waitingOf(run)],
-      ['Asked for by', status?.requester === undefined ? undefined : oneLine(status.requester)],
+      ['Waiting', formatWaitReason(run)],
+      ['Requested by', status?.requester === undefined ? undefined : oneLine(status.requester)],
       ['Description', spec.description === undefined ? undefined : oneLine(spec.description)],
-      ['Only', spec.targets?.map(oneLine).join(', ')],
-      ['Anew', spec.replace?.map(oneLine).join(', ')],
-      ['Plan', changesOf(status)],
+      ['Targets', spec.targets?.map(oneLine).join(', ')],
+      ['Replace', spec.replace?.map(oneLine).join(', ')],
+      ['Plan', formatChangeCounts(status)],
       [
         'Digest',
         status?.planDigest === undefined
           ? undefined
-          : `${status.planDigest.slice(0, SHOWN_DIGITS)} (${status.planDigest})`,
+          : `${status.planDigest.slice(0, SHORT_DIGEST_LENGTH)} (${status.planDigest})`,
       ],
       ['Engine', status?.engineVersion === undefined ? undefined : oneLine(status.engineVersion)],
       ['Host', status?.host === undefined ? undefined : oneLine(status.host)],
       ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
-      ['Took', status?.startTime === undefined ? undefined : elapsed(status, now)],
+      ['Duration', status?.startTime === undefined ? undefined : elapsed(status, now)],
     ],
     style,
   );
 }
 
-/** Who has to approve, by when, and who has answered. */
+/** Shows the required approvers, the deadline and the reviews so far. */
 function approvalLines(run: TerraformRun, workspace: Workspace | undefined): string[] {
   const { status } = run;
   const answers = (status?.answers ?? []).map(({ user, at, answer, comment }) =>
@@ -78,11 +87,13 @@ function approvalLines(run: TerraformRun, workspace: Workspace | undefined): str
   if (status?.phase !== 'apply_pending') return answers;
   const { approvers, quorum = 1, excludeRequester } = workspace?.spec.approval ?? {};
   const named = [...(approvers?.users ?? []), ...(approvers?.groups ?? []).map((group) => `group ${group}`)];
-  const who = named.length === 0 ? 'whoever has the verb approve on the workspace' : named.join(', ');
+  const who = named.length === 0 ? 'any user with the approve verb on the workspace' : named.join(', ');
   return [
-    oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; not who asked for the run' : ''}`),
-    ...(status.approveBy === undefined ? [] : [`until ${oneLine(status.approveBy)}, else it is cancelled`]),
-    ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`has to acknowledge ${word}: ${why}`)),
+    oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; excluding the requester' : ''}`),
+    ...(status.approveBy === undefined
+      ? []
+      : [`the run is canceled unless approved by ${oneLine(status.approveBy)}`]),
+    ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`must acknowledge ${word}: ${why}`)),
     ...answers,
   ];
 }
@@ -94,10 +105,10 @@ function taskLines({ status }: TerraformRun): string[] {
       stage,
       enforcementLevel,
       result,
-      oneLine(overrideBy === undefined ? (message ?? '') : `let through by ${overrideBy}; ${message ?? ''}`),
+      oneLine(overrideBy === undefined ? (message ?? '') : `overridden by ${overrideBy}; ${message ?? ''}`),
     ],
   );
-  return rows.length === 0 ? [] : table(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
+  return rows.length === 0 ? [] : renderTextTable(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
 }
 
 function resourceLines({ status }: TerraformRun): string[] {
@@ -106,32 +117,32 @@ function resourceLines({ status }: TerraformRun): string[] {
     oneLine(resourceAddress),
     applyStatus,
   ]);
-  const left = status?.resourcesLeftOut ?? 0;
+  const omitted = status?.resourcesLeftOut ?? 0;
   return [
-    ...(rows.length === 0 ? [] : table(['ACTION', 'ADDRESS', 'APPLY'], rows)),
-    ...(left > 0 ? [`and ${left} more`] : []),
+    ...(rows.length === 0 ? [] : renderTextTable(['ACTION', 'ADDRESS', 'APPLY'], rows)),
+    ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ];
 }
 
-const doubtLines = ({ status }: TerraformRun, style: Style): string[] =>
+const inDoubtLines = ({ status }: TerraformRun, style: Style): string[] =>
   (status?.inDoubt ?? []).map(({ address, action, id }) =>
     style.bad(
       oneLine(`${action} ${address}${id === undefined ? '' : `, id ${id}`}: may or may not have happened`),
     ),
   );
 
-/** What starts after it. */
+/** Renders the triggers that fire after the run. */
 export function triggerLines({ status }: Pick<TerraformRun, 'status'>): string[] {
   const rows = (status?.triggers ?? []).map((trigger) => [
     oneLine(trigger.name),
     oneLine(trigger.target),
-    trigger.temporarilyDisabled === true ? `${trigger.status}, switched off` : trigger.status,
+    trigger.temporarilyDisabled === true ? `${trigger.status}, disabled` : trigger.status,
     oneLine(trigger.targetRun ?? trigger.errorMessage ?? trigger.disabledBy ?? ''),
   ]);
-  return rows.length === 0 ? [] : table(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
+  return rows.length === 0 ? [] : renderTextTable(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
 }
 
-/** Who was told of it. */
+/** Renders the run's notification deliveries. */
 export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: number): string[] {
   const rows = (status?.notifications ?? []).map((delivery) => [
     oneLine(delivery.name),
@@ -142,26 +153,29 @@ export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: num
     age(delivery.completedAt, now),
     oneLine(delivery.errorMessage ?? ''),
   ]);
-  return rows.length === 0 ? [] : table(['TARGET', 'EVENT', 'STATUS', 'ANSWER', 'RETRIES', 'AGE', ''], rows);
+  return rows.length === 0
+    ? []
+    : renderTextTable(['TARGET', 'EVENT', 'STATUS', 'ANSWER', 'RETRIES', 'AGE', ''], rows);
 }
 
 const outputLines = ({ status }: TerraformRun): string[] =>
   Object.entries(status?.outputs ?? {}).map(([name, value]) => oneLine(`${name} = ${value}`));
 
-/** Commands that fit where it is. */
-function nextLines(run: TerraformRun, { say }: DescribeHow): string[] {
+/** Suggests commands for the run's current phase. */
+function nextCommandLines(run: TerraformRun, { formatCommand }: TfDescribeOptions): string[] {
   const { metadata, spec, status } = run;
-  const wait = personWaitOf(run);
-  if (wait !== undefined) return wait.next.map(say);
-  if (!hasEnded(run)) return [say(`tf watch ${metadata.name}`), say(`tf logs ${metadata.name} --follow`)];
+  const wait = findRequiredUserAction(run);
+  if (wait !== undefined) return wait.next.map(formatCommand);
+  if (!hasTfRunEnded(run))
+    return [formatCommand(`tf watch ${metadata.name}`), formatCommand(`tf logs ${metadata.name} --follow`)];
   switch (status?.phase) {
     case 'apply_unknown':
       return [
-        say(`tf get runs -w ${spec.workspaceRef.name}`),
-        say(`tf describe workspace/${spec.workspaceRef.name}`),
+        formatCommand(`tf get runs -w ${spec.workspaceRef.name}`),
+        formatCommand(`tf describe workspace/${spec.workspaceRef.name}`),
       ];
     case 'failed':
-      return [say(`tf logs ${metadata.name}`)];
+      return [formatCommand(`tf logs ${metadata.name}`)];
     default:
       return [];
   }

@@ -1,33 +1,33 @@
-/** What differs between two states, without the values: they may be secrets. */
+/** Compares two states without exposing their values, which may be secrets. */
 import { isObject, parseJson } from '../../../../api/core/json.js';
 
-/** What happened to one resource or output. */
+/** A change to one resource or output. */
 export interface StateChange {
   kind: 'added' | 'removed' | 'changed';
-  /** Address of a resource, or `output.NAME`. */
+  /** A resource address, or `output.NAME`. */
   address: string;
-  /** Attributes that differ. */
+  /** The names of the attributes that differ. */
   attributes?: string[];
 }
 
-/** @returns undefined where one of them is no state */
+/** @returns undefined if either input is not a valid state */
 export function diffStates(before: string, after: string): StateChange[] | undefined {
-  const [old, young] = [partsOf(before), partsOf(after)];
-  if (old === undefined || young === undefined) return undefined;
-  const addresses = [...new Set([...old.keys(), ...young.keys()])].sort();
+  const [oldParts, newParts] = [indexByAddress(before), indexByAddress(after)];
+  if (oldParts === undefined || newParts === undefined) return undefined;
+  const addresses = [...new Set([...oldParts.keys(), ...newParts.keys()])].sort();
   return addresses.flatMap((address): StateChange[] => {
-    const [was, is] = [old.get(address), young.get(address)];
-    if (was === undefined) return [{ kind: 'added', address }];
-    if (is === undefined) return [{ kind: 'removed', address }];
-    const attributes = [...new Set([...Object.keys(was), ...Object.keys(is)])]
-      .filter((name) => JSON.stringify(was[name]) !== JSON.stringify(is[name]))
+    const [oldAttributes, newAttributes] = [oldParts.get(address), newParts.get(address)];
+    if (oldAttributes === undefined) return [{ kind: 'added', address }];
+    if (newAttributes === undefined) return [{ kind: 'removed', address }];
+    const attributes = [...new Set([...Object.keys(oldAttributes), ...Object.keys(newAttributes)])]
+      .filter((name) => JSON.stringify(oldAttributes[name]) !== JSON.stringify(newAttributes[name]))
       .sort();
     return attributes.length === 0 ? [] : [{ kind: 'changed', address, attributes }];
   });
 }
 
-/** Attributes of each instance and output, by address. An empty text is a state of nothing. */
-function partsOf(text: string): Map<string, Record<string, unknown>> | undefined {
+/** Returns the attributes of each instance and output by address. Empty text counts as an empty state. */
+function indexByAddress(text: string): Map<string, Record<string, unknown>> | undefined {
   const parts = new Map<string, Record<string, unknown>>();
   if (text.trim() === '') return parts;
   const state = parseJson(text);

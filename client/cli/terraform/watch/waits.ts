@@ -1,51 +1,50 @@
-/** Whether a run waits for a person, and what that person types. */
+/** Determines whether a run needs user action and which commands would unblock it. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
-import { conditionOf, hasEnded, SHOWN_DIGITS } from '../plan-summary.js';
+import { findTfCondition, hasTfRunEnded, SHORT_DIGEST_LENGTH } from '../plan-summary.js';
 
-/** A person who is waited for. */
-export interface PersonWait {
-  /** What for, in a few words. */
+export interface RequiredUserAction {
+  /** A short description of why the run is waiting. */
   what: string;
-  /** Commands that end the wait; without the name of the program. */
+  /** Commands that unblock the run, without the CLI's name. */
   next: string[];
 }
 
-/** What a person has to do for a run to go on; undefined where it goes on by itself, or has ended. */
-export function personWaitOf(run: TerraformRun): PersonWait | undefined {
+/** Returns undefined if the run can continue without the user or has finished. */
+export function findRequiredUserAction(run: TerraformRun): RequiredUserAction | undefined {
   const { metadata, spec } = run;
   const { name } = metadata;
-  const progressing = conditionOf(run, 'Progressing');
-  if (hasEnded(run) || progressing?.status !== 'False') return undefined;
+  const progressing = findTfCondition(run, 'Progressing');
+  if (hasTfRunEnded(run) || progressing?.status !== 'False') return undefined;
   switch (progressing.reason) {
     case 'ApprovalRequired':
-      return approvalOf(run);
+      return buildApprovalAction(run);
     case 'RunTaskFailed': {
-      const task = failedTaskOf(run) ?? 'TASK';
+      const task = findFailedTask(run) ?? 'TASK';
       return {
         what: `task ${task} did not pass`,
-        next: [`tf override ${name} ${task} --comment "why it may go on"`, `tf cancel ${name}`],
+        next: [`tf override ${name} ${task} --comment "why it may continue"`, `tf cancel ${name}`],
       };
     }
     case 'HostSilent':
       return {
-        what: 'the host of its engine does not answer',
-        next: [`tf describe ${name}`, `tf release ${name} --reason "the host is gone for good"`],
+        what: "its engine's host is not responding",
+        next: [`tf describe ${name}`, `tf release ${name} --reason "the host is permanently gone"`],
       };
     case 'Stuck':
       return {
-        what: 'its engine was told to stop and does not',
+        what: 'its engine was interrupted but has not stopped',
         next: [`tf kill ${name} --reason "why"`],
       };
     case 'CancelNeedsInterrupt':
       return {
-        what: 'it is to be cancelled, and applies',
+        what: 'cancellation was requested, but the apply is in progress',
         next: [`tf cancel ${name} --interrupt`],
       };
     case 'Locked':
       return { what: 'its workspace is locked', next: [`tf unlock ${spec.workspaceRef.name}`] };
     case 'NeedsReconcile':
       return {
-        what: 'an apply of unknown end has to be settled first',
+        what: 'an apply with an unknown outcome must be settled first',
         next: [`tf describe workspace/${spec.workspaceRef.name}`],
       };
     default:
@@ -53,11 +52,11 @@ export function personWaitOf(run: TerraformRun): PersonWait | undefined {
   }
 }
 
-function approvalOf({ metadata, status }: TerraformRun): PersonWait {
-  const digest = status?.planDigest?.slice(0, SHOWN_DIGITS);
+function buildApprovalAction({ metadata, status }: TerraformRun): RequiredUserAction {
+  const digest = status?.planDigest?.slice(0, SHORT_DIGEST_LENGTH);
   const acks = (status?.acknowledge ?? []).map(({ word }) => word);
   return {
-    what: 'its plan waits for an approval',
+    what: 'its plan needs approval',
     next: [
       `tf approve ${metadata.name}${digest === undefined ? '' : ` --digest ${digest}`}${acks.length === 0 ? '' : ` --ack ${acks.join(',')}`}`,
       `tf reject ${metadata.name} --comment "why"`,
@@ -65,10 +64,11 @@ function approvalOf({ metadata, status }: TerraformRun): PersonWait {
   };
 }
 
-/** A mandatory task that did not pass. */
-function failedTaskOf({ status }: TerraformRun): string | undefined {
-  const bad = ['failed', 'error', 'timeout', 'unreachable'];
+/** Returns the name of a mandatory task that did not pass. */
+function findFailedTask({ status }: TerraformRun): string | undefined {
+  const failureStatuses = ['failed', 'error', 'timeout', 'unreachable'];
   return status?.taskResults?.find(
-    ({ enforcementLevel, status: result }) => enforcementLevel === 'mandatory' && bad.includes(result),
+    ({ enforcementLevel, status: result }) =>
+      enforcementLevel === 'mandatory' && failureStatuses.includes(result),
   )?.name;
 }

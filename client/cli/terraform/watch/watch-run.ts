@@ -8,26 +8,25 @@ import { onInterrupt } from '../../core/interrupt.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { RUN_TYPE } from '../objects.js';
-import { hasEnded } from '../plan-summary.js';
+import { hasTfRunEnded } from '../plan-summary.js';
 import { transitionLines } from './transitions.js';
-import { personWaitOf } from './waits.js';
+import { findRequiredUserAction } from './waits.js';
 
-/** How a run is watched. */
 export interface WatchOptions {
   output?: OutputFormat;
-  /** Whether it is watched on while it waits for a person. */
+  /** Whether to keep watching while the run waits for user action. */
   throughWaits?: boolean;
 }
 
-/** A run that waits for a person is looked at once more: it may be about to go on by itself. */
-const SETTLE_MS = 1500;
+/** How long to keep watching a run that needs user action, in case it is about to continue on its own. */
+const USER_ACTION_GRACE_MS = 1500;
 
 /**
- * Tells what a run does, a line for every change, until it ends or waits for a person. Ctrl-C leaves the run alone.
+ * Prints a line for every change to a run until it finishes or needs user action. Ctrl-C does not affect the run.
  *
- * @returns 0, 1, 2 for a run that ended well, failed, was cancelled; 5: it waits for a person; 130 after Ctrl-C
+ * @returns 0 if the run succeeded, 1 if it failed, 2 if it was canceled, 5 if it needs user action, 130 after Ctrl-C
  */
-export async function watchRun(
+export async function watchTfRun(
   context: CommandContext,
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
@@ -53,33 +52,37 @@ export async function watchRun(
         else terminal.note(line);
       }
       last = event.object;
-      if (hasEnded(last)) break;
+      if (hasTfRunEnded(last)) break;
       clearTimeout(timer);
-      if (!throughWaits && personWaitOf(last) !== undefined)
-        timer = setTimeout(() => stop.abort(), SETTLE_MS);
+      if (!throughWaits && findRequiredUserAction(last) !== undefined)
+        timer = setTimeout(() => stop.abort(), USER_ACTION_GRACE_MS);
     }
   } finally {
     clearTimeout(timer);
     interrupt.dispose();
   }
   if (interrupt.interrupted() || last === undefined) {
-    terminal.note(`detached; the run goes on. To look again: ${context.say(`tf watch ${key.name}`)}`);
+    terminal.note(
+      `detached; the run continues. To watch it again: ${context.formatCommand(`tf watch ${key.name}`)}`,
+    );
     return EXIT.interrupted;
   }
   if (output !== undefined) await printValue(terminal, withoutManagedFields(last), output);
-  return tellEnd(context, last);
+  return reportOutcome(context, last);
 }
 
-function tellEnd(context: CommandContext, run: TerraformRun): number {
-  const wait = personWaitOf(run);
+function reportOutcome(context: CommandContext, run: TerraformRun): number {
+  const wait = findRequiredUserAction(run);
   if (wait !== undefined) {
-    context.terminal.note(`the run waits for a person: ${wait.what}`);
-    for (const next of wait.next) context.terminal.note(`next: ${context.say(next)}`);
+    context.terminal.note(`the run needs user action: ${wait.what}`);
+    for (const next of wait.next) context.terminal.note(`next: ${context.formatCommand(next)}`);
     return EXIT.waits;
   }
   const { phase } = run.status ?? {};
   if (phase === 'apply_unknown')
-    context.terminal.note(`what may or may not exist: ${context.say(`tf describe ${run.metadata.name}`)}`);
+    context.terminal.note(
+      `to list the resources in doubt: ${context.formatCommand(`tf describe ${run.metadata.name}`)}`,
+    );
   return exitCodeOf(phase);
 }
 

@@ -8,10 +8,10 @@ import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
-import { readFolder } from '../config-folder.js';
-import { readAnswers, type Answer } from '../import/answers.js';
+import { readConfigurationDir } from '../config-folder.js';
+import { parseResponseFile, type ResponseObject } from '../import/responses.js';
 import type { ImportFinding } from '../import/conversion.js';
-import { convertAnswers, type Converted } from '../import/convert.js';
+import { convertResponses, type ImportResult } from '../import/convert.js';
 
 /** Options of `drover tf import`. */
 export interface ImportOptions {
@@ -22,48 +22,52 @@ export interface ImportOptions {
   output?: OutputFormat;
 }
 
-/** Converts saved answers; ends with 1 where something is missing. */
-export async function importAnswers(
+/** Converts saved API responses. Exits with 1 if required input is missing. */
+export async function importTfResponses(
   context: CommandContext,
   paths: readonly string[],
   options: ImportOptions,
 ): Promise<number> {
-  const { answers, unreadable } = await readAll(paths);
-  const converted = convertAnswers(answers, {
+  const { answers, unreadable } = await readResponses(paths);
+  const converted = convertResponses(answers, {
     namespace: context.options.namespace ?? 'default',
     configurations: await readConfigurations(options.configurations),
     ...(options.serviceAccount !== undefined && { serviceAccount: options.serviceAccount }),
     ...(options.jobImage !== undefined && { jobImage: options.jobImage }),
   });
-  const written = options.to === undefined ? [] : await write(options.to, converted);
+  const written = options.to === undefined ? [] : await writeImportFiles(options.to, converted);
   const findings = [...unreadable, ...converted.findings];
-  if (options.output === undefined) tell(context, { ...converted, findings }, written);
+  if (options.output === undefined) printReport(context, { ...converted, findings }, written);
   else {
     const { objects, states } = converted;
-    const states_ = states.map(({ workspace, version, bytes }) => ({
+    const stateSummaries = states.map(({ workspace, version, bytes }) => ({
       workspace,
       version,
       bytes: bytes.length,
     }));
-    await printValue(context.terminal, { objects, states: states_, findings, written }, options.output);
+    await printValue(
+      context.terminal,
+      { objects, states: stateSummaries, findings, written },
+      options.output,
+    );
   }
   return findings.some(({ effect }) => effect === 'missing') ? EXIT.invalid : EXIT.ok;
 }
 
-async function readAll(
+async function readResponses(
   paths: readonly string[],
-): Promise<{ answers: Answer[]; unreadable: ImportFinding[] }> {
-  const answers: Answer[] = [];
+): Promise<{ answers: ResponseObject[]; unreadable: ImportFinding[] }> {
+  const answers: ResponseObject[] = [];
   const unreadable: ImportFinding[] = [];
-  for (const file of (await Promise.all(paths.map(filesOf))).flat()) {
-    const found = readAnswers({ file, bytes: await readFile(file) });
-    if (found === undefined) unreadable.push({ effect: 'missing', about: file, message: 'it is no JSON' });
+  for (const file of (await Promise.all(paths.map(listInputFiles))).flat()) {
+    const found = parseResponseFile({ file, bytes: await readFile(file) });
+    if (found === undefined) unreadable.push({ effect: 'missing', about: file, message: 'not valid JSON' });
     else answers.push(...found);
   }
   return { answers, unreadable };
 }
 
-async function filesOf(path: string): Promise<string[]> {
+async function listInputFiles(path: string): Promise<string[]> {
   try {
     if (!(await stat(path)).isDirectory()) return [path];
     const entries = await readdir(path, { recursive: true, withFileTypes: true });
@@ -72,32 +76,34 @@ async function filesOf(path: string): Promise<string[]> {
       .map((entry) => join(entry.parentPath, entry.name))
       .sort();
   } catch (error) {
-    throw new CliError(`${path} cannot be read: ${errorMessage(error)}`, { cause: error });
+    throw new CliError(`cannot read ${path}: ${errorMessage(error)}`, { cause: error });
   }
 }
 
 async function readConfigurations(folder: string | undefined): Promise<Map<string, Record<string, string>>> {
   if (folder === undefined) return new Map();
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
-    throw new CliError(`--configurations ${folder} cannot be read: ${errorMessage(error)}`, {
+    throw new CliError(`cannot read --configurations ${folder}: ${errorMessage(error)}`, {
       cause: error,
     });
   });
   const folders = entries.filter((entry) => entry.isDirectory());
   return new Map(
-    await Promise.all(folders.map(async ({ name }) => [name, await readFolder(join(folder, name))] as const)),
+    await Promise.all(
+      folders.map(async ({ name }) => [name, await readConfigurationDir(join(folder, name))] as const),
+    ),
   );
 }
 
-/** One file for each object, and for each version of a state. @returns the files */
-async function write(folder: string, { objects, states }: Converted): Promise<string[]> {
+/** Writes one file per object and per state version. @returns the paths of the files */
+async function writeImportFiles(folder: string, { objects, states }: ImportResult): Promise<string[]> {
   const written: string[] = [];
   const put = async (file: string, content: string | Buffer): Promise<void> => {
     await mkdir(dirname(file), { recursive: true });
     await writeFile(file, content, { flag: 'wx', mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EEXIST') throw error;
-      throw new CliError(`${file} is there already; nothing is overwritten`, {
-        hints: ['choose another folder with --to DIR, or remove the file'],
+      throw new CliError(`${file} already exists and will not be overwritten`, {
+        hints: ['choose another directory with --to DIR, or remove the file'],
       });
     });
     written.push(file);
@@ -114,9 +120,9 @@ async function write(folder: string, { objects, states }: Converted): Promise<st
   return written;
 }
 
-function tell(
-  { terminal, say }: CommandContext,
-  { objects, states, findings }: Converted,
+function printReport(
+  { terminal, formatCommand }: CommandContext,
+  { objects, states, findings }: ImportResult,
   written: readonly string[],
 ): void {
   const { outStyle: style } = terminal;
@@ -127,12 +133,12 @@ function tell(
   const count = (effect: ImportFinding['effect']): number =>
     findings.filter((finding) => finding.effect === effect).length;
   terminal.note(
-    `${objects.length} objects, ${states.length} states: ${count('missing')} to give yet, ${count('left')} left out, ${count('note')} notes`,
+    `${objects.length} objects, ${states.length} states: ${count('missing')} missing, ${count('left')} left out, ${count('note')} notes`,
   );
   if (written.length === 0) return;
   terminal.note(
-    'next: kubectl apply -f the folder; then, for each workspace, its newest state; look at a plan, and take planOnly off:',
+    'next: kubectl apply -f the directory; then, for each workspace, push its latest state, review a plan and remove planOnly:',
   );
-  terminal.note(`  ${say('tf state push WORKSPACE --file FOLDER/states/WORKSPACE/N.tfstate')}`);
-  terminal.note(`  ${say('tf plan WORKSPACE')}`);
+  terminal.note(`  ${formatCommand('tf state push WORKSPACE --file FOLDER/states/WORKSPACE/N.tfstate')}`);
+  terminal.note(`  ${formatCommand('tf plan WORKSPACE')}`);
 }

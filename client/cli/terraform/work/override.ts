@@ -2,9 +2,9 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { hasEnded, phaseOf, planSummaryOf } from '../plan-summary.js';
-import { confirmRequest } from '../request.js';
+import { getTf, parseTfName } from '../objects.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf override`. */
 export interface OverrideOptions {
@@ -12,49 +12,49 @@ export interface OverrideOptions {
   yes?: boolean;
 }
 
-/** Lets a run go on although a task did not pass. */
-export async function override(
+/** Lets a run continue even though a task did not pass. */
+export async function overrideRunTask(
   context: CommandContext,
   text: string,
   task: string,
   options: OverrideOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  if (hasEnded(run)) throw new CliError(`run "${name}" has ended already (${phaseOf(run)})`);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  if (hasTfRunEnded(run)) throw new CliError(`run "${name}" has already finished (${formatTfRunPhase(run)})`);
   const results = run.status?.taskResults ?? [];
   const result = results.find((each) => each.name === task);
   if (result === undefined) {
-    throw new CliError(`run "${name}" has no result of a task "${task}"`, {
+    throw new CliError(`run "${name}" has no result for task "${task}"`, {
       hints: [
         results.length === 0
-          ? 'it has none at all'
-          : `it has: ${results.map((each) => each.name).join(', ')}`,
+          ? 'the run has no task results'
+          : `tasks with results: ${results.map((each) => each.name).join(', ')}`,
       ],
     });
   }
-  await confirmRequest(
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
     { kind: 'TerraformRun', name, verb: 'override', text: `${task} ${oneLine(options.comment)}` },
     {
       intent: {
-        question: `Let run ${name} go on although ${task} did not pass?`,
+        question: `Let run ${name} continue even though ${task} did not pass?`,
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}`],
-          ['plan', planSummaryOf(run.status) ?? 'none yet'],
+          ['run', `${name}, ${formatTfRunPhase(run)}`],
+          ['plan', formatPlanSummary(run.status) ?? 'none yet'],
           ['task', `${task}, ${result.enforcementLevel}, ${result.stage}: ${result.status}`],
-          ['it said', oneLine(result.message ?? 'nothing')],
+          ['message', oneLine(result.message ?? 'none')],
           ['comment', options.comment],
         ],
       },
       yes: options.yes === true,
     },
   );
-  context.terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
   return EXIT.ok;
 }

@@ -3,9 +3,9 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { hasEnded, phaseOf, planSummaryOf } from '../plan-summary.js';
-import { confirmRequest } from '../request.js';
+import { getTf, parseTfName } from '../objects.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf cancel`, `kill` and `release`. */
 export interface StopOptions {
@@ -14,31 +14,31 @@ export interface StopOptions {
   yes?: boolean;
 }
 
-/** Ways to stop a run. */
 type Verb = 'cancel' | 'kill' | 'release';
 
 const QUESTIONS: Readonly<Record<Verb, (name: string) => string>> = {
   cancel: (name) => `Cancel run ${name}?`,
   kill: (name) => `Kill the engine of run ${name}?`,
-  release: (name) => `Say that the engine of run ${name} is dead?`,
+  release: (name) => `Confirm that the engine of run ${name} is dead?`,
 };
 
-/** Stops a run. */
-export async function stop(
+export async function stopTfRun(
   context: CommandContext,
   verb: Verb,
   text: string,
   options: StopOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
-  if (hasEnded(run))
-    throw new CliError(`run "${name}" has ended already (${phaseOf(run)}); there is nothing to stop`);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  if (hasTfRunEnded(run))
+    throw new CliError(
+      `run "${name}" has already finished (${formatTfRunPhase(run)}); there is nothing to stop`,
+    );
   const argument =
     verb === 'cancel' ? (options.interrupt === true ? 'interrupt' : 'true') : oneLine(options.reason ?? '');
-  await confirmRequest(
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
     { kind: 'TerraformRun', name, verb, text: argument },
@@ -48,36 +48,40 @@ export async function stop(
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}`],
-          ['plan', planSummaryOf(run.status) ?? 'none yet'],
+          ['run', `${name}, ${formatTfRunPhase(run)}`],
+          ['plan', formatPlanSummary(run.status) ?? 'none yet'],
           ...(run.status?.host === undefined ? [] : [['host', oneLine(run.status.host)] as const]),
           ...(options.reason === undefined ? [] : [['reason', options.reason] as const]),
         ],
-        warnings: warningsOf(verb, run, options),
+        warnings: buildWarnings(verb, run, options),
       },
       yes: options.yes === true,
     },
   );
-  context.terminal.note(`next: ${context.say(`tf watch ${name}`)}`);
+  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
   return EXIT.ok;
 }
 
-function warningsOf(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {
+function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {
   const isApplying = status?.stage === 'applying';
   switch (verb) {
     case 'cancel':
       if (!isApplying) return [];
       return interrupt === true
-        ? ['the engine ends what it has begun and no more: a part of the plan is carried out']
+        ? ['the engine will finish only the operations it has started, so the plan will be partially applied']
         : [
-            `it is applying, and goes on with that: "tf cancel ${metadata.name} --interrupt" tells its engine to stop`,
+            `the apply is in progress and will continue; to interrupt it, run "tf cancel ${metadata.name} --interrupt"`,
           ];
     case 'kill':
-      return ['what the engine was doing is lost to us: the run ends apply_unknown and has to be reconciled'];
+      return [
+        'the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled',
+      ];
     case 'release':
       return [
-        'if the engine lives after all, two of them may change the same: be sure that its host is gone',
-        ...(isApplying ? ['the run ends apply_unknown, and a reconcile run finds out what is there'] : []),
+        'make sure that the host is gone; otherwise two engines may change the same resources',
+        ...(isApplying
+          ? ['the run will end as apply_unknown, and a reconcile run will determine which resources exist']
+          : []),
       ];
   }
 }

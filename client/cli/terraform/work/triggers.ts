@@ -4,10 +4,10 @@ import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
-import { getTf, tfNameOf } from '../objects.js';
-import { phaseOf } from '../plan-summary.js';
+import { getTf, parseTfName } from '../objects.js';
+import { formatTfRunPhase } from '../plan-summary.js';
 import { deliveryLines, triggerLines } from '../render/describe-run.js';
-import { confirmRequest } from '../request.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf triggers`. */
 export interface TriggersOptions {
@@ -17,41 +17,45 @@ export interface TriggersOptions {
   output?: OutputFormat;
 }
 
-/** Shows the triggers of a run, or switches one of them. */
-export async function triggers(
+/** Lists the triggers of a run, or enables or disables one of them. */
+export async function manageRunTriggers(
   context: CommandContext,
   text: string,
   options: TriggersOptions,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
   const all = run.status?.triggers ?? [];
   const wanted = options.on ?? options.off;
   if (wanted === undefined) {
     if (options.output !== undefined) await printValue(context.terminal, all, options.output);
-    else if (all.length === 0) context.terminal.note(`no trigger follows run ${name}`);
+    else if (all.length === 0) context.terminal.note(`run ${name} has no triggers`);
     else for (const line of triggerLines(run)) context.terminal.out(line);
     return EXIT.ok;
   }
   const trigger = all.find((each) => each.name === wanted);
   if (trigger === undefined)
     throw new CliError(`run "${name}" has no trigger "${wanted}"`, {
-      hints: [all.length === 0 ? 'it has none at all' : `it has: ${all.map((each) => each.name).join(', ')}`],
+      hints: [
+        all.length === 0
+          ? 'the run has no triggers'
+          : `available triggers: ${all.map((each) => each.name).join(', ')}`,
+      ],
     });
-  const word = options.on === undefined ? 'off' : 'on';
-  await confirmRequest(
+  const setting = options.on === undefined ? 'off' : 'on';
+  await confirmAndSubmitTfRequest(
     context,
     cluster,
-    { kind: 'TerraformRun', name, verb: 'trigger', text: `${wanted}=${word}` },
+    { kind: 'TerraformRun', name, verb: 'trigger', text: `${wanted}=${setting}` },
     {
       intent: {
-        question: `Switch trigger ${wanted} ${word} for run ${name}?`,
+        question: `Turn trigger ${wanted} ${setting} for run ${name}?`,
         facts: [
           ['namespace', namespace],
           ['workspace', run.spec.workspaceRef.name],
-          ['run', `${name}, ${phaseOf(run)}`],
+          ['run', `${name}, ${formatTfRunPhase(run)}`],
           ['trigger', `${wanted}, for ${oneLine(trigger.target)}, ${trigger.status}`],
         ],
       },
@@ -61,18 +65,18 @@ export async function triggers(
   return EXIT.ok;
 }
 
-/** Shows who was told of a run. */
-export async function deliveries(
+/** Lists the notification deliveries of a run. */
+export async function listRunDeliveries(
   context: CommandContext,
   text: string,
   format: OutputFormat | undefined,
 ): Promise<number> {
-  const { name } = tfNameOf(text, ['TerraformRun']);
+  const { name } = parseTfName(text, ['TerraformRun']);
   const { kube, namespace } = await context.openCluster();
-  const run = await getTf({ kube, namespace, say: context.say }, 'TerraformRun', name);
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
   const all = run.status?.notifications ?? [];
   if (format !== undefined) await printValue(context.terminal, all, format);
-  else if (all.length === 0) context.terminal.note(`nobody was told of run ${name}`);
+  else if (all.length === 0) context.terminal.note(`no notifications were sent for run ${name}`);
   else for (const line of deliveryLines(run, context.now())) context.terminal.out(line);
   return EXIT.ok;
 }

@@ -1,49 +1,50 @@
-/** CloudEvents between programs, over any transport. */
+/** Exchanges CloudEvents between components over any transport. */
 import { randomUUID } from 'node:crypto';
 import { CloudEvent } from 'cloudevents';
 
 /** The attributes of an event, and its `data` as parsed JSON. */
-export type Fields = Record<string, unknown>;
+export type CloudEventFields = Record<string, unknown>;
 
-/** An event that has come in. */
-export interface Delivery {
-  /** Undefined where it is no CloudEvent with JSON in it, or is too large. */
-  event: Fields | undefined;
-  /** What the transport vouches for: the topic, or the peer whose token came with it. */
+export interface EventDelivery {
+  /** Undefined if the payload is too large or is not a CloudEvent with JSON data. */
+  event: CloudEventFields | undefined;
+  /** The origin that the transport authenticated: the topic, or the peer whose token was presented. */
   via: string;
 }
 
-/** Takes an event. It counts as delivered when this resolves; after a rejection it comes again. */
-export type Receiver = (delivery: Delivery) => Promise<void>;
+/** Handles an event. The event counts as delivered when the promise resolves, and is redelivered if it rejects. */
+export type EventReceiver = (delivery: EventDelivery) => Promise<void>;
 
 /** An open transport. */
-export interface Channel {
-  /** Resolves once a topic or a peer has taken the event. */
-  send(to: string, event: Fields): Promise<void>;
+export interface EventChannel {
+  /** Resolves once the topic or peer has accepted the event. */
+  send(to: string, event: CloudEventFields): Promise<void>;
   close(): Promise<void>;
 }
 
-/** A send that the receiver has turned down: repeating it does not help. */
-export class SendRefused extends Error {
+/** The receiver rejected the event, and retrying will not help. */
+export class SendRejectedError extends Error {
   override readonly name = 'SendRefused';
 }
 
-/** A peer is silent, or too busy. */
-export class PeerUnavailable extends Error {
+/** A peer is not responding or is overloaded. */
+export class PeerUnavailableError extends Error {
   override readonly name = 'PeerUnavailable';
 }
 
-/** Largest data of an event, in bytes. */
+/** Maximum size of an event's data, in bytes. */
 export const MAX_EVENT_BYTES = 4 * 1024 * 1024;
 
-/** A valid event of these fields, with a new id unless they have one. */
-export const toCloudEvent = (fields: Fields): CloudEvent<unknown> =>
+/** Builds a valid event from the fields, and generates an ID if they have none. */
+export const toCloudEvent = (fields: CloudEventFields): CloudEvent<unknown> =>
   new CloudEvent<unknown>({ id: randomUUID(), ...fields, datacontenttype: 'application/json' });
 
-/** What a binding reads, if it is one event with an object as its data. */
-export function readEvent(read: () => unknown): Fields | undefined {
+/**
+ * Returns the event that a protocol binding reads, or undefined unless it is a single event whose data is an object.
+ */
+export function parseCloudEvent(read: () => unknown): CloudEventFields | undefined {
   try {
-    const event = { ...(read() as Fields) };
+    const event = { ...(read() as CloudEventFields) };
     const data: unknown = typeof event.data === 'string' ? JSON.parse(event.data) : event.data;
     return typeof data === 'object' && data !== null ? { ...event, data } : undefined;
   } catch {

@@ -11,15 +11,15 @@ import {
 } from '@platformatic/kafka';
 import type { Logger } from 'pino';
 import { z } from 'zod';
-import { readEvent, toCloudEvent, type Channel, type Receiver } from './channel.js';
-import { createAssembler, type Assembler } from './chunks.js';
+import { parseCloudEvent, toCloudEvent, type EventChannel, type EventReceiver } from './channel.js';
+import { createChunkAssembler, type ChunkAssembler } from './chunks.js';
 
 const file = z
   .string()
   .transform((path) => readFileSync(path))
   .optional();
 
-/** The file of `--kafka-config`. */
+/** Schema of the `--kafka-config` file. */
 export const kafkaConfigSchema = z.strictObject({
   brokers: z.array(z.string()).min(1),
   tls: z.strictObject({ ca: file, cert: file, key: file }).optional(),
@@ -30,35 +30,34 @@ export const kafkaConfigSchema = z.strictObject({
       password: z.string(),
     })
     .optional(),
-  /** The consumer group, where access rules prescribe one. */
+  /** The consumer group, if the ACLs require a specific one. */
   group: z.string().optional(),
 });
 
-/** What is consumed. */
-export interface Subscription {
+export interface KafkaSubscription {
   group: string;
-  /** Chooses among the topics that exist. It is asked again from time to time. */
+  /** Selects from the existing topics. Called periodically. */
   topics(existing: readonly string[]): string[];
-  /** Records of other event types are passed over unread. */
+  /** Records of other event types are skipped without being parsed. */
   wants(type: string | undefined): boolean;
-  receive: Receiver;
+  receive: EventReceiver;
   log: Logger;
 }
 
-/** A channel whose addresses are topics. */
-export interface KafkaChannel extends Channel {
-  /** The topics that existed at the last look. */
+/** A channel that is addressed by topic. */
+export interface KafkaChannel extends EventChannel {
+  /** The topics that existed at the last poll. */
   topics(): readonly string[];
 }
 
 const RETRY_MS = 2000;
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 const ALL_REPLICAS = -1;
 
-/** Connects, and consumes until it is closed. Rejects while no broker answers. */
+/** Connects and consumes until the channel is closed. Rejects if no broker responds. */
 export async function openKafkaChannel(
   { brokers, group, ...security }: z.infer<typeof kafkaConfigSchema>,
-  subscription: Subscription,
+  subscription: KafkaSubscription,
 ): Promise<KafkaChannel> {
   const options: BaseOptions = {
     clientId: subscription.group,
@@ -71,12 +70,12 @@ export async function openKafkaChannel(
   const producer = new Producer({ ...options, serializers: stringSerializers });
   const closing = new AbortController();
 
-  /** Ends when the choice of topics changes, when the broker is lost, or when a record could not be handed on. */
+  /** Ends when the selected topics change, the broker connection is lost, or a record cannot be delivered. */
   async function session(): Promise<void> {
     const chosen = async (): Promise<string[]> =>
       subscription.topics((existing = await listTopics(options))).sort();
     const topics = await chosen();
-    if (topics.length === 0) throw new Error('none of its topics exists');
+    if (topics.length === 0) throw new Error('none of the expected topics exists');
     const consumer = new Consumer({
       ...options,
       groupId: group ?? subscription.group,
@@ -87,7 +86,7 @@ export async function openKafkaChannel(
     const failed = new Promise((_, reject) => consumer.on('error', reject));
     let isOpen = true;
     const changed = async (): Promise<void> => {
-      do await sleep(LOOK_MS, undefined, { signal: closing.signal });
+      do await sleep(POLL_MS, undefined, { signal: closing.signal });
       while (isOpen && (await chosen()).join() === topics.join());
     };
     try {
@@ -102,7 +101,7 @@ export async function openKafkaChannel(
     while (!closing.signal.aborted) {
       await session().catch(async (error: Error) => {
         if (closing.signal.aborted) return;
-        subscription.log.warn(`cannot consume from Kafka, trying again: ${error.message}`);
+        subscription.log.warn(`cannot consume from Kafka, retrying: ${error.message}`);
         await sleep(RETRY_MS);
       });
     }
@@ -141,8 +140,8 @@ async function listTopics(options: BaseOptions): Promise<string[]> {
   }
 }
 
-/** An offset is committed only after the receiver has taken all that comes before it. */
-async function consume(consumer: Consumer, topics: string[], subscription: Subscription): Promise<void> {
+/** Commits an offset only after the receiver has accepted every record before it. */
+async function consume(consumer: Consumer, topics: string[], subscription: KafkaSubscription): Promise<void> {
   const stream = await consumer.consume({
     topics,
     mode: 'committed',
@@ -150,11 +149,11 @@ async function consume(consumer: Consumer, topics: string[], subscription: Subsc
     autocommit: false,
     maxWaitTime: 1000,
   });
-  const assembler = createAssembler();
+  const assembler = createChunkAssembler();
   let committedAt = 0;
   for await (const record of stream) {
     const wasWanted = await deliver(record, assembler, subscription);
-    if (assembler.isWaiting() || (!wasWanted && Date.now() - committedAt < LOOK_MS)) continue;
+    if (assembler.isWaiting() || (!wasWanted && Date.now() - committedAt < POLL_MS)) continue;
     await record.commit();
     committedAt = Date.now();
   }
@@ -162,8 +161,8 @@ async function consume(consumer: Consumer, topics: string[], subscription: Subsc
 
 async function deliver(
   { topic, headers, value }: Message,
-  assembler: Assembler,
-  subscription: Subscription,
+  assembler: ChunkAssembler,
+  subscription: KafkaSubscription,
 ): Promise<boolean> {
   const attributes = Object.fromEntries(
     [...headers].flatMap(([name, text]) =>
@@ -181,7 +180,8 @@ async function deliver(
   if (whole !== 'incomplete')
     await subscription.receive({
       via: topic,
-      event: whole === 'invalid' ? undefined : readEvent(() => ({ ...attributes, data: whole.toString() })),
+      event:
+        whole === 'invalid' ? undefined : parseCloudEvent(() => ({ ...attributes, data: whole.toString() })),
     });
   return true;
 }

@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { crd } from '../../../../api/core/crd.js';
+import { buildCrd } from '../../../../api/core/crd.js';
 import type { KindDescriptor, PrinterColumn } from '../../../../api/core/kind-descriptor.js';
 import { cel } from '../../../../api/core/schema.js';
 import type { Kind } from '../../../../api/task-flow/kind.js';
-import { KIT_LABEL } from '../../../../api/task-flow/marks.js';
+import { KIT_LABEL } from '../../../../api/task-flow/annotations.js';
 import type { Operator } from '../../../../api/task-flow/operator.js';
 import { flowStatusSchema } from '../../../../api/task-flow/status.js';
 import type { TypedObject } from '../../../../kube/object.js';
@@ -16,38 +16,38 @@ const STATUS: PrinterColumn = {
   name: 'Status',
   type: 'string',
   jsonPath: '.status.status',
-  description: 'What it is doing.',
+  description: "The object's current activity or state.",
 };
 const AGE: PrinterColumn = {
   name: 'Age',
   type: 'date',
   jsonPath: '.metadata.creationTimestamp',
-  description: 'Time since its creation.',
+  description: 'Time since creation.',
 };
 const FLOW: PrinterColumn[] = [
   {
     name: 'Flow',
     type: 'string',
     jsonPath: '.status.operationContext.name',
-    description: 'The flow under way.',
+    description: 'The flow in progress.',
   },
   {
     name: 'Task',
     type: 'string',
     jsonPath: '.status.operationContext.task',
-    description: 'Its current task.',
+    description: 'The current task.',
   },
   {
     name: 'Retries',
     type: 'integer',
     jsonPath: '.status.operationContext.failureRule.retryCount',
-    description: 'Retries of the flow.',
+    description: 'Number of retries of the flow.',
     priority: 1,
   },
 ];
 
-/** The kinds of an operator, as CRDs and the reference are made from them. */
-export function descriptorsOf({ name, definitions, rescue }: Operator): KindDescriptor[] {
+/** Describes an operator's kinds in the form from which CRDs and the reference are generated. */
+export function operatorKindDescriptors({ name, definitions, rescue }: Operator): KindDescriptor[] {
   return [...definitions.map(({ kind }) => kind), rescue].map((kind: Kind) => ({
     ...kind,
     word: kind.kind,
@@ -55,13 +55,13 @@ export function descriptorsOf({ name, definitions, rescue }: Operator): KindDesc
     scope: 'Namespaced',
     foreign: { system: name },
     spec: kind.spec.meta({
-      description: 'What is wanted.',
+      description: 'The desired state.',
       ...((kind === rescue || definitions.some((one) => one.kind === kind && one.run !== undefined)) &&
         IMMUTABLE),
     }),
     status: z
       .object({ ...(kind !== rescue && flowStatusSchema.shape), ...kind.status?.shape })
-      .describe('How far it is.'),
+      .describe('The observed state.'),
     columns: [STATUS, ...(kind.columns ?? []), ...(kind === rescue ? [] : FLOW), AGE],
     reviewed: true,
     access: [],
@@ -69,14 +69,14 @@ export function descriptorsOf({ name, definitions, rescue }: Operator): KindDesc
   }));
 }
 
-/** The CustomResourceDefinitions of an operator. */
-export const crdsOf = (operator: Operator): TypedObject[] =>
-  descriptorsOf(operator).map((descriptor) => {
-    const made = crd(descriptor) as TypedObject;
+/** Builds the CustomResourceDefinitions of an operator. */
+export const buildOperatorCrds = (operator: Operator): TypedObject[] =>
+  operatorKindDescriptors(operator).map((descriptor) => {
+    const base = buildCrd(descriptor) as TypedObject;
     return {
-      ...made,
+      ...base,
       metadata: {
-        ...made.metadata,
+        ...base.metadata,
         labels: { [KIT_LABEL]: descriptor.kind === operator.rescue.kind ? 'rescue' : 'flows' },
       },
     };

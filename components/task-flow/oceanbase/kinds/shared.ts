@@ -1,4 +1,4 @@
-/** What the schemas of all kinds share. Names of fields are those of ob-operator. */
+/** Schema helpers shared by all kinds. Field names match ob-operator's. */
 import { z } from 'drover/operator';
 import type { Kind } from 'drover/operator';
 
@@ -7,10 +7,10 @@ export const API = { group: 'oceanbase.oceanbase.com', version: 'v1alpha1' };
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
 const QUANTITY = /^(\d+(?:\.\d+)?)(m|[kMGTP]|[KMGTP]i)?$/;
 
-export const text = (description: string): z.ZodString => z.string().describe(description);
+export const textField = (description: string): z.ZodString => z.string().describe(description);
 
-/** An object that is passed on as it is. */
-export const open = (description: string): z.ZodType<Record<string, unknown>> =>
+/** An object that is passed through unchanged. */
+export const passthroughObject = (description: string): z.ZodType<Record<string, unknown>> =>
   z.looseObject({}).meta(OPEN).describe(description);
 
 export const quantity = (description: string): z.ZodType<number | string> =>
@@ -19,8 +19,8 @@ export const quantity = (description: string): z.ZodType<number | string> =>
     .meta(OPEN)
     .describe(description);
 
-/** The value of a Kubernetes quantity. */
-export function amountOf(value: number | string = 0): number {
+/** Parses a Kubernetes quantity. */
+export function quantityToNumber(value: number | string = 0): number {
   const [, digits, suffix] = QUANTITY.exec(String(value)) ?? [];
   if (suffix === undefined) return Number(value);
   if (suffix === 'm') return Number(digits) / 1000;
@@ -30,7 +30,10 @@ export function amountOf(value: number | string = 0): number {
   );
 }
 
-export const setting = z.object({ name: text('Its name.'), value: text('Its value.') });
+export const nameValueSchema = z.object({
+  name: textField('Name of the setting.'),
+  value: textField('Value of the setting.'),
+});
 
 export const column = (name: string, jsonPath: string): NonNullable<Kind['columns']>[number] => ({
   name,

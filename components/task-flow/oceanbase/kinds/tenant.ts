@@ -1,33 +1,33 @@
-/** Tenants, and operations on them. */
+/** Tenants and tenant operations. */
 import { defineKind, z } from 'drover/operator';
-import { API, column, open, quantity, setting, text } from './shared.js';
+import { API, column, passthroughObject, quantity, nameValueSchema, textField } from './shared.js';
 
 const count = (description: string): z.ZodInt => z.int().describe(description);
 
 const unit = z
   .object({
-    maxCPU: quantity('Most processors.'),
+    maxCPU: quantity('Maximum CPU.'),
     memorySize: quantity('Memory.'),
-    minCPU: quantity('Fewest processors.').optional(),
-    maxIops: count('Most operations a second.').optional(),
-    minIops: count('Fewest operations a second.').optional(),
-    iopsWeight: count('Its share of the disk.').optional(),
-    logDiskSize: quantity('Room for its log.').optional(),
+    minCPU: quantity('Minimum CPU.').optional(),
+    maxIops: count('Maximum IOPS.').optional(),
+    minIops: count('Minimum IOPS.').optional(),
+    iopsWeight: count('Relative share of disk I/O.').optional(),
+    logDiskSize: quantity('Size of the log disk.').optional(),
   })
   .describe('The size of a unit.');
 const replicaType = z
   .object({
-    name: text('Full or Readonly.'),
-    replica: count('How many replicas.'),
+    name: textField('Full or Readonly.'),
+    replica: count('Number of replicas.'),
     isActive: z.boolean().describe('Whether the zone holds a replica.'),
   })
   .describe('The replica in the zone.');
 const credentials = z
   .object({
-    root: text('Of root.').optional(),
-    standbyRo: text('Of the user that standbys read the log as.').optional(),
+    root: textField('Secret for root.').optional(),
+    standbyRo: textField('Secret for the user that standbys use to read the log.').optional(),
   })
-  .describe('Secrets with the key `password`.')
+  .describe('Names of Secrets with the key `password`.')
   .optional();
 
 export const OBTenant = defineKind({
@@ -35,67 +35,67 @@ export const OBTenant = defineKind({
   kind: 'OBTenant',
   description: 'A tenant of a cluster: a primary, or the standby of another tenant.',
   spec: z.object({
-    obcluster: text('The OBCluster, in the same namespace.'),
-    tenantName: text('Its name in the database.').regex(
+    obcluster: textField('The OBCluster, in the same namespace.'),
+    tenantName: textField("The tenant's name in the database.").regex(
       /^[_a-zA-Z][_a-zA-Z0-9]{0,127}$/,
-      'must be letters, digits and "_", and not begin with a digit',
+      'must consist of letters, digits and "_", and must not start with a digit',
     ),
-    unitNum: count('Units in each zone.').min(1),
-    forceDelete: z.boolean().default(false).describe('Drop it without the recycle bin.'),
-    charset: text('Its character set.').default('utf8mb4'),
-    collate: text('Its collation, at its creation.').optional(),
-    connectWhiteList: text('Who may connect.').default('%'),
+    unitNum: count('Number of units in each zone.').min(1),
+    forceDelete: z.boolean().default(false).describe('Drop the tenant without using the recycle bin.'),
+    charset: textField("The tenant's character set.").default('utf8mb4'),
+    collate: textField("The tenant's collation; applies only at creation.").optional(),
+    connectWhiteList: textField('Client addresses that are allowed to connect.').default('%'),
     pools: z
       .array(
         z.object({
-          zone: text('The zone.'),
-          priority: count('Leaders are in the zones of the highest.').default(1),
+          zone: textField('The zone.'),
+          priority: count('Leaders are placed in the zones with the highest priority.').default(1),
           type: replicaType.optional(),
           resource: unit,
         }),
       )
       .min(1)
-      .describe('Its resources, by zone.'),
-    tenantRole: text('PRIMARY or STANDBY, at its creation. The status says what it is now.').default(
-      'PRIMARY',
-    ),
+      .describe("The tenant's resource pools, by zone."),
+    tenantRole: textField(
+      'PRIMARY or STANDBY; applies only at creation. The status shows the current role.',
+    ).default('PRIMARY'),
     source: z
       .object({
-        tenant: text('The OBTenant of its primary.').optional(),
-        restore: open('Not supported.').optional(),
+        tenant: textField('The OBTenant of the primary.').optional(),
+        restore: passthroughObject('Not supported.').optional(),
       })
       .describe('Where a standby gets its data.')
       .optional(),
     credentials,
-    scenario: text('Accepted, without effect.').optional(),
-    parameters: z.array(setting).describe('Not supported.').optional(),
-    variables: z.array(setting).describe('Not supported.').optional(),
+    scenario: textField('Accepted but ignored.').optional(),
+    parameters: z.array(nameValueSchema).describe('Not supported.').optional(),
+    variables: z.array(nameValueSchema).describe('Not supported.').optional(),
   }),
   status: z.object({
     resourcePool: z
       .array(
         z.object({
-          zoneList: text('The zone.'),
-          unitNum: count('How many units.'),
+          zoneList: textField('The zone.'),
+          unitNum: count('Number of units.'),
           unitConfig: unit,
           type: replicaType,
-          units: z.array(open('A unit.')).describe('Always empty.'),
+          units: z.array(passthroughObject('A unit.')).describe('Always empty.'),
         }),
       )
       .default([])
-      .describe('Its pools in the database.'),
+      .describe("The tenant's resource pools in the database."),
     tenantRecordInfo: z
       .object({
-        tenantID: count('Its number.'),
-        primaryZone: text('Where its leaders are.'),
-        locality: text('Where its replicas are.'),
-        poolList: text('Its pools.'),
-        connectWhiteList: text('Who may connect.').optional(),
-        charset: text('Its character set.').optional(),
+        tenantID: count('Numeric ID of the tenant.'),
+        primaryZone: textField("Zones that hold the tenant's leaders."),
+        locality: textField("Placement of the tenant's replicas."),
+        poolList: textField("The tenant's resource pools."),
+        connectWhiteList: textField('Client addresses that are allowed to connect.').optional(),
+        charset: textField("The tenant's character set.").optional(),
       })
-      .describe('What the database says of it.')
+      .describe('The tenant as reported by the database.')
       .optional(),
-    tenantRole: text('Its role in the database.').optional(),
+    tenantRole: textField("The tenant's current role in the database.").optional(),
     credentials,
   }),
   statuses: [
@@ -125,29 +125,32 @@ export const OBTenant = defineKind({
 export const OBTenantOperation = defineKind({
   ...API,
   kind: 'OBTenantOperation',
-  description: 'One operation on tenants of its namespace.',
+  description: 'A one-time operation on tenants in the same namespace.',
   spec: z.object({
-    type: text('SWITCHOVER, FAILOVER or CHANGE_PASSWORD.'),
+    type: textField('SWITCHOVER, FAILOVER or CHANGE_PASSWORD.'),
     switchover: z
       .object({
-        primaryTenant: text('The OBTenant to demote.'),
-        standbyTenant: text('The OBTenant to promote.'),
+        primaryTenant: textField('The OBTenant to demote.'),
+        standbyTenant: textField('The OBTenant to promote.'),
       })
       .describe('For SWITCHOVER.')
       .optional(),
     failover: z
-      .object({ standbyTenant: text('The OBTenant to activate.') })
+      .object({ standbyTenant: textField('The OBTenant to activate.') })
       .describe('For FAILOVER.')
       .optional(),
     changePwd: z
-      .object({ tenant: text('The OBTenant.'), secretRef: text('The Secret with the new password.') })
+      .object({
+        tenant: textField('The OBTenant.'),
+        secretRef: textField('The Secret with the new password.'),
+      })
       .describe('For CHANGE_PASSWORD.')
       .optional(),
-    force: z.boolean().describe('Fail over although the primary is alive.').optional(),
+    force: z.boolean().describe('Fail over even if the primary is alive.').optional(),
   }),
   status: z.object({
-    primaryTenant: open('The first tenant, as it was at the start.').optional(),
-    secondaryTenant: open('The standby of a switchover, as it was at the start.').optional(),
+    primaryTenant: passthroughObject('The first tenant, as it was at the start.').optional(),
+    secondaryTenant: passthroughObject('The standby of a switchover, as it was at the start.').optional(),
   }),
   statuses: ['STARTING', 'RUNNING', 'REVERTING', 'SUCCESSFUL', 'FAILED'],
   columns: [column('Type', '.spec.type'), column('PrimaryTenant', '.status.primaryTenant.spec.tenantName')],

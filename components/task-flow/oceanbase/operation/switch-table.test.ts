@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { backward, forward } from './switch-table.js';
+import { nextRevertMove, nextSwitchoverMove } from './switch-table.js';
 
-// Primary, standby, the side that was sent something; then forward, forward when overdue, and backward.
+// Columns: the primary's role, the standby's role, and the side that was sent a statement; then the expected move
+// forward, forward when overdue, and backward.
 test.each([
   ['PRIMARY', 'STANDBY', 'none', 'demote', 'revert', 'unchanged'],
   ['PRIMARY', 'STANDBY', 'primary', 'demote', 'revert', 'wait'],
@@ -18,12 +19,19 @@ test.each([
   ['silent', 'silent', 'none', 'wait', 'wait', 'wait'],
   ['switching', 'STANDBY', 'none', 'wait', 'revert', 'wait'],
   ['STANDBY', 'switching', 'none', 'wait', 'wait', 'wait'],
-] as const)('[F8.4] %s and %s, sent to %s', (primary, standby, to, ...wanted) => {
-  const now = {
-    primary,
-    standby,
-    sent: { primary: to === 'primary', standby: to === 'standby' },
-    isOverdue: false,
-  };
-  expect([forward(now), forward({ ...now, isOverdue: true }), backward(now)]).toEqual(wanted);
-});
+] as const)(
+  '[F8.4] picks the next move for primary %s and standby %s, with a statement sent to %s',
+  (primary, standby, to, ...expected) => {
+    const now = {
+      primary,
+      standby,
+      sent: { primary: to === 'primary', standby: to === 'standby' },
+      isOverdue: false,
+    };
+    expect([
+      nextSwitchoverMove(now),
+      nextSwitchoverMove({ ...now, isOverdue: true }),
+      nextRevertMove(now),
+    ]).toEqual(expected);
+  },
+);

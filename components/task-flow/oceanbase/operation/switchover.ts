@@ -1,13 +1,13 @@
-/** Carries out the moves of `switch-table.ts`: each attempt reads both sides, and makes one. */
+/** Executes the moves from `switch-table.ts`. Each attempt reads both sides and makes one move. */
 import { builders, goTo, pending, TaskError } from 'drover/operator';
 import type { Attempt, Look, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
-import { isClusterGone } from '../family.js';
+import { isClusterGone } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { findTenant, follows, logSource } from '../tenant/lookup.js';
-import { checkPair, tenantsOf } from './checks.js';
-import { backward, forward } from './switch-table.js';
-import type { Reading } from './switch-table.js';
+import { findTenant, isStandbyOf, logSourceLogin } from '../tenant/lookup.js';
+import { checkStandbyPair, operationTenants } from './checks.js';
+import { nextRevertMove, nextSwitchoverMove } from './switch-table.js';
+import type { ObservedRole } from './switch-table.js';
 
 type Operation = typeof OBTenantOperation;
 type Side = 'primary' | 'standby';
@@ -19,51 +19,53 @@ const STATEMENTS = {
   restore: { side: 'primary', statement: 'switchover to primary' },
 } as const;
 
-/** What has to outlive an attempt (F8.3). Times are milliseconds since the epoch. */
+/** State that must survive between attempts (F8.3). Times are Unix timestamps in milliseconds. */
 interface Notes {
-  /** Recorded before a statement leaves, so that an attempt that is lost is known to have perhaps sent it. */
+  /** Recorded before a statement is sent, so that the next attempt knows that a lost attempt may have sent it. */
   sending?: keyof typeof STATEMENTS;
-  /** When a side was last sent something that may still take effect. */
+  /** When each side was last sent a statement that may still take effect. */
   sent: Partial<Record<Side, number>>;
-  /** When something was first found in the way. The time that the operator itself is away is no reason to turn back. */
+  /** When the switchover was first found to be blocked. Downtime of the operator itself is not a reason to revert. */
   hinderedSince?: number;
-  /** Known for certain: no statement has ever left. */
+  /** True only if it is certain that no statement was ever sent. */
   untouched?: boolean;
-  /** The last refusal. */
+  /** The last error from a rejected statement. */
   cause?: string;
 }
 
 const tenantOf = ({ spec }: Look<Operation>, side: Side): string => spec.switchover?.[`${side}Tenant`] ?? '';
 
-function notesOf(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
-  // Nobody knows what was sent before the operation was taken up.
+function currentNotes(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
+  // If the operation was resumed from another workflow or operator, it is unknown what was sent before.
   const notes = (c.notes as Notes | undefined) ?? {
     untouched: !c.takenUp && c.status === 'RUNNING',
     sent: c.takenUp ? { primary: now, standby: now } : {},
   };
-  const doubt = c.interrupted && notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
-  return { ...notes, sent: { ...notes.sent, ...doubt } };
+  const possiblySent = c.interrupted &&
+    notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
+  return { ...notes, sent: { ...notes.sent, ...possiblySent } };
 }
 
-/** A cancel or a deletion turns a switchover back, unless the promotion may have been sent (F8.5). */
-export const afterCut = (
+/** Cancellation or deletion reverts a switchover, unless the promotion may already have been sent (F8.5). */
+export const onSwitchoverCut = (
   c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>,
-): 'REVERTING' | 'finish' => (notesOf(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish');
+): 'REVERTING' | 'finish' =>
+  currentNotes(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish';
 
-async function read(c: Look<Operation>, side: Side): Promise<Reading> {
+async function readRole(c: Look<Operation>, side: Side): Promise<ObservedRole> {
   try {
     const { row } = await findTenant(c, tenantOf(c, side));
     return row.switchoverStatus === 'NORMAL' ? row.role : 'switching';
   } catch (error) {
     if (!(error instanceof TaskError)) throw error;
-    c.log.warn(`the role of ${tenantOf(c, side)} cannot be read: ${error.message}`);
+    c.log.warn(`cannot read the role of ${tenantOf(c, side)}: ${error.message}`);
     return 'silent';
   }
 }
 
-/** As when the namespace is deleted, where no rescue can be created any more. */
+/** This happens when the namespace is deleted, at which point a rescue can no longer be created. */
 async function areClustersGone(c: Look<Operation>): Promise<boolean> {
-  for (const name of tenantsOf(c.spec)) {
+  for (const name of operationTenants(c.spec)) {
     const tenant = await c.get(OBTenant, name);
     if (tenant === undefined || !(await isClusterGone(c, tenant.spec.obcluster))) return false;
   }
@@ -72,21 +74,21 @@ async function areClustersGone(c: Look<Operation>): Promise<boolean> {
 
 export const switchRoles = task('switch tenants role', {
   skippable: false,
-  // It must not give up while there is no primary.
+  // The task must not give up while there is no primary.
   deadline: '87600h',
   async run(c) {
-    const { patienceMs, statementMs } = c.use(Database);
+    const { switchoverTimeoutMs, statementMs } = c.use(Database);
     const now = Date.now();
-    const notes = notesOf(c, now);
-    const [primary, standby] = await Promise.all([read(c, 'primary'), read(c, 'standby')]);
+    const notes = currentNotes(c, now);
+    const [primary, standby] = await Promise.all([readRole(c, 'primary'), readRole(c, 'standby')]);
     if (primary === 'PRIMARY' && now - (notes.sent.primary ?? now) >= statementMs) delete notes.sent.primary;
     if (standby === 'STANDBY' && now - (notes.sent.standby ?? now) >= statementMs) delete notes.sent.standby;
-    const isHindered =
+    const isBlocked =
       notes.cause !== undefined ||
       [primary, standby].some((side) => side === 'silent' || side === 'switching');
-    const isOverdue = isHindered && now - (notes.hinderedSince ?? now) >= patienceMs;
+    const isOverdue = isBlocked && now - (notes.hinderedSince ?? now) >= switchoverTimeoutMs;
     const isReverting = c.status === 'REVERTING';
-    const move = (isReverting ? backward : forward)({
+    const move = (isReverting ? nextRevertMove : nextSwitchoverMove)({
       primary,
       standby,
       isOverdue,
@@ -95,16 +97,16 @@ export const switchRoles = task('switch tenants role', {
     const roles = `${tenantOf(c, 'primary')} is ${primary} and ${tenantOf(c, 'standby')} is ${standby}`;
     const message = notes.cause === undefined ? roles : `${roles}; ${notes.cause}`;
     const reason = isOverdue && primary !== 'PRIMARY' && standby !== 'PRIMARY' ? 'NoPrimary' : undefined;
-    const resting = { ...notes, sending: undefined };
+    const idleNotes = { ...notes, sending: undefined };
     switch (move) {
       case 'demote':
       case 'promote':
       case 'restore':
         return notes.sending === move
-          ? send(c, move, notes, reason)
+          ? sendStatement(c, move, notes, reason)
           : pending(roles, { notes: { ...notes, sending: move, untouched: false } });
       case 'wait':
-        // It would keep the tenants from the failover that is needed.
+        // Waiting would keep the tenants locked and block the failover that is needed.
         if (notes.untouched === true && primary === 'silent' && (isOverdue || isReverting))
           return goTo('FAILED', {
             reason: 'PrimaryUnreachable',
@@ -112,13 +114,13 @@ export const switchRoles = task('switch tenants role', {
           });
         if (await areClustersGone(c))
           return goTo('FAILED', { reason: 'ClusterNotFound', message: 'both clusters were deleted' });
-        return pending(message, { reason, notes: { hinderedSince: now, ...resting } });
+        return pending(message, { reason, notes: { hinderedSince: now, ...idleNotes } });
       case 'switched':
         return isReverting
           ? goTo('RUNNING', { reason: 'TooLateToRevert', message: roles, notes: { sent: { standby: now } } })
           : undefined;
       case 'revert':
-        return goTo('REVERTING', { reason: 'SwitchTimedOut', message, notes: resting });
+        return goTo('REVERTING', { reason: 'SwitchTimedOut', message, notes: idleNotes });
       case 'unchanged':
         return goTo('FAILED', { reason: isReverting ? 'Reverted' : 'StandbyUnreachable', message });
       case 'two primaries':
@@ -130,8 +132,8 @@ export const switchRoles = task('switch tenants role', {
   },
 });
 
-/** A statement without an answer throws, and the next attempt is told that it was interrupted. */
-async function send(
+/** If the statement gets no response, this throws, and the next attempt sees `interrupted`. */
+async function sendStatement(
   c: Attempt<Operation>,
   move: keyof typeof STATEMENTS,
   notes: Notes,
@@ -140,9 +142,9 @@ async function send(
   const { side, statement } = STATEMENTS[move];
   try {
     const tenant = await findTenant(c, tenantOf(c, side));
-    // A side may have been silent when the operation was checked.
-    if (move === 'demote') checkPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
-    if (move === 'promote') checkPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
+    // A side may have been unreachable when the operation was first checked.
+    if (move === 'demote') checkStandbyPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
+    if (move === 'promote') checkStandbyPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
     await tenant.db.run(c, statement, { name: tenant.row.name });
   } catch (error) {
     if (!(error instanceof TaskError) || error.kind !== 'failed') throw error;
@@ -152,7 +154,7 @@ async function send(
     });
   }
   const sent = move === 'promote' ? { ...notes.sent, standby: Date.now() } : notes.sent;
-  return pending(`proving the new role of ${tenantOf(c, side)}`, {
+  return pending(`verifying the new role of ${tenantOf(c, side)}`, {
     notes: { sent, cause: move === 'restore' ? notes.cause : undefined },
   });
 }
@@ -164,10 +166,10 @@ export const setLogSource = task('set tenant log restore source', {
       findTenant(c, tenantOf(c, 'primary')),
       findTenant(c, tenantOf(c, 'standby')),
     ]);
-    if (!follows(demoted, promoted))
+    if (!isStandbyOf(demoted, promoted))
       await demoted.db.run(c, 'set log source', {
         name: demoted.row.name,
-        source: await logSource(c, promoted, demoted.object),
+        source: await logSourceLogin(c, promoted, demoted.object),
       });
   },
 });

@@ -9,16 +9,16 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import { rowsOf } from '../database/session.js';
+import { listRows } from '../database/session.js';
 import {
   clusterNameOf,
-  databaseOf,
+  connectToOwnCluster,
   FINALIZERS,
   isBeforeBootstrap,
   isClusterGone,
   MAX_RETRY,
-  ownCluster,
-} from '../family.js';
+  ownClusterWatch,
+} from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import * as t from './tasks.js';
 
@@ -35,24 +35,24 @@ export const server = defineResource(OBServer, {
   reads: [Secret],
   watch: [
     {
-      ...ownCluster,
+      ...ownClusterWatch,
       concerns: (cluster, object) =>
-        object.status?.status === 'bootstrap ready' && ownCluster.concerns(cluster, object),
+        object.status?.status === 'bootstrap ready' && ownClusterWatch.concerns(cluster, object),
     },
   ],
   lane: clusterNameOf,
   maxRetry: MAX_RETRY,
   async observe(c) {
-    const { pod, address, serviceIp } = await t.locate(c);
-    const afterLoss = t.afterLoss(c.object);
-    // A lost Pod is dealt with without the database, which may be down for that very reason.
+    const { pod, address, serviceIp } = await t.locateServer(c);
+    const afterLoss = t.statusAfterPodLoss(c.object);
+    // A lost Pod is handled without querying the database, which may be down because of that loss.
     if (pod === undefined)
       return {
         facts: { afterLoss, hasPod: false, obStatus: '' },
         status: { ready: false, podPhase: '', obStatus: '' },
       };
     const rows = ['running', 'annotate'].includes(c.status)
-      ? await rowsOf(await databaseOf(c), 'servers')
+      ? await listRows(await connectToOwnCluster(c), 'servers')
       : [];
     const obStatus = rows.find((row) => row.address === address)?.status ?? '';
     const { phase = '', podIP = '', hostIP = '' } = pod.status ?? {};
@@ -73,7 +73,7 @@ export const server = defineResource(OBServer, {
   select({ facts: { afterLoss, hasPod, obStatus } }) {
     if (!hasPod) return afterLoss;
     if (obStatus === '') return 'new';
-    return obStatus === 'ACTIVE' ? 'running' : pending(`the database says that it is ${obStatus}`);
+    return obStatus === 'ACTIVE' ? 'running' : pending(`the database reports the server as ${obStatus}`);
   },
   flows: [
     flow('prepare observer for bootstrap', {
@@ -89,7 +89,7 @@ export const server = defineResource(OBServer, {
     }),
     flow('recover observer', {
       on: 'recover observer',
-      plan: async (c) => ({ lost: (await c.children(Pod)).filter(t.isLost).map(refOf) }),
+      plan: async (c) => ({ lost: (await c.children(Pod)).filter(t.isPodLost).map(refOf) }),
       tasks: [t.deletePod, t.waitPodDeleted, t.createPod, t.waitReady, ...join],
     }),
     flow('delete observer finalizer', {

@@ -1,20 +1,19 @@
-/** Who asks, and what they may (T2.3, T2.6). */
+/** Authenticates and authorizes the callers of the state server (T2.3, T2.6). */
 import type { IncomingMessage } from 'node:http';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../../../api/terraform/run-pin.js';
-import type { Access, CallerReview } from '../../../../kube/caller.js';
-import type { KeyRing } from '../../../../runtime/encryption/key-ring.js';
-import { isServerToken, readToken, type TokenBearer } from '../../shared/server-tokens.js';
-import { Refusal } from '../http/refusal.js';
+import type { CallerPermission, CallerReview } from '../../../../kube/caller.js';
+import type { Keyring } from '../../../../runtime/encryption/keyring.js';
+import { isServerToken, verifyServerToken, type TokenBearer } from '../../shared/server-tokens.js';
+import { RequestRefused } from '../http/refusal.js';
 
-/** Who asks. */
-export type Caller =
+export type ServerCaller =
   | TokenBearer
-  /** Somebody of the cluster; who that is, and what they may, is asked when it matters. */
+  /** The bearer of a Kubernetes token. Its identity and permissions are reviewed only when a route needs them. */
   | { purpose: 'person'; token: string };
 
-/** What a person wants to do. */
-export interface PersonAccess {
+/** The access that a user requests. */
+export interface UserAccess {
   verb: string;
   resource: 'workspaces' | 'terraformruns';
   subresource?: string;
@@ -22,17 +21,17 @@ export interface PersonAccess {
   name: string;
 }
 
-/** Asks the cluster whether the bearer of a token may do something. */
-export type ReviewPerson = (token: string, access: PersonAccess) => Promise<CallerReview>;
+/** Asks the API server whether the bearer of a token has the given access. */
+export type ReviewUser = (token: string, access: UserAccess) => Promise<CallerReview>;
 
-/** Asks the API server, with two reviews. */
-export const reviewPersonBy =
+/** Builds a {@link ReviewUser} on a TokenReview and a SubjectAccessReview. */
+export const createUserReviewer =
   (
     review: (
       token: string,
-      options: { access: Access; words: string; audience: string },
+      options: { access: CallerPermission; action: string; audience: string },
     ) => Promise<CallerReview>,
-  ): ReviewPerson =>
+  ): ReviewUser =>
   (token, { verb, resource, subresource, namespace, name }) =>
     review(token, {
       access: {
@@ -45,22 +44,26 @@ export const reviewPersonBy =
           ...(subresource !== undefined && { subresource }),
         },
       },
-      words: `${verb} ${resource}.${TERRAFORM_GROUP}${subresource === undefined ? '' : `/${subresource}`} ${namespace}/${name}`,
+      action: `${verb} ${resource}.${TERRAFORM_GROUP}${subresource === undefined ? '' : `/${subresource}`} ${namespace}/${name}`,
       audience: SERVER_AUDIENCE,
     });
 
 /**
- * Reads who asks from a bearer token, or from the password of a user of any name, as engines send it.
+ * Identifies the caller from a bearer token or, as engines send it, from the basic auth password with any user name.
  *
- * @throws Refusal `Unauthenticated`
+ * @throws RequestRefused `Unauthenticated`
  */
-export async function callerOf(request: IncomingMessage, ring: KeyRing): Promise<Caller> {
+export async function authenticateCaller(request: IncomingMessage, keyring: Keyring): Promise<ServerCaller> {
   const token = tokenOf(request.headers.authorization);
   if (token === undefined)
-    throw new Refusal('Unauthenticated', 'send a token: Authorization: Bearer TOKEN, or as the password');
+    throw new RequestRefused(
+      'Unauthenticated',
+      'missing token; send it as Authorization: Bearer TOKEN, or as the basic auth password',
+    );
   if (!isServerToken(token)) return { purpose: 'person', token };
-  const bearer = await readToken(ring, token);
-  if (bearer === undefined) throw new Refusal('Unauthenticated', 'the token is none of this server');
+  const bearer = await verifyServerToken(keyring, token);
+  if (bearer === undefined)
+    throw new RequestRefused('Unauthenticated', 'the token was not issued by this server');
   return bearer;
 }
 
@@ -78,21 +81,28 @@ function tokenOf(header: string | undefined): string | undefined {
   }
 }
 
-/** @throws Refusal `Forbidden` unless the caller has one of these purposes */
-export function allow(caller: Caller, ...purposes: TokenBearer['purpose'][]): void {
+/** @throws RequestRefused `Forbidden` unless the caller's token has one of these purposes */
+export function requirePurpose(caller: ServerCaller, ...purposes: TokenBearer['purpose'][]): void {
   if (!purposes.some((purpose) => purpose === caller.purpose))
-    throw new Refusal('Forbidden', `this is for ${purposes.join(' and ')}, not for ${caller.purpose}`);
+    throw new RequestRefused(
+      'Forbidden',
+      `this request is allowed only for ${purposes.join(' and ')}, not for ${caller.purpose}`,
+    );
 }
 
-/** @throws Refusal `Forbidden` unless it is a worker, or the pool that the workspace names */
-export function allowWorker(caller: Caller, pin: Pick<RunPin, 'executionMode' | 'agentPool'>): void {
+/** @throws RequestRefused `Forbidden` unless the caller is a worker or the workspace's agent pool */
+export function requireWorker(caller: ServerCaller, pin: Pick<RunPin, 'executionMode' | 'agentPool'>): void {
   if (caller.purpose === 'worker') return;
   const isOfPool = caller.purpose === 'pool' && pin.executionMode === 'agent' && pin.agentPool === caller.id;
-  if (!isOfPool) throw new Refusal('Forbidden', 'this is for a worker, or the pool that the workspace names');
+  if (!isOfPool)
+    throw new RequestRefused(
+      'Forbidden',
+      'this request is allowed only for a worker or the agent pool of the workspace',
+    );
 }
 
-/** @throws Refusal `Forbidden` unless the token is that of the operation */
-export function allowOperation(caller: Caller, operation: string): void {
+/** @throws RequestRefused `Forbidden` unless the caller has the operation's token */
+export function requireOperationToken(caller: ServerCaller, operation: string): void {
   if (caller.purpose === 'operation' && caller.id === operation) return;
-  throw new Refusal('Forbidden', 'the token is not that of this operation');
+  throw new RequestRefused('Forbidden', 'the token does not belong to this operation');
 }

@@ -1,4 +1,4 @@
-/** Operations as those see them that ask. */
+/** Converts stored operations to their API representation. */
 import type {
   Operation,
   OperationRecord,
@@ -10,16 +10,15 @@ import type { OperationStep } from '../../../../api/terraform/operation-terms.js
 import type { OperationState } from '../../store/operations.js';
 import type { VersionRow } from '../../store/rows.js';
 
-/** The record of an operation. The store keeps what only others read as it came. */
-export const recordOf = ({ operation }: OperationState): OperationRecord =>
+/** Returns an operation's record. The store keeps the fields that it does not interpret exactly as it received them. */
+export const operationRecordOf = ({ operation }: OperationState): OperationRecord =>
   operation.record as OperationRecord;
 
-/** An operation as it stands. */
-export function viewOf(state: OperationState): OperationView {
+export function toOperationView(state: OperationState): OperationView {
   const { operation, beat, revision } = state;
   return {
     operation: operation.spec as Operation,
-    record: recordOf(state),
+    record: operationRecordOf(state),
     revision,
     ...(beat !== undefined && { heartbeatAt: beat.at, step: beat.step as OperationStep }),
     moves: (beat?.moves ?? []) as ResourceMove[],
@@ -27,8 +26,7 @@ export function viewOf(state: OperationState): OperationView {
   };
 }
 
-/** A version as an operation sees it. */
-export const stateAnswerOf = ({ content, facts, kind }: VersionRow): StateAnswer => ({
+export const toStateAnswer = ({ content, facts, kind }: VersionRow): StateAnswer => ({
   digest: content.digest,
   facts,
   isFinal: kind === 'final',

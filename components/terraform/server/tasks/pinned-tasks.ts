@@ -1,40 +1,40 @@
-/** Tasks as a run's pin has them. */
+/** The run tasks in a run's pin. */
 import { createHash } from 'node:crypto';
 import type { PinnedRunTask, RunPin } from '../../../../api/terraform/run-pin.js';
 import { pinnedName, type TaskResultView, type TaskStageName } from '../../../../api/terraform/run-task.js';
 import type { TaskRow } from '../../store/rows.js';
-import type { Gate, NewTask } from '../../store/tasks.js';
+import type { TaskGate, NewTask } from '../../store/tasks.js';
 
 const ID_DIGITS = 32;
 
-/** Which result is meant. */
+/** Identifies a task result. */
 export interface TaskName {
   run: string;
   stage: string;
   task: string;
 }
 
-/** Id of the result of a task at a stage of a run, as everybody outside sees it. */
+/** Computes the external ID of a task's result at one stage of a run. */
 export function taskResultId({ run, stage, task }: TaskName): string {
   const digest = createHash('sha256').update([run, stage, task].join('\0')).digest('hex');
   return `taskrs-${digest.slice(0, ID_DIGITS)}`;
 }
 
-/** What the token of a result is for: its name, so that nobody has to look up its id. */
-export const tokenIdOf = ({ run, stage, task }: TaskName): string => `${run}/${stage}/${task}`;
+/** The subject of a result's token. It is the result's name, so that the ID needs no lookup. */
+export const taskTokenSubject = ({ run, stage, task }: TaskName): string => `${run}/${stage}/${task}`;
 
-/** The name in the token of a result; a task's own may have a `/`. */
-export function nameInToken(id: string): TaskName {
+/** Parses the subject of a result's token. The task name may contain a `/`. */
+export function parseTaskTokenSubject(id: string): TaskName {
   const [run = '', stage = '', ...task] = id.split('/');
   return { run, stage, task: task.join('/') };
 }
 
-/** The tasks of a stage. */
-export const tasksOf = ({ tasks = [] }: RunPin, stage: TaskStageName): PinnedRunTask[] =>
+/** Returns the enabled tasks of a stage. */
+export const tasksForStage = ({ tasks = [] }: RunPin, stage: TaskStageName): PinnedRunTask[] =>
   tasks.filter(({ enabled, stages }) => enabled && stages.includes(stage));
 
-/** What the store is told of a task. */
-export function newTaskOf(pin: RunPin, stage: TaskStageName, task: PinnedRunTask): NewTask {
+/** Builds the store's description of a task. */
+export function toNewTask(pin: RunPin, stage: TaskStageName, task: PinnedRunTask): NewTask {
   const name = { run: pin.run, stage, task: pinnedName(pin, task) };
   const { timeoutSeconds, maxRunSeconds } = task;
   return {
@@ -45,16 +45,16 @@ export function newTaskOf(pin: RunPin, stage: TaskStageName, task: PinnedRunTask
   };
 }
 
-/** Mandatory tasks of some stages: all must have passed before what comes after them. */
-export const gatesOf = (pin: RunPin, stages: readonly TaskStageName[]): Gate[] =>
+/** Returns the mandatory tasks of the given stages. All of them must pass before the run proceeds. */
+export const mandatoryTaskGates = (pin: RunPin, stages: readonly TaskStageName[]): TaskGate[] =>
   stages.flatMap((stage) =>
-    tasksOf(pin, stage)
+    tasksForStage(pin, stage)
       .filter(({ enforcementLevel }) => enforcementLevel === 'mandatory')
-      .map((task) => newTaskOf(pin, stage, task)),
+      .map((task) => toNewTask(pin, stage, task)),
   );
 
-/** A result as those see it that ask. */
-export function resultView(
+/** Converts a task result to its API representation. */
+export function toTaskResultView(
   pin: RunPin,
   stage: TaskStageName,
   task: PinnedRunTask,

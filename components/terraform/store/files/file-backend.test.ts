@@ -5,19 +5,19 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import { describeStore } from '../testing/store.suite.js';
 import { openFileBackend } from './file-backend.js';
-import { holdFolder } from './hold.js';
+import { lockFolder } from './folder-lock.js';
 import { createRecordFolder } from './records.js';
 
-const made: string[] = [];
-const folderHere = async (): Promise<string> => {
+const tempDirs: string[] = [];
+const createTempDir = async (): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), 'drover-store-'));
-  made.push(folder);
+  tempDirs.push(folder);
   return folder;
 };
-afterAll(() => Promise.all(made.map((folder) => rm(folder, { recursive: true }))));
+afterAll(() => Promise.all(tempDirs.map((folder) => rm(folder, { recursive: true }))));
 
-describeStore('a store on files', async () => {
-  const folder = await folderHere();
+describeStore('a file-backed store', async () => {
+  const folder = await createTempDir();
   return {
     open: () => openFileBackend({ folder }),
     async damageBlobs() {
@@ -31,13 +31,13 @@ describeStore('a store on files', async () => {
   };
 });
 
-describe('a folder', () => {
+describe('a store directory', () => {
   let folder: string;
   beforeEach(async () => {
-    folder = await folderHere();
+    folder = await createTempDir();
   });
 
-  it('is one process’s: a second is refused, and takes it when the first has closed or died [T9.1]', async () => {
+  it('is held by one process, and can be taken over only after that process closes it or dies [T9.1]', async () => {
     const first = await openFileBackend({ folder });
     await expect(openFileBackend({ folder })).rejects.toThrow(new RegExp(`in use by process ${process.pid}`));
     await first.close();
@@ -49,23 +49,23 @@ describe('a folder', () => {
     await third.close();
   });
 
-  it('that nobody can see is taken after a silence, and not while there are signs of life [T9.1]', async () => {
+  it('is taken over from a holder on another machine only after its heartbeats stop [T9.1]', async () => {
     const times = { beat: 20, silence: 200 };
     const path = join(folder, 'hold-1');
     await writeFile(path, await holderOf({ bootId: 'another machine' }));
     const beats = setInterval(() => void utimes(path, new Date(), new Date()).catch(() => undefined), 10);
-    await expect(holdFolder(folder, times)).rejects.toThrow(/in use by process/);
+    await expect(lockFolder(folder, times)).rejects.toThrow(/in use by process/);
     clearInterval(beats);
-    const hold = await holdFolder(folder, times);
-    // Another takes it in turn: this one notices.
+    const hold = await lockFolder(folder, times);
+    // Another process takes it over in turn, and this one notices.
     await writeFile(join(folder, 'hold-3'), await holderOf({}));
-    await expect(hold.lost).rejects.toThrow(/taken by another process/);
+    await expect(hold.lost).rejects.toThrow(/taken over by another process/);
     expect(hold.isLost()).toBe(true);
   });
 
   async function holderOf(more: object): Promise<string> {
-    const own = await holdFolder(await folderHere());
-    const folderOfOwn = made.at(-1)!;
+    const own = await lockFolder(await createTempDir());
+    const folderOfOwn = tempDirs.at(-1)!;
     const text = await readFile(join(folderOfOwn, 'hold-1'), 'utf8');
     await own.release();
     return JSON.stringify({ ...(JSON.parse(text) as object), ...more });
@@ -75,11 +75,11 @@ describe('a folder', () => {
 describe('records', () => {
   let folder: string;
   beforeEach(async () => {
-    folder = join(await folderHere(), randomUUID());
+    folder = join(await createTempDir(), randomUUID());
   });
   const bytes = (text: string): Buffer => Buffer.from(text);
 
-  it('of a transaction that throws are as they were; those of one that ends are all there', async () => {
+  it('are committed if the transaction completes and unchanged if it throws', async () => {
     const records = createRecordFolder(folder);
     await records.transact(async ({ put }) => {
       await put('a/1', bytes('one'));
@@ -100,7 +100,7 @@ describe('records', () => {
     expect(found.map(({ key, value }) => `${key} ${value.toString()}`)).toEqual(['a/1 one', 'a/2 two']);
   });
 
-  it('that a crash has written in part are completed from the journal before anything else [T9.1]', async () => {
+  it('are first recovered from the journal after a crash during a write [T9.1]', async () => {
     const records = createRecordFolder(folder);
     await records.transact(async ({ put }) => {
       await put('a', bytes('old'));

@@ -1,0 +1,100 @@
+import { Context } from '@temporalio/activity';
+import type { ActivityCancellationDetails } from '@temporalio/common';
+import { startLongTimer } from '../../kube/long-timer.js';
+import { StaleAttempt } from './abort.js';
+import type { AbortReason } from './abort.js';
+import type { Heartbeats } from './heartbeats.js';
+
+/** Heartbeat timeout to assume if the activity was scheduled without one. */
+const DEFAULT_HEARTBEAT_TIMEOUT_MS = 8000;
+
+/** Sends the heartbeats of one attempt and signals when it must end early. */
+export interface AttemptMonitor {
+  /** Aborted with an {@link AbortReason}. */
+  signal: AbortSignal;
+  /** When the attempt times out, in Unix milliseconds. */
+  deadline: number;
+  /** Whether `beforeEffect` has returned successfully. */
+  effectBegan: boolean;
+  /** Throws {@link StaleAttempt} if the process stalled for longer than the heartbeat timeout. */
+  beforeEffect(): void;
+  stop(): void;
+}
+
+/**
+ * Sends heartbeats with `details()` (S3.10), and combines cancellation, timeout, shutdown and pause into one signal.
+ * Must be called inside an activity. Call `stop` when the attempt ends.
+ */
+export function startAttemptMonitor(options: {
+  timeoutMs: number;
+  details: () => unknown;
+  heartbeats: Heartbeats;
+}): AttemptMonitor {
+  const context = Context.current();
+  const limit = context.info.heartbeatTimeoutMs ?? DEFAULT_HEARTBEAT_TIMEOUT_MS;
+  const controller = new AbortController();
+  const abort = (reason: AbortReason): void => {
+    if (!controller.signal.aborted) controller.abort(reason);
+  };
+
+  // Uses both clocks: the wall clock may be set back during a stall, and the monotonic clock stops while the machine
+  // sleeps.
+  let last = { wall: Date.now(), monotonic: performance.now() };
+  let stale = false;
+  const checkStale = (): boolean => {
+    const now = { wall: Date.now(), monotonic: performance.now() };
+    stale ||= now.wall - last.wall > limit || now.monotonic - last.monotonic > limit;
+    last = now;
+    return stale;
+  };
+
+  const { heartbeats } = options;
+  // Respects the heartbeat timeout that the activity was scheduled with, possibly by an older release.
+  const pauseMs = (): number => Math.min(heartbeats.intervalMs(), limit / 3);
+  const ended = heartbeats.begin();
+  const beat = (): void => {
+    if (checkStale()) {
+      abort('shutdown');
+      return;
+    }
+    context.heartbeat(options.details());
+    heartbeatTimer = setTimeout(beat, pauseMs());
+  };
+  let heartbeatTimer = setTimeout(beat, pauseMs());
+  const endTimeout = startLongTimer(options.timeoutMs, () => abort('timeout'));
+  const onCancel = (): void => abort(toAbortReason(context.cancellationDetails));
+  context.cancellationSignal.addEventListener('abort', onCancel, { once: true });
+  if (context.cancellationSignal.aborted) onCancel();
+
+  const monitor: AttemptMonitor = {
+    signal: controller.signal,
+    deadline: Date.now() + options.timeoutMs,
+    effectBegan: false,
+    beforeEffect() {
+      if (checkStale()) {
+        throw new StaleAttempt(
+          `this process stalled for more than ${limit} ms; another attempt may have taken over`,
+        );
+      }
+      monitor.effectBegan = true;
+    },
+    stop() {
+      ended();
+      clearTimeout(heartbeatTimer);
+      endTimeout();
+      context.cancellationSignal.removeEventListener('abort', onCancel);
+    },
+  };
+  return monitor;
+}
+
+/**
+ * An attempt that Temporal has abandoned must leave the effect to the next attempt, even if cancellation was also
+ * requested.
+ */
+function toAbortReason(details: ActivityCancellationDetails | undefined): AbortReason {
+  if (details?.notFound === true || details?.timedOut === true) return 'shutdown';
+  if (details?.cancelRequested === true) return 'cancelled';
+  if (details?.paused === true || details?.reset === true) return 'paused';
+  return 'shutdown';
+}

@@ -1,0 +1,137 @@
+/**
+ * Verifies that tasks were sealed by the bridge or a worker, and seals the worker's own results
+ * (docs/operate/security.md#seals).
+ */
+import { activityInfo } from '@temporalio/activity';
+import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
+import type { ActionAddress, ActionBody } from '../../../api/plan/snapshot/run.js';
+import type { Sealer } from '../../../api/core/seal.js';
+import { extractEffectTrace } from '../../../api/plan/undo/trace.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import type { ActionOutcome, ActionTask, ClusterTarget } from '../../../workflows/plan/contract-tasks.js';
+import {
+  verifyTaskMatchesAction,
+  verifyRunSeal,
+  verifyTaskSeals,
+  describeSealFailure,
+  withEffectiveMode,
+  isEmptyEffect,
+  sealedAnswer,
+  sealedCluster,
+  sealedEffect,
+} from '../../../workflows/plan/sealed.js';
+import type { TaskVerification } from '../../../workflows/plan/sealed.js';
+import { createRetryFailure } from './series.js';
+
+/** The task cannot be verified yet. It is retried, without counting as a failure, until it is verified or abandoned. */
+export class SealNotYetVerified extends Error {
+  override readonly name = 'SealNotYetVerified';
+  /** A stable CamelCase reason. */
+  readonly reason: string;
+  constructor(reason: string, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/** The task failed verification permanently. */
+export class SealRejected extends Error {
+  override readonly name = 'SealRejected';
+}
+
+/**
+ * Verifies seals and creates them. Every check must be called inside an activity, because it relies on Temporal to
+ * identify the calling workflow.
+ */
+export interface TaskVerifier {
+  /**
+   * Verifies a task and returns it in the form in which it must be executed.
+   *
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
+   */
+  task<T extends ActionTask>(task: T): Promise<T>;
+  /**
+   * Verifies that a task matches the action body that it carries or that was looked up for it.
+   *
+   * @throws {@link SealRejected}
+   */
+  action(task: ActionTask, body: ActionBody): void;
+  /**
+   * Verifies a run, for a caller that claims to be the stage with this index.
+   *
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
+   */
+  run(run: RunIdentity, stage: number): Promise<void>;
+  /**
+   * Verifies an answer to one of a run's approvals.
+   *
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
+   */
+  answer(run: RunIdentity, answer: ApprovalAnswer): Promise<void>;
+  /** Adds a seal over the task's effects to its outcome. */
+  outcome(task: ActionTask, outcome: ActionOutcome): ActionOutcome;
+  /** Seals a target cluster that was found for a task. */
+  cluster(task: ActionTask, target: ClusterTarget): ClusterTarget;
+}
+
+/** Retry delays for a task that may become verifiable later. The longer delay limits the number of retries. */
+const RETRY_DELAY_MS = { first: 2_000, later: 60_000, firstTries: 5 };
+
+/** Creates the failure that makes Temporal retry later. */
+export function retryVerificationLater({
+  reason,
+  message,
+}: SealNotYetVerified): ReturnType<typeof createRetryFailure> {
+  const { first, later, firstTries } = RETRY_DELAY_MS;
+  return createRetryFailure(reason, message, activityInfo().attempt <= firstTries ? first : later);
+}
+
+/** @param options.acceptUnsealedUntil until this time, runs started by a release without seals may continue */
+export function createTaskVerifier(options: {
+  sealer: Sealer;
+  acceptUnsealedUntil?: Date | undefined;
+}): TaskVerifier {
+  const { sealer, acceptUnsealedUntil } = options;
+
+  function assertVerified(verification: TaskVerification, run: RunIdentity): void {
+    const isLate = acceptUnsealedUntil === undefined || Date.now() >= acceptUnsealedUntil.getTime();
+    if (verification.kind === 'unsealed' && !isLate) return;
+    const refusal = describeSealFailure(verification, run);
+    if (refusal === undefined) return;
+    throw refusal.final
+      ? new SealRejected(refusal.message)
+      : new SealNotYetVerified(refusal.reason, refusal.message);
+  }
+  const caller = (): string | undefined => activityInfo().workflowExecution?.workflowId;
+
+  return {
+    async task(task) {
+      const from = caller();
+      assertVerified(await verifyTaskSeals(task, from, sealer.verify), task.run);
+      return withEffectiveMode(task, from);
+    },
+    action: (task, body) => {
+      if (task.run.seal !== undefined) assertVerified(verifyTaskMatchesAction(task, body), task.run);
+    },
+    async run(run, stage) {
+      assertVerified(await verifyRunSeal(run, { caller: caller(), stage }, sealer.verify), run);
+    },
+    async answer(run, answer) {
+      const found = await sealer.verify('answer', sealedAnswer(run.uid, answer), answer.seal);
+      if (found.kind === 'unknownKey') assertVerified(found, run);
+      if (found.kind === 'wrong') throw new SealRejected('this answer was not sent by the bridge');
+    },
+    outcome: (task, outcome) => {
+      const trace = outcome.phase === 'Skipped' ? undefined : extractEffectTrace(outcome.outputs);
+      if (task.direction === 'undo' || trace === undefined || isEmptyEffect(trace)) return outcome;
+      const seal = sealer.seal('effect', sealedEffect({ ...sealSubject(task), trace }));
+      return { ...outcome, seal };
+    },
+    cluster: (task, target) => ({
+      ...target,
+      seal: sealer.seal('cluster', sealedCluster({ ...sealSubject(task), target })),
+    }),
+  };
+}
+
+const sealSubject = ({ run, at }: ActionTask): { uid: string; at: ActionAddress } => ({ uid: run.uid, at });

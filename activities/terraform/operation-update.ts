@@ -1,0 +1,126 @@
+/** Builds the operation updates that workflows receive. They hold small facts, never file contents (T17.2). */
+import { findInDoubtAfterLoss, createInstanceCollector } from '../../api/terraform/apply-progress.js';
+import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
+import type { InDoubt, OperationResult } from '../../api/terraform/operation-result.js';
+import {
+  evaluateApplyResult,
+  evaluatePlanResult,
+  type ApplyVerdict,
+  type PlanVerdict,
+} from '../../api/terraform/verdict.js';
+import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract-activities.js';
+import type { IacServer } from './iac-server.js';
+import { readStateInstances } from '../../components/terraform/runner/state-file.js';
+import { withStateFile, readPublicOutputs } from './outputs.js';
+
+/** Whether an operation has reached a final state. */
+export const isOperationFinished = ({ state }: OperationRecord): boolean =>
+  state !== 'prepared' && state !== 'started';
+
+/**
+ * Builds the update for an operation.
+ *
+ * @param nameOf returns the display name of a host
+ */
+export async function buildOperationUpdate(
+  server: IacServer,
+  view: OperationView,
+  nameOf: (hostId: string) => string,
+): Promise<OperationUpdate> {
+  const { operation, record, revision, heartbeatAt, step, moves, control } = view;
+  const hostId = record.state === 'started' ? record.runner.hostId : resultOf(record)?.runner.hostId;
+  const end = await buildEndUpdate(server, view);
+  return {
+    operation: operation.id,
+    revision,
+    state: record.state,
+    // Resource IDs are needed only for in-doubt resources. Status rows do not need them, and they may be long.
+    moves: moves.map(({ id: _, ...move }) => move),
+    ...(hostId !== undefined && { host: nameOf(hostId) }),
+    ...(step !== undefined && { step }),
+    ...(heartbeatAt !== undefined && { heartbeatAt }),
+    ...(control.interrupt !== undefined && { isInterrupted: true }),
+    ...(end !== undefined && { end }),
+  };
+}
+
+function resultOf(record: OperationRecord): OperationResult | undefined {
+  switch (record.state) {
+    case 'ended':
+      return record.result;
+    case 'lost':
+      return record.found;
+    case 'prepared':
+    case 'started':
+    case 'revoked':
+      return undefined;
+  }
+}
+
+async function buildEndUpdate(
+  server: IacServer,
+  { operation, record, moves, heartbeatAt }: OperationView,
+): Promise<OperationEndUpdate | undefined> {
+  const { id, run, kind } = operation;
+  const none = { inDoubt: [], inDoubtCount: 0 };
+  if (!isOperationFinished(record)) return undefined;
+  if (record.state === 'revoked') return { verdict: { kind: 'revoked', reason: record.reason }, ...none };
+  const result = resultOf(record);
+  const found = {
+    ...(result === undefined ? none : { inDoubt: result.inDoubt, inDoubtCount: result.inDoubtCount }),
+    ...(result?.engine !== undefined && { engine: result.engine }),
+  };
+  if (kind === 'plan') {
+    const verdict = planVerdict(result);
+    const plan = verdict.phase === 'planned' ? await server.plan(run) : undefined;
+    const made = plan === undefined ? {} : { plan: { digest: plan.planDigest, facts: plan.plan } };
+    return { verdict: { kind: 'plan', verdict, ...made }, ...found };
+  }
+  const { state } = await server.slot(run);
+  const outputs = await readPublicOutputs(server, id);
+  // The runner's directory has not been inspected, so its last report is all that is known.
+  const lost = result === undefined ? await findInDoubtResources(server, id, moves) : undefined;
+  return {
+    verdict: { kind: 'apply', verdict: applyVerdict(result, heartbeatAt) },
+    ...found,
+    ...(lost !== undefined && { inDoubt: lost, inDoubtCount: lost.length }),
+    ...(state !== undefined && {
+      state: { serial: state.serial, lineage: state.lineage, resourceCount: state.resourceCount },
+    }),
+    ...(outputs !== undefined && { outputs }),
+  };
+}
+
+async function findInDoubtResources(
+  server: IacServer,
+  operation: string,
+  moves: OperationView['moves'],
+): Promise<InDoubt[]> {
+  const known = await withStateFile(
+    server,
+    operation,
+    async (file) => (await readStateInstances(file)).known,
+  );
+  return findInDoubtAfterLoss(moves, known ?? createInstanceCollector());
+}
+
+const planVerdict = (result: OperationResult | undefined): PlanVerdict =>
+  result === undefined
+    ? { phase: 'lost', message: "the plan's runner was lost without reporting a result" }
+    : evaluatePlanResult(result);
+
+function applyVerdict(
+  result: OperationResult | undefined,
+  lastHeartbeatAt: string | undefined,
+): ApplyVerdict {
+  if (result !== undefined) return evaluateApplyResult(result);
+  const last =
+    lastHeartbeatAt === undefined
+      ? 'its runner never sent a heartbeat, so the whole plan is in doubt although no resources are listed'
+      : `its runner's last heartbeat was at ${lastHeartbeatAt}; changes started after that are not listed as in doubt`;
+  return {
+    phase: 'apply_unknown',
+    reason: 'RunnerLost',
+    message: `the outcome of the apply is unknown; ${last}`,
+  };
+}

@@ -1,0 +1,52 @@
+/** Annotations and labels of the kit. */
+import type { Resource } from './kind.js';
+
+/** The label on an operator's CRDs, with the value `flows` or `rescue`. The CLI uses it to discover kinds. */
+export const KIT_LABEL = 'drover.dev/task-flow';
+
+/** The name of an annotation, without the operator's API group prefix. */
+export type FlowAnnotation =
+  | 'pause-reconciling'
+  | 'ignore-deletion'
+  | 'requested-at'
+  /** Set by the admission webhook. */
+  | 'requested-by'
+  /** On a rescue: the uid of the object that its target name resolved to. */
+  | 'target-uid'
+  /** `<kind>/<name>/<uid>` of the run that has locked the object. */
+  | 'taken-by'
+  /** On a copied object: its uid, set after the copied status has been cleared. */
+  | 'begun'
+  /** The object's own uid, set when a rescue abandons it. */
+  | 'abandoned';
+
+export const flowAnnotationKey = ({ group }: { group: string }, annotation: FlowAnnotation): string =>
+  `${group}/${annotation}`;
+
+export const getFlowAnnotation = (
+  kind: { group: string },
+  object: Resource | undefined,
+  annotation: FlowAnnotation,
+): string | undefined => object?.metadata.annotations?.[flowAnnotationKey(kind, annotation)];
+
+/** Whether a rescue has abandoned the object. A copy of an abandoned object does not count as abandoned. */
+export const isAbandoned = (kind: { group: string }, object: Resource): boolean =>
+  getFlowAnnotation(kind, object, 'abandoned') === object.metadata.uid;
+
+/** A run or rescue that does not start within this time of its request never starts. */
+export const MAX_REQUEST_AGE_MS = 900_000;
+
+/** When a run or a rescue was requested. */
+export const requestedAt = (kind: { group: string }, object: Resource): string =>
+  getFlowAnnotation(kind, object, 'requested-at') ?? object.metadata.creationTimestamp ?? '';
+
+/** The run that has locked an object, if any. */
+export function getLockHolder(
+  group: { group: string },
+  object: Resource,
+): { kind: string; name: string; uid: string } | undefined {
+  const value = getFlowAnnotation(group, object, 'taken-by');
+  if (value === undefined) return undefined;
+  const [kind = '', name = '', uid = ''] = value.split('/');
+  return { kind, name, uid };
+}

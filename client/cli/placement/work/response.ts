@@ -1,0 +1,48 @@
+/**
+ * Waits for the response to a `resolve` or `abandon` request. The response is an Event, because requests can also be
+ * made with `kubectl annotate`.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { KubeError } from '../../../../kube/error.js';
+import type { LoadedDrpc } from '../control.js';
+
+const TIMEOUT_MS = 20_000;
+const POLL_MS = 300;
+
+/** `unknown` means that no response arrived in time, or that the user cannot read Events. */
+export type PlacementResponse = { kind: 'taken' | 'refused'; message: string } | { kind: 'unknown' };
+
+interface ResponseEvent {
+  metadata: { name: string };
+  reason?: string;
+  message?: string;
+}
+
+/** Call this before sending the request. Returns a function that waits for the response. */
+export async function expectPlacementResponse(loaded: LoadedDrpc): Promise<() => Promise<PlacementResponse>> {
+  const earlier = (await listResponseEvents(loaded))?.map(({ metadata }) => metadata.name);
+  return async () => {
+    if (earlier === undefined) return { kind: 'unknown' };
+    for (const end = Date.now() + TIMEOUT_MS; Date.now() < end; await sleep(POLL_MS)) {
+      const event = (await listResponseEvents(loaded))?.find(
+        ({ metadata }) => !earlier.includes(metadata.name),
+      );
+      if (event !== undefined)
+        return { kind: event.reason === 'DRPCResolved' ? 'taken' : 'refused', message: event.message ?? '' };
+    }
+    return { kind: 'unknown' };
+  };
+}
+
+async function listResponseEvents({ hub, key, control }: LoadedDrpc): Promise<ResponseEvent[] | undefined> {
+  try {
+    const { items } = await hub.kube.list<ResponseEvent>(
+      { apiVersion: 'v1', kind: 'Event' },
+      { namespace: key.namespace, fieldSelector: `involvedObject.uid=${control.metadata.uid ?? ''}` },
+    );
+    return items.filter(({ reason }) => reason === 'DRPCResolved' || reason === 'DRPCResolveRefused');
+  } catch (error) {
+    if (error instanceof KubeError) return undefined;
+    throw error;
+  }
+}

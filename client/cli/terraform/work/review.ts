@@ -1,0 +1,130 @@
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { oneLine } from '../../core/render/text.js';
+import { getTf, parseTfName } from '../objects.js';
+import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { confirmAndSubmitTfRequest } from '../request.js';
+import { watchTfRun } from '../watch/watch-run.js';
+
+/** Options of `drover tf approve` and `drover tf reject`. */
+export interface ReviewOptions {
+  digest?: string;
+  comment?: string;
+  ack?: string;
+  watch?: boolean;
+  yes?: boolean;
+}
+
+/** The maximum number of resources listed in the confirmation prompt. */
+const MAX_SHOWN = 20;
+
+/** Approves or rejects the plan of a run. */
+export async function reviewTfPlan(
+  context: CommandContext,
+  answer: 'approve' | 'reject',
+  text: string,
+  options: ReviewOptions,
+): Promise<number> {
+  if (options.digest !== undefined && !/^[0-9a-f]{12,64}$/.test(options.digest))
+    throw usageError(
+      `--digest ${options.digest}: expected at least the first 12 digits of a digest, in lower case`,
+    );
+  const { name } = parseTfName(text, ['TerraformRun']);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
+  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  const digest = requirePendingDigest(context, run, options.digest);
+  await confirmAndSubmitTfRequest(
+    context,
+    cluster,
+    {
+      kind: 'TerraformRun',
+      name,
+      verb: answer,
+      // Send the full digest of the plan that was shown, so that the review cannot apply to another plan.
+      text: [
+        digest,
+        ...(options.ack === undefined ? [] : [`ack=${options.ack}`]),
+        ...(options.comment === undefined ? [] : [oneLine(options.comment)]),
+      ].join(' '),
+    },
+    {
+      intent: {
+        question: `${answer === 'approve' ? 'Approve' : 'Reject'} the plan of run ${name}?`,
+        facts: [
+          ['namespace', namespace],
+          ['workspace', run.spec.workspaceRef.name],
+          [
+            'run',
+            `${name}, ${formatTfRunPhase(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`,
+          ],
+          ['plan', formatPlanSummary(run.status) ?? 'none'],
+          ...formatResourceChanges(run).map((line) => ['', line] as const),
+          ['approved by', formatApprovers(run)],
+        ],
+        warnings: buildWarnings(run, answer),
+      },
+      yes: options.yes === true,
+    },
+  );
+  if (options.watch === true) {
+    const { uid } = run.metadata;
+    return watchTfRun(context, kube, { namespace, name, ...(uid !== undefined && { uid }) }, {});
+  }
+  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
+  return EXIT.ok;
+}
+
+/** Returns the digest of the pending plan. @throws CliError if no plan is pending or its digest differs */
+function requirePendingDigest(
+  context: CommandContext,
+  run: TerraformRun,
+  wanted: string | undefined,
+): string {
+  const { name } = run.metadata;
+  const { phase, planDigest } = run.status ?? {};
+  if (hasTfRunEnded(run))
+    throw new CliError(
+      `run "${name}" has already finished (${formatTfRunPhase(run)}); there is nothing to approve or reject`,
+    );
+  if (phase !== 'apply_pending' || planDigest === undefined)
+    throw new CliError(`run "${name}" has no plan waiting for approval yet (${formatTfRunPhase(run)})`, {
+      hints: [`watch it: ${context.formatCommand(`tf watch ${name}`)}`],
+    });
+  if (wanted !== undefined && !planDigest.startsWith(wanted))
+    throw new CliError(
+      `the plan of run "${name}" has digest ${planDigest.slice(0, wanted.length)}, not ${wanted}`,
+      {
+        hints: [`review it: ${context.formatCommand(`tf describe ${name}`)}`],
+      },
+    );
+  return planDigest;
+}
+
+function formatResourceChanges({ status }: TerraformRun): string[] {
+  const all = status?.resources ?? [];
+  const omitted = all.length - MAX_SHOWN + (status?.resourcesLeftOut ?? 0);
+  return [
+    ...all.slice(0, MAX_SHOWN).map(({ action, resourceAddress }) => `${action} ${oneLine(resourceAddress)}`),
+    ...(omitted > 0 ? [`and ${omitted} more`] : []),
+  ];
+}
+
+const formatApprovers = ({ status }: TerraformRun): string =>
+  (status?.answers ?? [])
+    .filter(({ answer }) => answer === 'approve')
+    .map(({ user }) => oneLine(user))
+    .join(', ') || 'none';
+
+function buildWarnings({ status }: TerraformRun, answer: 'approve' | 'reject'): string[] {
+  if (answer === 'reject') return [];
+  const destroys = status?.changesDestroy ?? 0;
+  return [
+    ...(destroys > 0 ? [`${destroys} resources will be destroyed`] : []),
+    ...(status?.acknowledge ?? []).map(({ word, why }) =>
+      oneLine(`pass --ack ${word} to acknowledge: ${why}`),
+    ),
+  ];
+}

@@ -1,0 +1,124 @@
+/**
+ * How clusters, zones, servers and parameters relate to each other. Labels, annotations and finalizers match
+ * ob-operator's.
+ */
+import { failed, isGoing, pending } from 'drover/operator';
+import type { Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
+import { connectAsSysRoot } from './database/session.js';
+import type { Session } from './database/session.js';
+import type { PoolRow } from './database/statements.js';
+import { OBCluster } from './kinds/cluster.js';
+import type { OBServer, ServerTemplate } from './kinds/cluster.js';
+import { API } from './kinds/shared.js';
+
+export const MAX_RETRY = 99;
+
+export const FINALIZERS = {
+  zone: 'finalizers.oceanbase.com.deleteobzone',
+  server: 'finalizers.oceanbase.com.deleteobserver',
+  tenant: 'finalizers.oceanbase.com.deleteobtenant',
+  operation: 'finalizers.oceanbase.com/operation',
+};
+
+const INHERITED = ['mode', 'single-pvc', 'independent-pvc-lifecycle'] as const;
+
+export const getOceanbaseAnnotation = (
+  { metadata }: Resource,
+  name:
+    | (typeof INHERITED)[number]
+    | 'deletion-priority'
+    | 'source-cluster-address'
+    | 'root-secret'
+    | 'ignore-deletion',
+): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
+
+/** Returns the annotations that a cluster passes on to its zones and servers. */
+export const inheritedAnnotations = ({ metadata }: Resource): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(metadata.annotations ?? {}).filter(([key]) =>
+      INHERITED.some((name) => key === `${API.group}/${name}`),
+    ),
+  );
+
+/** The name of the OBCluster of a zone, server or parameter. */
+export const clusterNameOf = ({ metadata }: Resource): string => metadata.labels?.['ref-obcluster'] ?? '';
+
+/** Creates a session with the database that a zone, server or parameter belongs to. */
+export async function connectToOwnCluster(c: Look): Promise<Session> {
+  const name = clusterNameOf(c.object);
+  if (name === '')
+    throw failed(
+      'ClusterNotFound',
+      'metadata.labels.ref-obcluster is missing; it must name an OBCluster in this namespace',
+    );
+  return connectAsSysRoot(c, name);
+}
+
+/** Lists the zones, servers or parameters of the same cluster that are not being deleted. */
+export const listSiblings = async <T extends Resource>(c: Look, type: ResourceType<T>): Promise<T[]> =>
+  (await c.list(type, { 'ref-obcluster': clusterNameOf(c.object) })).filter((one) => !isGoing(one));
+
+export const oldestFirst = (a: Resource, b: Resource): number =>
+  Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
+
+/** A zone that has a pool could be stopped but never emptied. */
+export const zoneInUse = ({ zone, name }: PoolRow): Pending =>
+  pending(`zone ${zone} still has the pool ${name}; remove the pool from its OBTenant first`, {
+    reason: 'ZoneInUse',
+  });
+
+/** A watch that reconciles a zone, server or parameter when its cluster changes. */
+export const ownClusterWatch = {
+  type: OBCluster,
+  concerns: (cluster: Resource, object: Resource): boolean => cluster.metadata.name === clusterNameOf(object),
+};
+
+/** Whether a new zone or server is preparing for the bootstrap rather than joining a running database. */
+export async function isBeforeBootstrap(c: Look): Promise<boolean> {
+  const cluster = await c.get(OBCluster, clusterNameOf(c.object));
+  return cluster !== undefined && ['', 'new', 'failed'].includes(cluster.status?.status ?? '');
+}
+
+/** Whether the database is gone, so that there is nothing to clean up in it (F7.6). */
+export async function isClusterGone(c: Look, name = clusterNameOf(c.object)): Promise<boolean> {
+  const cluster = await c.get(OBCluster, name);
+  // A protected cluster keeps serving after its deletion was requested.
+  return (
+    cluster === undefined ||
+    (isGoing(cluster) && getOceanbaseAnnotation(cluster, 'ignore-deletion') !== 'true')
+  );
+}
+
+/** Whether a server counts toward its zone's replicas (F7.5). */
+export const isViableServer = (server: ObjectOf<typeof OBServer>): boolean =>
+  !isGoing(server) && !['observer unrecoverable', 'Failed'].includes(server.status?.status ?? '');
+
+/** The address by which the database knows a server, taken from the server's status. */
+export const serverAddress = ({ status }: ObjectOf<typeof OBServer>): string =>
+  status?.serviceIp || status?.podIp || '';
+
+/** A server is replaced when its storage classes differ from the desired ones. */
+export const storageClassesOf = ({ storage }: ServerTemplate): string =>
+  [storage.dataStorage, storage.redoLogStorage, storage.logStorage]
+    .map(({ storageClass }) => storageClass ?? '')
+    .join();
+
+/** For `until`: whether all objects have one of the given statuses. With no statuses: whether no objects are left. */
+export function allHaveStatus(
+  objects: readonly (Resource & { status?: { status?: string } })[],
+  ...statuses: string[]
+): true | Pending {
+  const waiting = objects.filter(({ status }) => !statuses.includes(status?.status ?? ''));
+  return (
+    waiting.length === 0 ||
+    pending(
+      waiting.map(({ metadata, status }) => `${metadata.name} is "${status?.status ?? 'new'}"`).join(', '),
+    )
+  );
+}
+
+/**
+ * A no-op for an ob-operator task that is not supported here. The task keeps its position, so that a flow can be
+ * resumed at it.
+ */
+export const NO_OP_TASK = { run: (): Promise<void> => Promise.resolve() };

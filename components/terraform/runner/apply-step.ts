@@ -1,0 +1,92 @@
+/** Applies a plan and determines the resulting state (T8.3, T8.4). */
+import { join } from 'node:path';
+import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
+import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
+import { endSession } from './process-session.js';
+import { processStart } from '../../../runtime/process-identity.js';
+import type { OperationContext, ReadyEngine } from './context.js';
+import { createCommandRunner } from './engine-setup.js';
+import { writeDurably } from '../shared/durable-files.js';
+import { lastCompleteState, readStateInstances, type StateFile } from './state-file.js';
+import { mirrorState } from './state-mirror.js';
+
+export const STATE_FILE = 'terraform.tfstate';
+
+/**
+ * The state file in the working directory, and the fallback file that the engine uses if it cannot write the state
+ * file.
+ */
+export const statePaths = (folder: string): { file: string; erroredFile: string } => ({
+  file: join(folder, STATE_FILE),
+  erroredFile: join(folder, 'errored.tfstate'),
+});
+
+/** The state before an operation. */
+export interface StateBefore {
+  file: Exclude<StateFile, { kind: 'torn' }>;
+  known: KnownInstances;
+}
+
+/** The outcome of an apply. */
+export interface ApplyStepResult {
+  end: EngineEnd;
+  state: FoundState;
+  /** The path of the last complete version of the state. */
+  statePath: string;
+  serialGrew: boolean;
+  inDoubt: InDoubt[];
+  engineEndedAt: string;
+  leftProcesses: number;
+}
+
+/**
+ * Runs the engine's main step. The `spawning` marker, which means that the step may have started, is written to disk
+ * first.
+ *
+ * @param leader the leader of the engine's session, or undefined if the runner has no session of its own
+ */
+export async function runApplyStep(
+  context: OperationContext,
+  engine: ReadyEngine,
+  before: StateBefore,
+  leader: number | undefined,
+): Promise<ApplyStepResult> {
+  const { order, paths, client, times, heartbeat, log, progress } = context;
+  const first = before.file.kind === 'whole' ? before.file : undefined;
+  heartbeat.step = 'applying';
+  await writeDurably(paths.spawning, '');
+  const mirror = mirrorState({
+    ...statePaths(engine.folder),
+    kept: paths.state,
+    before: first,
+    store: (path, digest) => client.storeState(path, digest),
+    pollMs: times.mirror,
+    onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
+  });
+  const end = await createCommandRunner(context, engine)(['apply', '-json', '-input=false', paths.plan], {
+    timeoutMs: order.operation.timeoutMs,
+    isKilledBySelf: false,
+    started: async (pid) => {
+      const startTime = await processStart(pid);
+      await writeDurably(paths.engine, JSON.stringify({ pid, startTime: startTime ?? '' }));
+    },
+  });
+  // End leftover processes first, because they may still write the state.
+  const leftProcesses = leader === undefined ? 0 : await endSession(leader, times.endSession);
+  const engineEndedAt = new Date().toISOString();
+  heartbeat.step = 'saving_state';
+  const { state, path } = await mirror.finish();
+  await heartbeat.readOutput();
+  const last = lastCompleteState(state);
+  const isUnchanged = last === undefined || last.digest === first?.digest;
+  const after = isUnchanged ? before.known : (await readStateInstances(path)).known;
+  return {
+    end,
+    state,
+    statePath: path,
+    serialGrew: last !== undefined && last.facts.serial > (first?.facts.serial ?? 0),
+    inDoubt: progress.inDoubt(before.known, after, { hasExited: end.kind === 'exited' }),
+    engineEndedAt,
+    leftProcesses,
+  };
+}

@@ -1,0 +1,123 @@
+/** Creates a plan and uploads it to the state server (T6.1, T6.2). */
+import { createReadStream } from 'node:fs';
+import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { errorMessage } from '../../../api/core/errors.js';
+import { MAX_PLAN_BYTES } from '../../../api/terraform/bounds.js';
+import type { EngineEnd } from '../../../api/terraform/operation-result.js';
+import type { ArtifactName, Digest } from '../../../api/terraform/operation-terms.js';
+import type { PlanOptions } from '../../../api/terraform/operation.js';
+import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
+import { createPlanReader } from '../../../api/terraform/plan-json.js';
+import { fileDigest } from '../shared/engines.js';
+import type { OperationContext, ReadyEngine } from './context.js';
+import { createCommandRunner } from './engine-setup.js';
+import { exists } from '../shared/durable-files.js';
+import { OperationRefused, throwIfRefusal } from './refused.js';
+import { retryUntilAnswered } from './retry.js';
+import { LOCK_FILE } from './work-folder.js';
+
+export interface PlanStepResult {
+  end: EngineEnd;
+  facts?: PlanFacts;
+  written?: Partial<Record<'planFile' | 'planJson' | 'planLockFile', Digest>>;
+}
+
+/** Exit codes of `plan -detailed-exitcode`. */
+const NO_CHANGES = 0;
+const CHANGES = 2;
+
+/**
+ * Runs `plan` and stores its artifacts.
+ *
+ * @param varArgs the arguments that pass the variables
+ * @throws OperationRefused `UnknownPlanFormat`, `PlanNotSaved`
+ */
+export async function runPlanStep(
+  context: OperationContext,
+  engine: ReadyEngine,
+  varArgs: readonly string[],
+): Promise<PlanStepResult> {
+  const { order, paths, interruption } = context;
+  const run = createCommandRunner(context, engine);
+  context.heartbeat.step = 'planning';
+  const end = await run(
+    [
+      ...['plan', '-json', '-input=false', '-detailed-exitcode', `-out=${paths.plan}`],
+      ...modeArguments(order.operation.plan),
+      ...varArgs,
+    ],
+    { timeoutMs: order.operation.timeoutMs },
+  );
+  const hasEnded = end.kind === 'exited' && (end.code === NO_CHANGES || end.code === CHANGES);
+  if (!hasEnded || interruption.cause() !== undefined) {
+    // An interrupted plan also leaves a file, which contains only some of the changes.
+    await rm(paths.plan, { force: true });
+    return { end };
+  }
+  context.heartbeat.step = 'saving_plan';
+  const shown = await run(['show', '-json', paths.plan], { out: paths.planJson });
+  if (shown.kind !== 'exited' || shown.code !== 0) {
+    throw new OperationRefused({
+      reason: 'UnknownPlanFormat',
+      message: 'the engine could not show its own plan',
+    });
+  }
+  const { plan } = throwIfRefusal(await readPlan(context));
+  const written = await storePlan(context, engine.folder);
+  return { end, facts: { ...plan, hasChanges: end.code === CHANGES }, written };
+}
+
+function modeArguments({ mode, targets, replace }: PlanOptions): string[] {
+  const flags = { normal: [], destroy: ['-destroy'], refreshOnly: ['-refresh-only'] }[mode];
+  return [
+    ...flags,
+    ...targets.map((address) => `-target=${address}`),
+    ...replace.map((address) => `-replace=${address}`),
+  ];
+}
+
+async function readPlan({
+  paths,
+  secrets,
+}: OperationContext): Promise<ReturnType<ReturnType<typeof createPlanReader>['end']>> {
+  const reader = createPlanReader(secrets.redact);
+  for await (const chunk of createReadStream(paths.planJson, { highWaterMark: 1 << 18 })) {
+    if (!reader.push(chunk as Buffer)) break;
+  }
+  return reader.end();
+}
+
+/** Uploads the plan's artifacts and verifies them by reading them back. @throws OperationRefused `PlanNotSaved` */
+async function storePlan(
+  context: OperationContext,
+  folder: string,
+): Promise<NonNullable<PlanStepResult['written']>> {
+  const { paths } = context;
+  const lockFile = join(folder, LOCK_FILE);
+  const hasLock = await exists(lockFile);
+  return {
+    planFile: await storeArtefact(context, 'planFile', paths.plan),
+    planJson: await storeArtefact(context, 'planJson', paths.planJson),
+    ...(hasLock && { planLockFile: await storeArtefact(context, 'planLockFile', lockFile) }),
+  };
+}
+
+async function storeArtefact(context: OperationContext, name: ArtifactName, path: string): Promise<Digest> {
+  const { client, times, interruption } = context;
+  const refuse = (message: string): OperationRefused =>
+    new OperationRefused({ reason: 'PlanNotSaved', message: `${name}: ${message}` });
+  const { size } = await stat(path);
+  if (size > MAX_PLAN_BYTES) throw refuse(`the file has ${size} bytes; the limit is ${MAX_PLAN_BYTES}`);
+  const digest = await fileDigest(path);
+  const limits = { forMs: times.transfer, isOver: () => interruption.cause() !== undefined };
+  try {
+    await retryUntilAnswered(() => client.storeArtefact(name, path, digest), limits);
+    const stored = await retryUntilAnswered(() => client.artefactDigest(name), limits);
+    if (stored === digest) return digest;
+    throw refuse(`stored digest ${digest} but read back ${stored}`);
+  } catch (error) {
+    if (error instanceof OperationRefused) throw error;
+    throw refuse(errorMessage(error));
+  }
+}

@@ -1,0 +1,28 @@
+import { describeProblems, errorsOf } from '../../../api/core/problem.js';
+import type { Problem } from '../../../api/core/problem.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+
+/** Thrown to abort the preparation of a start from any call depth. Caught by `prepare`. */
+export class StartRejectedError extends Error {
+  readonly refusal: Refusal;
+  constructor(refusal: Refusal) {
+    super(refusal.message);
+    this.refusal = refusal;
+  }
+}
+
+/** Aborts the preparation of a start. */
+export const rejectStart = (reason: string, message: string): never => {
+  throw new StartRejectedError({ reason, message });
+};
+
+/** Aborts the preparation of a start if a check returned a rejection. */
+export function throwIfRejected(refusal: Refusal | undefined): void {
+  if (refusal !== undefined) throw new StartRejectedError(refusal);
+}
+
+/** Combines validation problems into one rejection. The first error supplies the reason. */
+export function problemsToRefusal(problems: readonly Problem[]): Refusal {
+  const errors = errorsOf(problems);
+  return { reason: errors[0]?.reason ?? 'Invalid', message: describeProblems(errors) };
+}

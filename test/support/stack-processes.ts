@@ -1,0 +1,41 @@
+/** Kills and restarts components of the stack, to simulate a crash and an operator's recovery. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Endpoints } from '../../local/endpoints.js';
+import { dataPaths } from '../../local/paths.js';
+import { stopProcess } from '../../local/processes.js';
+import { readState } from '../../local/state.js';
+import { bringUp, resetStack } from './bring-up.js';
+import { servers } from './servers.js';
+
+/**
+ * Restarts dead components with the same call that an operator would make.
+ *
+ * @param bridge settings for the bridge, if it is restarted
+ * @param worker settings for the worker, if it is restarted
+ */
+export async function restartDeadComponents(
+  bridge: Record<string, string | undefined> = {},
+  worker: Record<string, string> = {},
+): Promise<void> {
+  await bringUp(servers.dataDir, { bridge, worker });
+}
+
+/** Use in `afterEach` of tests that kill components, so that one failed test does not fail the next. */
+export const repairStack = (): Promise<void> => resetStack(servers.dataDir);
+
+/** Kills components of the stack with SIGKILL. */
+export async function kill(...names: ('apiserver' | 'bridge' | 'worker')[]): Promise<void> {
+  const file = join(servers.dataDir, 'endpoints.json');
+  const { pids } = JSON.parse(await readFile(file, 'utf8')) as Endpoints;
+  for (const name of names) {
+    const pid = pids[name];
+    if (pid === null || pid === undefined) throw new Error(`${name} is not running`);
+    process.kill(pid, 'SIGKILL');
+  }
+}
+
+/** Stops a component of the stack and waits for it to exit. */
+export async function stop(name: 'bridge' | 'worker' | 'server'): Promise<void> {
+  await stopProcess((await readState(dataPaths(servers.dataDir).state))?.processes[name], 0);
+}

@@ -1,0 +1,52 @@
+import { condition } from '@temporalio/workflow';
+import { formatDuration } from '../../api/core/duration.js';
+import { bridgeActivities } from '../core/bridge-activities.js';
+import type { TfRunBridgeActivities } from './contract-bridge.js';
+import { cancelledEnd, pinOf } from './run-context.js';
+import type { TfRunContext } from './run-context.js';
+import type { RunEnd } from './phases.js';
+
+/**
+ * Waits until the plan has enough approvals, is rejected, or times out, whichever happens first (T6.4). An auto-apply
+ * workspace gets its permit from the bridge instead (T6.6).
+ */
+export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | undefined> {
+  const { input, status, state } = run;
+  const { autoApply, approval } = pinOf(run);
+  const { plan } = state;
+  if (plan === undefined) throw new Error('there is no plan to approve');
+  let why = 'waiting for approval';
+  if (autoApply) {
+    const { tfAutoPermit } = bridgeActivities<TfRunBridgeActivities>(input, 'permit');
+    const { digest, inDoubtCreated } = plan;
+    const answer = await tfAutoPermit({ object: input.object, planDigest: digest, inDoubtCreated });
+    if (run.isCancelled()) return cancelledEnd(run);
+    if (answer.kind === 'permitted') return undefined;
+    why = `waiting for approval despite autoApply: ${answer.message}`;
+  }
+  const pending: NonNullable<typeof state.pendingApproval> = { decision: undefined };
+  state.pendingApproval = pending;
+  const planStatus = status.get('plan');
+  if (planStatus !== undefined)
+    status.set('plan', {
+      ...planStatus,
+      approveBy: new Date(Date.now() + approval.timeoutMs).toISOString(),
+    });
+  status.enter('apply_pending');
+  status.setWaiting({ reason: 'ApprovalRequired', message: `${why} (plan ${plan.digest.slice(0, 12)})` });
+  run.notify('approval_required');
+  await condition(() => pending.decision !== undefined || run.isCancelled(), approval.timeoutMs, {
+    summary: 'waiting for approval',
+  });
+  state.pendingApproval = undefined;
+  status.setWaiting(undefined);
+  if (pending.decision === 'approved') return undefined;
+  if (pending.decision !== undefined) return pending.decision;
+  if (run.isCancelled()) return cancelledEnd(run);
+  run.notify('approval_timeout');
+  return {
+    phase: 'cancelled',
+    reason: 'ApprovalTimeout',
+    message: `the plan was not approved within ${formatDuration(approval.timeoutMs)}`,
+  };
+}
