@@ -6,7 +6,7 @@ const CODEC_PORT = 8234;
 
 /** The endpoints of a data directory that actions must not reach, as `HOST:PORT`. */
 export interface BlockedEndpoints {
-  /** Whether the cluster is the embedded one, where actions may reach loopback except for these endpoints. */
+  /** Whether the cluster is the local one, where actions may reach loopback except for these endpoints. */
   isLocalCluster: boolean;
   temporal: string;
   temporalUi: string | undefined;

@@ -13,7 +13,7 @@ export interface ChildContext {
   kubeconfig: string;
   temporal: string;
   namespace: string;
-  /** True on the embedded control plane. */
+  /** True on the local control plane. */
   embedded: boolean;
   /** True if the bridge should serve the admission webhooks. */
   webhook: boolean;
@@ -75,7 +75,7 @@ function egressEnvironment(context: ChildContext): Record<string, string> {
   };
 }
 
-/** The API server of the embedded control plane reaches the bridge without a Service. */
+/** The API server of the local control plane reaches the bridge without a Service. */
 function webhookEnvironment(port: number): Record<string, string> {
   return {
     DROVER_NAMESPACE: systemNamespace,

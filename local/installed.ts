@@ -17,7 +17,7 @@ const REQUEST_TIMEOUT_MS = 5000;
  * Checks that the CRDs and webhook configurations still exist. An uninstall removes them while the processes stay
  * healthy. Objects that cannot be read are not reported.
  *
- * @param options.own - true for a kubeconfig of the embedded control plane, false for a user's.
+ * @param options.own - true for a kubeconfig of the local control plane, false for a user's.
  * @param options.crdDir - the CRDs that `up` installs
  * @param options.webhooks - whether the bridge registers webhooks
  */

@@ -7,13 +7,13 @@ import { openUserCluster } from './user-cluster.js';
 /**
  * Creates a client for the cluster of a data directory.
  *
- * @param own - true for a kubeconfig of the embedded control plane, false for a user's.
+ * @param own - true for a kubeconfig of the local control plane, false for a user's.
  */
 export const openCluster = async (kubeconfigFile: string, own: boolean): Promise<KubeClient> =>
   own ? openLocalCluster(kubeconfigFile) : (await openUserCluster({ file: kubeconfigFile })).kube;
 
 /**
- * Creates a client for a kubeconfig of the embedded control plane. It avoids the general kubeconfig library, which is
+ * Creates a client for a kubeconfig of the local control plane. It avoids the general kubeconfig library, which is
  * large and not needed for files that Drover wrote.
  */
 export const openLocalCluster = async (kubeconfigFile: string): Promise<KubeClient> =>

@@ -1,5 +1,5 @@
 /**
- * Runs a task-flow operator on the embedded control plane, as two processes that each have only their generated role.
+ * Runs a task-flow operator on the local control plane, as two processes that each have only their generated role.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

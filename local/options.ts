@@ -15,7 +15,7 @@ export interface ChildCommand {
   readyTimeoutMs?: number;
 }
 
-/** An operator to run on the embedded control plane. */
+/** An operator to run on the local control plane. */
 export interface LocalOperator {
   name: string;
   program: ChildCommand;
@@ -32,21 +32,21 @@ export interface UpOptions {
    * Runs Temporal in memory, skips fsync, and lets `down` delete the data. By default, everything is stored on disk.
    */
   ephemeral?: boolean;
-  /** A kubeconfig file: use that cluster instead of the embedded control plane. */
+  /** A kubeconfig file: use that cluster instead of the local control plane. */
   kubeconfig?: string;
-  /** Use kubectl's current cluster instead of the embedded control plane. */
+  /** Use kubectl's current cluster instead of the local control plane. */
   useCurrentCluster?: boolean;
-  /** `HOST:PORT` of the user's own Temporal, instead of the embedded one. */
+  /** `HOST:PORT` of the user's own Temporal, instead of the local one. */
   temporal?: string;
   /** Temporal namespace. Default `default`. */
   temporalNamespace?: string;
   /** The directory of the CRDs to apply. By default none are applied, which suits a cluster used for something else. */
   crdDir?: string;
-  /** Applied to the embedded control plane after the CRDs. */
+  /** Applied to the local control plane after the CRDs. */
   extraObjects?: TypedObject[];
   /** Not started when absent. */
   bridge?: ChildCommand;
-  /** If false, the bridge on the embedded control plane serves no admission webhooks. Defaults to true. */
+  /** If false, the bridge on the local control plane serves no admission webhooks. Defaults to true. */
   webhook?: boolean;
   /** Not started when absent. */
   worker?: ChildCommand;

@@ -8,7 +8,7 @@ const MAX_RESPONSE_BYTES = 1000;
 /**
  * Checks whether the API server in a kubeconfig is ready.
  *
- * @param own - true for a kubeconfig of the embedded control plane, false for a user's.
+ * @param own - true for a kubeconfig of the local control plane, false for a user's.
  * @returns undefined if it is ready, otherwise the reason
  */
 export async function pingKubernetes(kubeconfigFile: string, own: boolean): Promise<string | undefined> {

@@ -62,11 +62,11 @@ describe('started processes', () => {
   });
 
   it('have their last log lines reported when they exit before they are ready', async () => {
-    const processSpec = await spec("console.log('no licence'); process.exit(3)", {
+    const processSpec = await spec("console.log('no license'); process.exit(3)", {
       ready: () => Promise.resolve(false),
     });
     const failure = startDetached(processSpec).then((record) => waitReady(processSpec, record));
-    await expect(failure).rejects.toThrow(/worker.*\n.*no licence/s);
+    await expect(failure).rejects.toThrow(/worker.*\n.*no license/s);
   });
 
   it('report the binary that could not be started', async () => {

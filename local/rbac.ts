@@ -1,6 +1,6 @@
 import type { TypedObject } from '../kube/object.js';
 
-/** The users of the embedded control plane, other than the administrator. */
+/** The users of the local control plane, other than the administrator. */
 export const localIdentities = {
   bridge: 'drover:bridge',
   worker: 'drover:worker',

@@ -8,13 +8,13 @@ import type { PortName } from './state.js';
 /** Search attributes every run carries, all of type Keyword. */
 export const searchAttributes = ['DrCluster', 'DrNamespace', 'DrPlan', 'DrOperation', 'DrPhase'] as const;
 
-/** How long the embedded Temporal server keeps the history of a finished run. Temporal's default is one day. */
+/** How long the local Temporal server keeps the history of a finished run. Temporal's default is one day. */
 const retentionDays = 30;
 
 const keyword = 2; // temporal.api.enums.v1.IndexedValueType.INDEXED_VALUE_TYPE_KEYWORD
 
 /**
- * The embedded server has one history shard, which is polled 20 times per second by default, so every hop waits up to
+ * The local server has one history shard, which is polled 20 times per second by default, so every hop waits up to
  * 50 ms. At 2000 polls per second, a run with one action takes a quarter of the time.
  */
 const dynamicConfig: Readonly<Record<string, string>> = {
@@ -87,7 +87,7 @@ export async function checkTemporal(address: string, namespace: string): Promise
 }
 
 /**
- * Registers missing search attributes and, on the embedded server, extends the retention. Idempotent.
+ * Registers missing search attributes and, on the local server, extends the retention. Idempotent.
  *
  * @returns the search attributes that were added
  * @throws Error if the server rejects a request

@@ -97,7 +97,7 @@ export async function up(options: UpOptions): Promise<UpResult> {
     throw new Error('both a kubeconfig file and the current cluster were specified; use only one');
   }
   if (options.operator !== undefined && (options.kubeconfig !== undefined || options.useCurrentCluster))
-    throw new Error('an operator with a simulated database requires the embedded control plane');
+    throw new Error('an operator with a simulated database requires the local control plane');
   await createDataDir(paths.root);
   const onWait = (pid: number): void =>
     options.progress({
@@ -129,7 +129,7 @@ async function startEnvironment(
   if (!mode.ephemeral) await recordDataVersions(paths, programs);
   const placement = options.placement ?? ((await hasSimClusters(paths)) ? {} : undefined);
   if (placement !== undefined && mode.cluster !== 'embedded')
-    throw new Error('managed clusters require the embedded control plane');
+    throw new Error('managed clusters require the local control plane');
   const placementPrograms =
     placement === undefined
       ? undefined
@@ -301,7 +301,7 @@ async function openChosenCluster(
     options.progress({
       kind: 'notice',
       subject: 'KUBECONFIG',
-      message: `KUBECONFIG=${env['KUBECONFIG']} is ignored: the embedded control plane is used. To use that cluster, pass --use-current-cluster or --kubeconfig FILE`,
+      message: `KUBECONFIG=${env['KUBECONFIG']} is ignored: the local control plane is used. To use that cluster, pass --use-current-cluster or --kubeconfig FILE`,
     });
   }
   return undefined;

@@ -17,7 +17,7 @@ export interface UserCluster {
  * @throws Error when there is no such file or it has no usable current context.
  */
 export async function openUserCluster(source: { file: string } | 'current'): Promise<UserCluster> {
-  // Loaded on demand, because the library is large and the embedded control plane does not need it.
+  // Loaded on demand, because the library is large and the local control plane does not need it.
   const [{ KubeConfig }, { createKubeClient }] = await Promise.all([
     import('../kube/client-node.js'),
     import('../kube/kubeconfig-client.js'),

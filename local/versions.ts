@@ -15,7 +15,7 @@ export const versions = {
   prometheus: '3.16.0',
   /** Executes Terraform runs if no engine is installed. Also pinned in `build/opentofu/go.mod`. */
   opentofu: '1.12.6',
-  /** The Temporal CLI, whose `server start-dev` is the embedded Temporal server. */
+  /** The Temporal CLI, whose `server start-dev` is the local Temporal server. */
   temporal: '1.9.1',
   /**
    * The Temporal CLI that Go builds as a last resort. Newer versions need a nested module that module proxies do not

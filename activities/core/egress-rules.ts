@@ -62,7 +62,7 @@ const ALLOW_HOST_HINT =
   "; an administrator can add it to the worker's egress allow list, DROVER_EGRESS_ALLOW";
 const ALLOW_ADDRESS_HINT =
   "; an administrator can add the address to the worker's egress allow list, DROVER_EGRESS_ALLOW";
-/** Whether a rejection message says that the allow list can override it. */
+/** Whether a rejection message states that the allow list can override it. */
 export const isFixableByAllowList = (refusal: string): boolean =>
   [ALLOW_HOST_HINT, ALLOW_ADDRESS_HINT].some((hint) => refusal.endsWith(hint));
 

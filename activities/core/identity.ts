@@ -27,7 +27,7 @@ export function createIdentityCheck(): ConfirmIdentity {
     if (confirmed.has(user)) return undefined;
     const who = await fetchUsername(kube, user, signal);
     if (who !== user) {
-      return `tried to impersonate ${user}, but the API server authenticated the request as ${who ?? 'nobody'}; a proxy between the worker and the API server drops impersonation headers, so nothing was done`;
+      return `tried to impersonate ${user}, but the API server authenticated the request as ${who ?? 'an unknown user'}; a proxy between the worker and the API server drops impersonation headers, so nothing was done`;
     }
     confirmed.set(user, true);
     return undefined;

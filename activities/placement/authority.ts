@@ -39,9 +39,7 @@ export async function checkPlacementSeals<S>(
 ): Promise<PlacementSealRejection | undefined> {
   const { workflowExecution, workflowType: type } = activityInfo();
   if (workflowExecution?.workflowId !== entity.workflowId || type !== workflowType)
-    return notSealed(
-      `"${workflowExecution?.workflowId ?? ''}" is not the workflow that manages ${entity.name}`,
-    );
+    return notSealed(`workflow "${workflowExecution?.workflowId ?? ''}" does not manage ${entity.name}`);
   const seals = await Promise.all([
     sealer.verify('entity', sealedEntity(entity), entity.seal),
     sealer.verify('desired', sealedDesired(entity, desired), desired.seal),
@@ -58,7 +56,7 @@ function rejectUnlessSealed(
   // The key may be newer than the worker's keyring.
   if (unknown !== undefined)
     throw ApplicationFailure.retryable(
-      `this worker does not have seal key "${unknown.keyId}" yet`,
+      `the worker does not have key "${unknown.keyId}" yet`,
       'SealKeyUnknown',
     );
   return seals.every((seal) => seal.kind === 'sealed') ? undefined : notSealed(message);
@@ -105,13 +103,14 @@ export async function checkCallerIsCurrent(
     : undefined;
 }
 
-/** Verifies that the bridge sealed a user's resolve request. Runs as the local activity `placement.verifyPlacementResolve`. */
+/** Verifies that the bridge sealed a user's resolve request. Runs as the local activity `placement.vouchResolve`. */
 export async function verifyPlacementResolve(
   { sealer }: Pick<PlacementDeps, 'sealer'>,
   { entity, resolve }: { entity: EntityIdentity; resolve: PlacementResolveRequest },
 ): Promise<{ kind: 'vouched' } | { kind: 'refused'; message: string }> {
-  if (activityInfo().workflowExecution?.workflowId !== entity.workflowId)
-    return { kind: 'refused', message: `the request is not for the workflow that manages ${entity.name}` };
+  const caller = activityInfo().workflowExecution?.workflowId ?? '';
+  if (caller !== entity.workflowId)
+    return { kind: 'refused', message: `workflow "${caller}" does not manage ${entity.name}` };
   const seals = [
     await sealer.verify('entity', sealedEntity(entity), entity.seal),
     await sealer.verify('resolve', sealedResolve(entity, resolve), resolve.seal),

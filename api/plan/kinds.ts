@@ -97,7 +97,7 @@ export const DR_KINDS = [
       {
         role: 'bridge',
         verbs: ['patch'],
-        why: 'Sets labels on plans, and labels, stamps and the finalizer on executions.',
+        why: 'Sets labels on plans, and labels, annotations and the finalizer on executions.',
       },
       ...(['edit', 'operator'] as const).map((role) => ({ role, verbs: PLAN_VERBS })),
       { role: 'driller', verbs: ['drill', 'cancel'] },
@@ -170,7 +170,7 @@ export const DR_KINDS = [
       {
         role: 'bridge',
         verbs: ['patch'],
-        why: 'Sets labels on plans, and labels, stamps and the finalizer on executions.',
+        why: 'Sets labels on plans, and labels, annotations and the finalizer on executions.',
       },
       {
         role: 'bridge',

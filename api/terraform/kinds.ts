@@ -35,7 +35,7 @@ const ACCESS: readonly Access[] = [
 ];
 /** The permissions that the bridge needs, besides status, on objects that carry its finalizer. */
 const FINALIZER_ACCESS: readonly Access[] = [
-  { role: 'bridge', verbs: ['patch'], why: 'To add and remove the finalizer.' },
+  { role: 'bridge', verbs: ['patch'], why: 'Adds and removes the finalizer.' },
   { role: 'bridge', part: 'finalizers', verbs: ['update'] },
 ];
 const requestAnnotations = (verbs: readonly string[]): string[] =>
@@ -110,17 +110,17 @@ export const TERRAFORM_KINDS = [
       {
         role: 'bridge',
         verbs: ['create', 'delete'],
-        why: 'To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.',
+        why: 'Creates triggered, drift check and reconcile runs, and deletes finished runs beyond historyLimit.',
       },
       ...(['operator', 'planner'] as const).map((role) => ({
         role,
         verbs: ['create', 'patch'],
-        why: 'patch: to set the annotations that carry manual requests for a run.',
+        why: 'patch: sets the annotations that carry manual requests for a run.',
       })),
       {
         role: 'approver',
         verbs: ['patch'],
-        why: 'patch: to set the annotations that approve or reject a run.',
+        why: 'patch: sets the annotations that approve or reject a run.',
       },
       ...(['edit', 'operator', 'planner', 'approver'] as const).map((role) => ({
         role,
@@ -139,7 +139,7 @@ export const TERRAFORM_KINDS = [
     reviewed: true,
     access: [
       ...ACCESS,
-      { role: 'worker', verbs: ['get'], why: 'To read the endpoint and the key reference for a ping.' },
+      { role: 'worker', verbs: ['get'], why: 'Reads the endpoint and the key reference for a ping.' },
     ],
     selectable: [],
   },

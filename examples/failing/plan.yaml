@@ -187,7 +187,7 @@ spec:
       workflows:
         - workflowRef: { name: promote-database }
           params:
-            - { name: database, value: catalogue }
+            - { name: database, value: catalog }
         - workflowRef: { name: promote-database }
           params:
             - { name: database, value: orders }

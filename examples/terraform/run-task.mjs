@@ -25,13 +25,13 @@ async function readBody(request) {
 }
 
 /** Evaluates the plan. A pre_plan request has no plan. */
-async function judge({ plan_json_api_url: url, access_token: token }) {
+async function evaluatePlan({ plan_json_api_url: url, access_token: token }) {
   if (url === undefined) return { status: 'passed', message: 'there is no plan yet' };
   const plan = await fetch(url, { headers: { authorization: `Bearer ${token}` } });
   if (!plan.ok) throw new Error(`the plan cannot be read: ${plan.status}`);
   const { resource_changes: changes = [] } = await plan.json();
   const destroyed = changes.filter(({ change }) => change.actions.includes('delete'));
-  const message = `${destroyed.length} of ${changes.length} resources are destroyed; ${MAX_DESTROYED} may be`;
+  const message = `${destroyed.length} of ${changes.length} resources will be destroyed; the limit is ${MAX_DESTROYED}`;
   return { status: destroyed.length <= Number(MAX_DESTROYED) ? 'passed' : 'failed', message };
 }
 
@@ -53,7 +53,7 @@ async function handle(request, response) {
   response.writeHead(200).end();
   // This token marks a ping, which is sent when the RunTask is created or changed.
   if (task.access_token === 'test-token') return;
-  await answer(task, await judge(task).catch(({ message }) => ({ status: 'failed', message })));
+  await answer(task, await evaluatePlan(task).catch(({ message }) => ({ status: 'failed', message })));
 }
 const server = createServer((request, response) => {
   handle(request, response).catch(() => response.headersSent || response.writeHead(400).end());

@@ -46,7 +46,7 @@ it('upgrade --check lists components, CRDs and runs, and blocks a downgrade whil
 
   const back = await drover('upgrade', '--check', '--to', '0.0.9');
   expect(back.code, back.err).toBe(1);
-  expect(back.out).toMatch(/PROGRAM[^]*DEFINITION[^]*RUNS OF BUILD/);
+  expect(back.out).toMatch(/COMPONENT[^]*CRD +COMPARED WITH[^]*RUNS OF BUILD/);
   expect(back.out.trimEnd().split('\n').at(-1)).toMatch(
     /^not now: cannot downgrade past change "seals" of 0\.1\.0.*let them finish/,
   );

@@ -586,7 +586,7 @@ describe('the example run task', () => {
     await send('post_plan');
     expect(await ended()).toMatchObject({
       status: 'passed',
-      message: '0 of 1 resources are destroyed; 0 may be',
+      message: '0 of 1 resources will be destroyed; the limit is 0',
     });
     const destroying = {
       ...ONE_RESOURCE_PLAN,

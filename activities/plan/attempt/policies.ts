@@ -56,7 +56,7 @@ export function createPolicyCache(kube: KubeClient): PolicyCache {
 }
 
 /**
- * Wraps a client so that it rejects any write that the policy forbids, whoever the caller is. Only kinds are checked,
+ * Wraps a client so that it rejects any write that the policy forbids, for every caller. Only kinds are checked,
  * not operations, so the steps of an allowed operation, such as its undo, are allowed too.
  */
 export function withPolicyGuard(kube: KubeClient, policy: Policy): KubeClient {

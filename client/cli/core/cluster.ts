@@ -28,8 +28,8 @@ export interface ClusterConnection {
 }
 
 /** Whether `up` also runs the control plane, as opposed to running only Drover against the user's cluster. */
-export const runsControlPlane = (embedded: ClusterConnection['local']): boolean =>
-  typeof embedded?.endpoints.pids.apiserver === 'number';
+export const runsControlPlane = (local: ClusterConnection['local']): boolean =>
+  typeof local?.endpoints.pids.apiserver === 'number';
 
 export const DEFAULT_DATA_DIR = '.drover';
 

@@ -10,7 +10,9 @@ const hookCleanupSchema = z
     beforeCreate: z
       .boolean()
       .optional()
-      .describe('First delete existing objects of the same name, whoever created them (default false).'),
+      .describe(
+        'First delete existing objects of the same name, regardless of who created them (default false).',
+      ),
     onSuccess: z
       .boolean()
       .optional()

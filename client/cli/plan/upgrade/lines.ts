@@ -36,7 +36,7 @@ function componentLines({ programs }: UpgradeState, now: number): string[] {
   ]);
   return rows.length === 0
     ? ['no bridge or worker found']
-    : renderTextTable(['PROGRAM', 'SEEN BY', 'VERSION', 'BUILD', 'COUNT', 'SEEN'], rows);
+    : renderTextTable(['COMPONENT', 'SOURCE', 'VERSION', 'BUILD', 'COUNT', 'LAST SEEN'], rows);
 }
 
 function crdLines({ definitions, target }: UpgradeState): string[] {
@@ -45,7 +45,7 @@ function crdLines({ definitions, target }: UpgradeState): string[] {
     state === 'other' ? 'neither older nor newer' : state,
     [pathsOf('lacks', lacks), pathsOf('also has', beyond)].filter((text) => text !== '').join('; '),
   ]);
-  return renderTextTable(['DEFINITION', `BESIDE ${target.version}`, ''], rows);
+  return renderTextTable(['CRD', `COMPARED WITH ${target.version}`, ''], rows);
 }
 
 function pathsOf(label: string, paths: readonly string[]): string {
@@ -71,7 +71,7 @@ function runLines({ runs }: UpgradeState, style: Style): string[] {
     style.phase(phase),
     String(count),
   ]);
-  return renderTextTable(['RUNS OF BUILD', 'BEGUN BY', 'PHASE', 'COUNT'], rows);
+  return renderTextTable(['RUNS OF BUILD', 'STARTED BY RELEASE', 'PHASE', 'COUNT'], rows);
 }
 
 function verdictLine({ runs, target }: UpgradeState, assessment: UpgradeAssessment, style: Style): string {
