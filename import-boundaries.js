@@ -124,7 +124,7 @@ const SANDBOX_API = [
 ];
 
 /**
- * Restrictions on import specifiers, including packages. `types` says whether a rule also covers `import type`.
+ * Restrictions on import specifiers, including packages. `types` sets whether a rule also covers `import type`.
  *
  * @type {{ files: RegExp, except: string[], imports: RegExp, types: boolean, message: string }[]}
  */

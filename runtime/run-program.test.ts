@@ -10,7 +10,7 @@ import type { ComponentContext, ComponentProcess } from './run-program.js';
 const options = group('All', {
   'log-level': setting(oneOf('info', 'warn'), 'info', { description: 'what is logged' }),
   places: setting(count(), '1', { description: 'places' }),
-  old: setting(count(), '1', { description: 'old', deprecated: 'nobody needs it' }),
+  old: setting(count(), '1', { description: 'old', deprecated: 'it has no effect' }),
 });
 const program: ComponentDefinition<typeof options> = { name: 'program', summary: 'Does it.', options };
 type Context = ComponentContext<{ 'log-level': string; places: number; old: number }>;

@@ -15,7 +15,7 @@ for (const encrypted of [false, true]) {
   const { bytes } = await buildBundle({ encrypted });
   console.log(`workflow bundle${encrypted ? ', encrypted' : ''}: ${kib(bytes)}`);
 }
-for (const { name, bytes } of await bundlePrograms(dist)) console.log(`program ${name}: ${kib(bytes)}`);
+for (const { name, bytes } of await bundlePrograms(dist)) console.log(`bundle ${name}: ${kib(bytes)}`);
 writeFileSync(
   join(dist, 'THIRD-PARTY-NOTICES.txt'),
   renderThirdPartyNotices(packageRoot(), shippedPackages(packageRoot()).all),

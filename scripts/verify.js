@@ -116,7 +116,7 @@ async function verify(step, { live, strict }) {
       lines: ok || step.advice === undefined ? [] : [`${step.name}: ${step.advice}`],
     };
   const first = readTestResults(step.name);
-  // A runner that fails although every test passed (an unhandled error, say) is a failure.
+  // A runner that fails although every test passed (for example, after an unhandled error) is a failure.
   if (!ok && first.failed === 0) first.failed = 1;
   const files = [...new Set(first.failures.map(({ file }) => file))];
   if (step.again === undefined || files.length === 0 || files.length > MAX_RETRIED_FILES)

@@ -110,6 +110,7 @@ function createRefresher<T extends Cacheable>(
     if (object !== undefined && !(await reconciler.signalRefresh(object))) enqueue?.(key);
     return undefined;
   };
+  // The queue of refresh signals. Its name is a metric label value.
   const queue = createControllerQueue(`${cache.kind} looks`, { reconcile }, services);
   return {
     connect(objects) {

@@ -29,7 +29,7 @@ function setup(options: { isVerified?: boolean } = {}) {
         fromLegacy: (payload) => ('old' in payload ? envelope('Run', { update: payload }) : undefined),
         verify: () =>
           options.isVerified === false ? Promise.reject(new Error('a stranger')) : Promise.resolve(),
-        noteUpdate: ({ object }) => calls.push(`heard ${object.uid}`),
+        noteUpdate: ({ object }) => calls.push(`received ${object.uid}`),
         mirror: recordCall('mirror'),
       },
       {
@@ -51,7 +51,7 @@ describe('an update', () => {
     await endpoint.mirror(envelope('Run'));
     await endpoint.record(envelope('Entity'));
     expect(calls).toEqual([
-      'heard u',
+      'received u',
       'counted mirror',
       'mirror o {"text":"hello"}',
       'counted record',

@@ -12,7 +12,7 @@ const options = {
     wait: setting(seconds, '30s', { description: 'how long to wait' }),
     places: setting(count({ max: 10 }), '4', { description: 'places' }),
     mode: setting(oneOf('Fast', 'Slow'), 'Fast', { description: 'how' }),
-    old: setting(count(), '1', { description: 'old', deprecated: 'nobody needs it' }),
+    old: setting(count(), '1', { description: 'old', deprecated: 'it has no effect' }),
     inner: setting(count(), '2', { description: 'inner', hidden: true }),
   }),
   ...group('Doors', {
@@ -101,7 +101,7 @@ describe('options', () => {
     expect(read(['--old=5', '--inner=6'])).toMatchObject({
       kind: 'values',
       values: { old: 5, inner: 6 },
-      warnings: ['--old is deprecated: nobody needs it; remove it'],
+      warnings: ['--old is deprecated: it has no effect; remove it'],
     });
     const help = read(['--help']);
     const shown = help.kind === 'help' ? help.text : '';

@@ -323,7 +323,7 @@ describe('an action whose object is rejected at admission', () => {
           resourceRules: [{ ...rule, resources: ['configmaps'] }],
         },
         validations: [
-          { expression: 'object.metadata.name != "denied"', message: 'house rule 12: not this name' },
+          { expression: 'object.metadata.name != "denied"', message: 'site policy 12: not this name' },
         ],
       },
     });
@@ -388,7 +388,7 @@ describe('an action whose object is rejected at admission', () => {
     const ended = await executePlan('denied');
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Failed', effect: 'None' });
     expect(actionAt(ended, 0, 0, 0)?.retryCount).toBeUndefined();
-    expect(actionAt(ended, 0, 0, 0)?.message).toContain('house rule 12');
+    expect(actionAt(ended, 0, 0, 0)?.message).toContain('site policy 12');
     expect(actionAt(ended, 0, 0, 1)).toMatchObject({ phase: 'Failed', retryCount: 1 });
     expect(actionAt(ended, 0, 0, 1)?.message).toMatch(/away\.example\.com/);
   });

@@ -21,7 +21,7 @@ export interface TlsTemporal {
 /** Starts the proxy, which requires a client certificate. */
 export async function startTlsTemporal(): Promise<TlsTemporal> {
   const validity = validFor(new Date(), DAY_MS);
-  const authority = await createCertificateAuthority('authority of temporal', validity);
+  const authority = await createCertificateAuthority('Temporal test CA', validity);
   const { cert, key } = await issueCertificate(authority, {
     commonName: 'temporal',
     hosts: ['localhost'],

@@ -219,7 +219,7 @@ describe('files of a workspace', () => {
 });
 
 describe('variables', () => {
-  const artefact = async (run: string) =>
+  const readVariables = async (run: string) =>
     JSON.parse(
       (await server.worker('GET', `/runs/v1/${run}/artefact/variables`)).bytes.toString('utf8'),
     ) as unknown;
@@ -238,7 +238,7 @@ describe('variables', () => {
     );
     await fetch(run);
     const plain = { valueFormat: 'string', sensitive: false };
-    expect(await artefact(run)).toEqual([
+    expect(await readVariables(run)).toEqual([
       { key: 'size', value: 'env', variableType: 'environment', ...plain },
       { key: 'kept', value: '["a"]', variableType: 'terraform', valueFormat: 'hcl', sensitive: true },
       { key: 'size', value: '2', variableType: 'terraform', ...plain },

@@ -107,4 +107,5 @@ export interface EntityActivities {
   }) => Promise<EntityVerificationResult>;
 }
 
+/** `vouched` means that the seals are valid. */
 export type EntityVerificationResult = { kind: 'vouched' } | { kind: 'refused'; message: string };

@@ -120,7 +120,7 @@ export interface PlacementState {
   past: PlanView[];
   /** Clusters that the user has abandoned (P12.3). */
   abandoned: string[];
-  /** IDs of the most recent manual requests. */
+  /** IDs of the most recently received manual requests, used to ignore duplicates. */
   heard?: string[];
   /** When Ramen had last renewed its Lease, as of the adoption. */
   leaseRenewedAt?: string;

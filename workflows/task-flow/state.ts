@@ -122,7 +122,7 @@ export interface FlowState {
   absentSince?: number;
 
   hints: RescueHint[];
-  /** The first hint, from when it is validated until its result is written. */
+  /** The validated rescue of the first hint, and its rejection if any. Kept until the result is written. */
   judged?: { rescue: Rescue; refusal?: FlowNotice };
 
   /** Statuses that have not been written to the object yet, in order. */

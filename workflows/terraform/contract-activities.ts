@@ -56,6 +56,7 @@ export interface OperationUpdate {
 /** The report that an operation's workflow sends to its run while it is in progress. */
 export interface OperationReport {
   operation: OperationId;
+  /** The latest progress of the operation. */
   news?: OperationUpdate;
   /** What the operation is waiting for. Absent while it makes progress. */
   waiting?: WaitingReason & { since: string };

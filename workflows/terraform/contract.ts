@@ -8,7 +8,7 @@
  *
  * | From          | To            | Message                                                                          |
  * | ------------- | ------------- | -------------------------------------------------------------------------------- |
- * | `tfRun`       | `tfWorkspace` | signals `enqueue`, `leave`, `released`, relayed by the bridge: {@link TfBridge}  |
+ * | `tfRun`       | `tfWorkspace` | signals `enqueue`, `leave`, `released`, via the bridge (contract-bridge.ts)      |
  * | `tfWorkspace` | `tfRun`       | signals `granted`, `locked`                                                      |
  * | `tfOperation` | `tfRun`       | signal `operation`, and its result                                               |
  * | `tfTaskStage` | `tfRun`       | signal `tasks`, and its result                                                   |

@@ -18,7 +18,7 @@ const TAG_BYTES = 16;
 /** The first byte of encrypted content, which identifies its type and format. */
 const RECORD = 1;
 const BLOB = 2;
-/** A chunk's authenticated data says whether it is the last, so a truncated blob fails to decrypt. */
+/** A chunk's authenticated data records whether it is the last, so a truncated blob fails to decrypt. */
 const MORE = Buffer.from([0]);
 const LAST = Buffer.from([1]);
 

@@ -140,7 +140,7 @@ function checkAccount(plan: DRPlan, settings: DrSettings): Problem[] {
 
 /**
  * Fetches workflows that are missing from the cache. The workflow watch can lag behind the plan watch, and a user who
- * has just applied both must not be told that a workflow is missing.
+ * has just applied both must not get a report that a workflow is missing.
  *
  * @returns whether any of the missing workflows exists
  */

@@ -41,6 +41,7 @@ export function findApprovalAnswers(
         id: `unverified ${decision} ${pending.action.round ?? 0} ${text}`,
         at: pending.at,
         decision,
+        // The placeholder that workflows receive when the admission webhook has not verified the user.
         user: 'somebody',
         groups: [],
         ...(comment !== undefined && { comment }),

@@ -7,7 +7,7 @@ const PATTERNS = {
   variable: /\benv\??(?:\.|\[["'`])(DROVER_[A-Z0-9_]+)\b/g,
 };
 
-/** Finds the metrics and environment variables that no table declares, by searching the built programs for them. */
+/** Finds the metrics and environment variables that no table declares, by searching the built bundles for them. */
 export function listBuiltNames(): string[] {
   const files = readdirSync(PROGRAMS, { recursive: true, encoding: 'utf8' });
   return files

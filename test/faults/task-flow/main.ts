@@ -66,7 +66,7 @@ function report({ strikes, struck, violations }: FaultSessionResult): number {
     print(`${String(struck.filter((one) => one === place).length).padStart(5)}  ${place}`);
   for (const violation of violations) print(`VIOLATION ${violation}`);
   print(
-    `${strikes} strikes hit ${struck.length} flows at ${places.size} different points: ${violations.length} violations`,
+    `${strikes} kills and freezes hit ${struck.length} flows at ${places.size} different points: ${violations.length} violations`,
   );
   return violations.length > 0 ? 1 : struck.length === 0 ? 3 : 0;
 }

@@ -53,10 +53,10 @@ export function describeContents(env: StoreTestEnv): void {
       const { apply } = await env.startedApply();
       const named = await env.store.versions.addTemp(env.workspace, apply, await env.stateOf(1));
       await env.store.versions.makeFinal(env.workspace, apply, named.content.digest);
-      const orphan = await env.store.contents.keep(env.workspace, bytesOf('nobody’s'));
+      const orphan = await env.store.contents.keep(env.workspace, bytesOf('orphaned'));
       env.advanceClock(23 * HOUR_MS);
       await env.store.sweep();
-      expect(await textOf(env.store.contents.read(env.workspace, orphan))).toBe('nobody’s');
+      expect(await textOf(env.store.contents.read(env.workspace, orphan))).toBe('orphaned');
       env.advanceClock(2 * HOUR_MS);
       await env.store.sweep();
       await expect(textOf(env.store.contents.read(env.workspace, orphan))).rejects.toThrow(/does not exist/);
