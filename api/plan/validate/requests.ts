@@ -7,6 +7,9 @@ import { renderString, renderUrl, userInfoProblem } from '../template/render.js'
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { isSample, renderSample, tryRenderSample } from './sample.js';
 
+/** The host must end here, or at a placeholder. `localhost.example.org` is another machine. */
+const LOOPBACK_URL = /^http:\/\/(localhost|127(\.\d{1,3}){1,3}|\[::1\])([:/?#$]|$)/i;
+
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 
 /** Validates a request URL as far as its placeholders allow. */
@@ -20,7 +23,7 @@ export function checkUrl(url: string, path: string): Problem[] {
     const sample = tryRenderSample(path, [url], (scope) => renderUrl(url, scope));
     if ('problems' in sample) return sample.problems;
   }
-  if (!/^http:\/\//i.test(url) || /^http:\/\/(localhost|127\.|\[::1\])/i.test(url)) return [];
+  if (!/^http:\/\//i.test(url) || LOOPBACK_URL.test(url)) return [];
   return [
     warning(
       path,

@@ -5,8 +5,7 @@ import { group, optional, setting } from '../../../runtime/options/option.js';
 import type { OptionValues, ComponentDefinition } from '../../../runtime/options/option.js';
 import { INSTALLATION, probeOptions } from '../../../runtime/options/shared.js';
 import { count, host, path, port, text, valueType } from '../../../runtime/options/types.js';
-
-const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
+import { isConfidentialUrl, isLoopbackHost } from '../../../runtime/loopback.js';
 
 /** The purposes that `--token-for` accepts. Operation and task tokens are minted on demand. */
 const PRINTABLE_PURPOSES = TOKEN_PURPOSES.filter((each) => each !== 'operation' && each !== 'task');
@@ -133,7 +132,7 @@ function checkListener(
     ...((cert === undefined) === (key === undefined)
       ? []
       : [`${names.cert} and ${names.key} must be set together`]),
-    ...(cert !== undefined || LOOPBACK.test(address)
+    ...(cert !== undefined || isLoopbackHost(address)
       ? []
       : [
           `${names.host} ${address} is not a loopback address; set ${names.cert} and ${names.key}, because requests carry tokens`,
@@ -147,7 +146,7 @@ function checkPublicUrl(written: string | undefined): string[] {
   const url = URL.canParse(written) ? new URL(written) : undefined;
   const isValid =
     url !== undefined &&
-    (url.protocol === 'https:' || (url.protocol === 'http:' && LOOPBACK.test(url.hostname))) &&
+    isConfidentialUrl(url) &&
     [url.username, url.password, url.search, url.hash].every((part) => part === '') &&
     url.pathname === '/';
   return isValid

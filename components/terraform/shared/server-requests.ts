@@ -11,6 +11,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import { PRIVATE_FILE } from './durable-files.js';
+import { isConfidentialUrl } from '../../../runtime/loopback.js';
 
 /** The server rejected the request. A retry would get the same response. */
 export class ServerRefused extends Error {
@@ -66,7 +67,6 @@ const IDLE_MS = 10_000;
 const MAX_RESPONSE_BYTES = 8 << 20;
 /** Matches a `.` or `..` path segment. */
 const DOT_SEGMENT = /(^|[/\\])(\.|%2e){1,2}([/\\?#]|$)/i;
-const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 
 /**
  * Creates a client with a keep-alive connection pool.
@@ -86,7 +86,7 @@ export async function openServerRequests(options: {
   const { server, token, digestHeader, idleMs = IDLE_MS } = options;
   const base = new URL(options.path, server.url);
   const isTls = base.protocol === 'https:';
-  if (!isTls && !(base.protocol === 'http:' && LOOPBACK.test(base.hostname))) {
+  if (!isConfidentialUrl(base)) {
     throw new Error(`${server.url} is not a valid server URL; use https, or http on loopback`);
   }
   const ca = server.caFile === undefined ? undefined : await readFile(server.caFile);

@@ -4,6 +4,7 @@ import { Agent, fetch } from 'undici';
 import { isObject, parseJson } from '../../../../api/core/json.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ServerAccess } from './access.js';
+import { isConfidentialUrl } from '../../../../runtime/loopback.js';
 
 /** A response with any status code. */
 export interface TfServerResponse {
@@ -25,7 +26,6 @@ export interface TfServerClient {
 }
 
 const TIMEOUT_MS = 120_000;
-const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/;
 
 /** @throws CliError if the URL would send the token over the network unencrypted */
 export function createTfServerClient({ url, ca, token, identity }: ServerAccess): TfServerClient {
@@ -76,7 +76,7 @@ export function requireServerSuccess(result: TfServerResponse): TfServerResponse
 
 function parseServerUrl(url: string): URL {
   const base = URL.canParse(url) ? new URL(url) : undefined;
-  const isSafe = base?.protocol === 'https:' || (base?.protocol === 'http:' && LOOPBACK.test(base.hostname));
+  const isSafe = base !== undefined && isConfidentialUrl(base);
   if (base !== undefined && isSafe) return base;
   throw new CliError(
     `invalid server address ${url}: requests contain a token, so use https, or http on loopback only`,

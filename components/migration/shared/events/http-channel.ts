@@ -16,6 +16,7 @@ import {
   type EventChannel,
   type EventReceiver,
 } from './channel.js';
+import { isConfidentialUrl } from '../../../../runtime/loopback.js';
 
 /** Schema of the `--http-config` file. */
 export const httpConfigSchema = z.strictObject({
@@ -28,8 +29,8 @@ export const httpConfigSchema = z.strictObject({
     z.strictObject({
       url: z
         .url()
-        .regex(
-          /^(https:\/\/|http:\/\/(127\.0\.0\.1|localhost)(:\d+)?(\/|$))/,
+        .refine(
+          (url) => URL.canParse(url) && isConfidentialUrl(new URL(url)),
           'must be https, or http on loopback: events carry credentials',
         ),
       token: z.string().min(32),
