@@ -461,8 +461,8 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Name of the RunTask.
-                        maxLength: 253
+                        description: Name of the RunTask, or its namespace/name.
+                        maxLength: 317
                         type: string
                       stage:
                         description: Stage at which the task was called.
@@ -529,8 +529,8 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Name of the RunTrigger.
-                        maxLength: 253
+                        description: Name of the RunTrigger, or its namespace/name.
+                        maxLength: 317
                         type: string
                       target:
                         description: Workspace in which a run is started.
@@ -575,8 +575,8 @@ spec:
                     type: object
                     properties:
                       name:
-                        description: Name of the NotificationTarget.
-                        maxLength: 253
+                        description: Name of the NotificationTarget, or its namespace/name.
+                        maxLength: 317
                         type: string
                       event:
                         description: Event that was sent.

@@ -143,8 +143,14 @@ export const runSpecSchema = z
   .describe('One run of a workspace.');
 export type TerraformRunSpec = z.infer<typeof runSpecSchema>;
 
+/** The length of `namespace/name`. */
+const MAX_QUALIFIED_NAME = 63 + 1 + 253;
+
+const qualifiedName = (kind: string) =>
+  z.string().max(MAX_QUALIFIED_NAME).describe(`Name of the ${kind}, or its namespace/name.`);
+
 const taskResultSchema = z.object({
-  name: z.string().max(253).describe('Name of the RunTask.'),
+  name: qualifiedName('RunTask'),
   stage: z.enum(TASK_STAGES).describe('Stage at which the task was called.'),
   enforcementLevel: z.enum(['advisory', 'mandatory']).describe('Whether a failure blocks the run.'),
   status: z.enum(TASK_STATUSES).describe('Status of the task.'),
@@ -165,8 +171,8 @@ const resourceSchema = z.object({
 });
 
 const triggerSchema = z.object({
-  name: z.string().max(253).describe('Name of the RunTrigger.'),
-  target: z.string().max(317).describe('Workspace in which a run is started.'),
+  name: qualifiedName('RunTrigger'),
+  target: z.string().max(MAX_QUALIFIED_NAME).describe('Workspace in which a run is started.'),
   status: z.enum(['pending', 'triggered', 'skipped', 'failed']).describe('Outcome of the trigger.'),
   targetRun: z.string().max(253).optional().describe('Name of the triggered run.'),
   temporarilyDisabled: z.boolean().optional().describe('Whether a user disabled the trigger for this run.'),
@@ -176,7 +182,7 @@ const triggerSchema = z.object({
 });
 
 const deliverySchema = z.object({
-  name: z.string().max(253).describe('Name of the NotificationTarget.'),
+  name: qualifiedName('NotificationTarget'),
   event: z.string().max(64).describe('Event that was sent.'),
   status: z.enum(['pending', 'sending', 'success', 'failed']).describe('Status of the delivery.'),
   responseStatusCode: z.int().optional().describe('HTTP status code of the response.'),
