@@ -87,9 +87,11 @@ function findInDoubt(
   moves: readonly { move: ResourceMove; key: string }[],
   { before, after, hasExited }: { before: KnownInstances; after: KnownInstances; hasExited: boolean },
 ): InDoubt[] {
-  const created = new Set(
-    moves.filter(({ move }) => move.action === 'create' && move.status !== 'failed').map(({ key }) => key),
-  );
+  const creates = new Map(moves.flatMap(({ move, key }) => (move.action === 'create' ? [[key, move]] : [])));
+  /** A create that fails or is interrupted can leave a tainted object, which only a final state is sure to show. */
+  const hasSuccessor = ({ move, key }: { move: ResourceMove; key: string }): boolean =>
+    creates.has(key) &&
+    (creates.get(key)?.status !== 'failed' || hasExited || idsDiffer(after.current.get(key), move.id));
   const doubtOf = ({ move, key }: { move: ResourceMove; key: string }): InDoubt['why'] | undefined => {
     if (move.status === 'applying') return 'noEnd';
     if (move.status === 'failed') return undefined;
@@ -99,7 +101,7 @@ function findInDoubt(
     }
     // After a replacement, the key is still in the state despite the deletion. Likewise, a deposed object shares the
     // key of its replacement.
-    const mayBeInState = created.has(key) || before.deposed.has(key);
+    const mayBeInState = hasSuccessor({ move, key }) || before.deposed.has(key);
     return move.action === 'delete' && after.current.has(key) && !mayBeInState ? 'stillInState' : undefined;
   };
   return moves.flatMap((each) => {

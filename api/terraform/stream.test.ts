@@ -139,6 +139,17 @@ describe('the changes in doubt after an apply [T8.9]', () => {
       ['a'],
       [],
     ],
+    [
+      'a replacement whose create failed and left a tainted object',
+      [
+        ...done('t.a', 'delete'),
+        hook('apply_start', 't.a', 'create'),
+        hook('apply_errored', 't.a', 'create'),
+      ],
+      ['a'],
+      ['a'],
+      [],
+    ],
     ['a deposed object whose successor remains', done('t.a', 'delete'), ['a'], ['a'], ['a']],
     ['an update', done('t.a', 'update'), ['a'], ['a'], []],
   ])('do not include %s', (_, lines, before, state, deposed) => {

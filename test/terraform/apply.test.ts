@@ -201,6 +201,32 @@ describe('the interrupt matrix [T7.7] [T8.7]', () => {
     expect(result.moves.at(-1)).toMatchObject({ address: 'terraform_data.bad', status: 'failed' });
   });
 
+  it.each([
+    ['fails', 'exit 3', { phase: 'failed', reason: 'ApplyFailed' }],
+    [
+      'is interrupted',
+      'echo new > $SCRATCH/created; sleep 30',
+      { phase: 'cancelled', reason: 'Interrupted' },
+    ],
+  ])(
+    'a replacement whose create %s leaves a tainted object and nothing in doubt [T8.9]',
+    async (how, command, end) => {
+      const server = (boot: string): string =>
+        `resource "terraform_data" "server" {\n  triggers_replace = "${boot}"\n  provisioner "local-exec" { command = "${boot}" }\n}\n`;
+      const first = await env.prepareApply({ files: server('true') });
+      await first.start();
+      await first.result();
+      const apply = await env.prepareApply({ files: server(command) });
+      await apply.start();
+      if (how === 'is interrupted') {
+        await pollFor('the create', async () => (await env.readLines('created')).includes('new'));
+        await apply.control({ kind: 'interrupt', order: { by: 'request', reason: 'asked' } });
+      }
+      expect(getOperationVerdict(await apply.result())).toMatchObject({ ...end, isPartial: true });
+      expect(await listStateResources()).toEqual(['server tainted']);
+    },
+  );
+
   it("a provisioner's orphaned process is terminated before the result is reported [T7.6]", async () => {
     const apply = await env.prepareApply({
       files: recordingResource('first', {
