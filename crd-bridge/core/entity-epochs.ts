@@ -12,6 +12,7 @@ import { addEntityFinalizer, generationOf } from './entity-context.js';
 import { keyOf, refOf } from './object-ref.js';
 import type { EntityContext } from './entity-context.js';
 import type { RecordedEpoch } from './entity.js';
+import { entityEpochPrefix } from '../../workflows/core/contract-ids.js';
 
 /** Starts epochs and records which one manages an object. */
 export interface EntityEpochs<T extends Cacheable> {
@@ -38,12 +39,6 @@ export interface EntityEpochs<T extends Cacheable> {
 
 /** Delay before trying the next workflow ID when one is taken. */
 const SKIP_DELAY_MS = 1_000;
-
-/**
- * Maximum length of namespace and name in a workflow ID. Temporal on SQL limits IDs to 255 characters. The UID keeps
- * IDs unique.
- */
-const MAX_PATH_LENGTH = 190;
 
 export function createEntityEpochs<T extends Cacheable>(context: EntityContext<T>): EntityEpochs<T> {
   const { kind, kube, log, workflows } = context;
@@ -98,8 +93,7 @@ function workflowIdOf(
   { metadata: { namespace = '', name, uid = '' } }: Cacheable,
   epoch: number,
 ): string {
-  const path = namespace === '' ? name : `${namespace}/${name}`;
-  return `${idPrefix}${path.slice(0, MAX_PATH_LENGTH)}/${uid.slice(0, 8)}/${epoch}`;
+  return `${entityEpochPrefix(idPrefix, { namespace, name, uid })}${epoch}`;
 }
 
 function identityOf<T extends Cacheable>(

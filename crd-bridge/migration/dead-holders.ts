@@ -1,7 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { MIGRATION } from '../../api/migration/names.js';
 import type { Migration } from '../../api/migration/schema.js';
-import { MIGRATION_WORKFLOWS, migrationWorkflowId } from '../../workflows/migration/contract.js';
+import { MIGRATION_WORKFLOWS, migrationWorkflowIdForms } from '../../workflows/migration/contract.js';
 import type { Services } from '../core/services.js';
 import type { MigrationLockHolder } from '../../api/migration/lease.js';
 import { currentMigrationEpoch, isMigrationIdle } from './state.js';
@@ -37,9 +37,10 @@ export function createDeadHolderCheck(
       missingSince.set(uid, since);
       if (Date.now() - since < config['orphan-confirm']) return false;
     }
-    const workflowId = migrationWorkflowId(cluster, holder, epoch);
-    return (
-      (await runs.describe(workflowId))?.state !== 'Running' && !(await hasOpenBatch(services, workflowId))
-    );
+    for (const workflowId of migrationWorkflowIdForms(cluster, holder, epoch)) {
+      const isOpen = (await runs.describe(workflowId))?.state === 'Running';
+      if (isOpen || (await hasOpenBatch(services, workflowId))) return false;
+    }
+    return true;
   };
 }

@@ -4,7 +4,7 @@ import { MIGRATION } from '../../api/migration/names.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
-import { migrationWorkflowId, type MigrationUpdate } from '../../workflows/migration/contract.js';
+import { migrationWorkflowIdForms, type MigrationUpdate } from '../../workflows/migration/contract.js';
 import type { MirrorHandler } from '../core/mirror-endpoint.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { hasMigrationEnded } from './state.js';
@@ -43,8 +43,8 @@ export function createMigrationMirror(deps: MigrationControllerDeps): Omit<Mirro
           `this workflow is not the run of migration ${envelope.object.name}`,
           'NotSealed',
         );
-      if (caller?.workflowId !== migrationWorkflowId(cluster, envelope.object, envelope.epoch))
-        throw wrongWorkflowError();
+      const ownIds = migrationWorkflowIdForms(cluster, envelope.object, envelope.epoch);
+      if (caller === undefined || !ownIds.includes(caller.workflowId)) throw wrongWorkflowError();
       const migration = await find(envelope);
       if (migration === undefined) return;
       const runId = readMigrationRunRecord(migration)?.runId;

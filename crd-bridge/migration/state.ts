@@ -37,7 +37,12 @@ export const currentMigrationEpoch = (migration: Migration): number =>
 
 /** Returns the workflow ID for {@link currentMigrationEpoch}. */
 export const currentMigrationWorkflowId = (cluster: string, migration: Migration): string =>
-  migrationWorkflowId(cluster, migrationObjectRef(migration), currentMigrationEpoch(migration));
+  workflowIdOfEpoch(cluster, migration, currentMigrationEpoch(migration));
+
+function workflowIdOfEpoch(cluster: string, migration: Migration, epoch: number): string {
+  const recorded = migration.metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId];
+  return migrationWorkflowId(cluster, migrationObjectRef(migration), epoch, recorded);
+}
 
 /**
  * Returns the source and target hubs. Once the migration has started, they come from the run record, regardless of
@@ -56,11 +61,7 @@ export function staleRecordAnnotations(cluster: string, migration: Migration): R
   const desired = {
     [ANNOTATIONS.stamp]: record.uid,
     [MIGRATION_ANNOTATIONS.epoch]: String(record.epoch),
-    [MIGRATION_ANNOTATIONS.workflowId]: migrationWorkflowId(
-      cluster,
-      migrationObjectRef(migration),
-      record.epoch,
-    ),
+    [MIGRATION_ANNOTATIONS.workflowId]: workflowIdOfEpoch(cluster, migration, record.epoch),
     [MIGRATION_ANNOTATIONS.runId]: record.runId,
     [MIGRATION_ANNOTATIONS.temporal]: `${record.clusterId ?? ''}/${record.namespaceId ?? ''}`,
   };

@@ -10,7 +10,7 @@ import type { TerraformRun, TerraformRunSpec } from '../../api/terraform/schema/
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { runProblems } from '../../api/terraform/validate/spec-problems.js';
 import { isRetryable, KubeError } from '../../kube/error.js';
-import { runWorkflowId } from '../../workflows/terraform/contract.js';
+import { isTfRunWorkflowOpen } from './start/workflow-id.js';
 import type { Subject } from '../core/access.js';
 import { refOf } from '../core/object-ref.js';
 import { withRequest } from '../core/requests.js';
@@ -123,9 +123,7 @@ export function createActionRuns(deps: IacDeps, authority: IacAuthorizer): Actio
         return annotations === undefined ? undefined : { annotations };
       });
     },
-    async isOpen(run) {
-      return (await runs.describe(runWorkflowId(cluster, run)))?.state === 'Running';
-    },
+    isOpen: (run) => isTfRunWorkflowOpen({ cluster, runs }, run),
   };
 }
 

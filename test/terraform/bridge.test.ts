@@ -233,6 +233,35 @@ describe('a run', () => {
     },
   );
 
+  it(
+    'with the longest names has workflow IDs that PostgreSQL can store, and is settled [T1.3] [T16.3]',
+    { timeout: 200_000 },
+    async () => {
+      const workspace = unique('w').padEnd(253, 'w');
+      await iac.create('Workspace', workspace, {
+        configuration: CONFIGURATION,
+        serviceAccountName: 'infra',
+        driftCheckEnabled: false,
+      });
+      // The ID of the first run fits exactly, but those of its children do not.
+      const room = 255 - `tfr/01234567/${stack.namespace}//01234567`.length;
+      const [fitting, longest] = [unique('r').padEnd(room, 'r'), unique('r').padEnd(253, 'r')];
+      for (const name of [fitting, longest]) {
+        await iac.create('TerraformRun', name, { workspaceRef: { name: workspace } });
+        const pending = await untilRun(name, ({ status }) => status?.phase === 'apply_pending');
+        const workflowId = pending?.status?.temporal?.workflowId ?? '';
+        expect(workflowId).toHaveLength(name === fitting ? 255 : 208);
+        const handle = stack.temporal.workflow.getHandle(workflowId);
+        const children = ((await handle.fetchHistory()).events ?? []).flatMap(
+          (event) => event.startChildWorkflowExecutionInitiatedEventAttributes?.workflowId ?? [],
+        );
+        expect(children.map((id) => id.length)).toEqual([name === fitting ? 208 : 215]);
+        await handle.terminate('by a test');
+        expect((await ended(name))?.status).toMatchObject({ phase: 'failed', reason: 'RunTerminated' });
+      }
+    },
+  );
+
   it('does not start if it is a restored copy [T1.3]', { timeout: 100_000 }, async () => {
     const workspace = await createWorkspace();
     const name = unique('r');

@@ -9,6 +9,12 @@ import type {
 } from '../../api/migration/stages.js';
 import type { MigrationToken } from '../../api/migration/signed-token.js';
 import type { ObjectRef } from '../core/contract.js';
+import {
+  chooseWorkflowId,
+  listWorkflowIdForms,
+  MAX_WORKFLOW_ID_LENGTH,
+  type WorkflowIdForms,
+} from '../core/contract-ids.js';
 
 /** Workflow types. */
 export const MIGRATION_WORKFLOWS = {
@@ -20,12 +26,31 @@ export const MIGRATION_WORKFLOWS = {
 /** The workflow ID prefix of an installation's migrations. */
 export const migrationIdPrefix = (cluster: string): string => `mcm/${cluster}/`;
 
-/** Workflow ID of one epoch of a migration (M11.1). */
-export const migrationWorkflowId = (
+/** Agents accept a batch only if its ID starts with the ID of its run, so the run's ID leaves room for the rest. */
+const MAX_RUN_ID_LENGTH = MAX_WORKFLOW_ID_LENGTH - '/register/99'.length;
+
+/** The IDs that one epoch of a migration can have: see {@link WorkflowIdForms}. */
+export const migrationWorkflowIdForms = (
   cluster: string,
   { namespace, name, uid }: ObjectRef,
   epoch: number,
-): string => `${migrationIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}/${epoch}`;
+): WorkflowIdForms =>
+  listWorkflowIdForms(
+    `${migrationIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}/${epoch}`,
+    MAX_RUN_ID_LENGTH,
+  );
+
+/**
+ * Workflow ID of one epoch of a migration (M11.1).
+ *
+ * @param recorded the ID in the migration's annotation
+ */
+export const migrationWorkflowId = (
+  cluster: string,
+  migration: ObjectRef,
+  epoch: number,
+  recorded?: string,
+): string => chooseWorkflowId(migrationWorkflowIdForms(cluster, migration, epoch), recorded);
 
 /** Task queues of a hub's agent (M8.1). The dot avoids a collision with a hub whose name ends in `-waits`. */
 export function hubQueues(cluster: string, hub: string): { steps: string; waits: string } {

@@ -5,6 +5,7 @@
  */
 import type { ObjectRef } from '../core/contract.js';
 import type { TfRefusedAnswer } from './contract-activities.js';
+import { shortenWorkflowId } from '../core/contract-ids.js';
 
 /** The workflow type. It runs on the main task queue. */
 export const PING_WORKFLOW = 'tfPing';
@@ -14,7 +15,7 @@ export const pingWorkflowId = (
   cluster: string,
   { namespace, name, uid }: ObjectRef,
   generation: number,
-): string => `tfping/${cluster}/${namespace}/${name}/${uid.slice(0, 8)}/${generation}`;
+): string => shortenWorkflowId(`tfping/${cluster}/${namespace}/${name}/${uid.slice(0, 8)}/${generation}`);
 
 /** The workflow's input. The worker reads the endpoint and the signing key reference from the object itself. */
 export interface TfPingInput {

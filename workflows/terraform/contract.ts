@@ -18,6 +18,7 @@
 import type { MirrorOptions, ObjectRef } from '../core/contract.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { OperationId } from '../../api/terraform/operation-terms.js';
+import { chooseWorkflowId, listWorkflowIdForms, type WorkflowIdForms } from '../core/contract-ids.js';
 
 /** Workflow type names. */
 export const TF_WORKFLOWS = {
@@ -39,9 +40,13 @@ export const TF_WORKFLOWS = {
 export const workspaceIdPrefix = (cluster: string): string => `tfw/${cluster}/`;
 /** The prefix of all run workflow IDs in a cluster. It is followed by `<namespace>/<name>/<uid8>`. */
 export const runIdPrefix = (cluster: string): string => `tfr/${cluster}/`;
-export const runWorkflowId = (cluster: string, { namespace, name, uid }: ObjectRef): string =>
-  `${runIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}`;
-/** The IDs of a run's child workflows, derived from the run's workflow ID. */
+/** The IDs that a run's workflow can have: see {@link WorkflowIdForms}. */
+export const runWorkflowIdForms = (cluster: string, { namespace, name, uid }: ObjectRef): WorkflowIdForms =>
+  listWorkflowIdForms(`${runIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}`);
+/** @param recorded the ID in the run's status, if it has started */
+export const runWorkflowId = (cluster: string, run: ObjectRef, recorded?: string): string =>
+  chooseWorkflowId(runWorkflowIdForms(cluster, run), recorded);
+/** The full IDs of a run's child workflows, derived from the run's workflow ID. `fitChildId` shortens them. */
 export const runChildWorkflowIds = {
   plan: (run: string, n: number): string => `${run}/plan-${n}`,
   apply: (run: string): string => `${run}/apply`,
@@ -261,6 +266,8 @@ export interface TfOperationInput {
   cluster: string;
   /** The workflow ID of the run, which receives progress signals. */
   parent: string;
+  /** The workflow ID of the run, if `parent` is the workflow that settles it. */
+  settledRun?: string;
   operation: OperationId;
   run: string;
   place: ExecutionPlace;

@@ -13,6 +13,7 @@ import { TF_WORKFLOWS } from './contract.js';
 import type { TfOperationInput } from './contract.js';
 import type { OperationEndUpdate, OperationUpdate } from './contract-activities.js';
 import type { tfOperation } from './operation.js';
+import { fitChildId } from './child-id.js';
 
 /** How long one poll of a record waits for a change. */
 const RECORD_WAIT_MS = 30_000;
@@ -31,7 +32,7 @@ export async function followOperation(
 ): Promise<OperationEndUpdate> {
   try {
     const child = await startChild<typeof tfOperation>(TF_WORKFLOWS.operation, {
-      workflowId,
+      workflowId: fitChildId(workflowId),
       args: [input],
       parentClosePolicy: ParentClosePolicy.ABANDON,
       // The child's result shows whether the operation had started when the cancellation arrived.

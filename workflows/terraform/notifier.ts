@@ -15,6 +15,7 @@ import { now } from '../core/outcome.js';
 import type { tfNotify } from './notify.js';
 import type { TfRunContext } from './run-context.js';
 import type { RunStatus } from './run-status.js';
+import { fitChildId } from './child-id.js';
 
 /** The number of deliveries shown in status. */
 const MAX_ROWS = 10;
@@ -61,7 +62,7 @@ export function createRunNotifier(
     delivering += 1;
     try {
       const child = await startChild<typeof tfNotify>(TF_WORKFLOWS.notify, {
-        workflowId: runChildWorkflowIds.notify(ownId, event, about),
+        workflowId: fitChildId(runChildWorkflowIds.notify(ownId, event, about)),
         args: [task],
         parentClosePolicy: ParentClosePolicy.ABANDON,
         // Prevents duplicate notifications after a reset.

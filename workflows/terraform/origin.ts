@@ -1,6 +1,7 @@
 import { ApplicationFailure, workflowInfo } from '@temporalio/workflow';
 import { runChildWorkflowIds, workspaceIdPrefix } from './contract.js';
 import type { TfNotifyInput, TfOperationInput, TfSettleInput, TfTaskStageInput } from './contract.js';
+import { entityEpochPrefix, listWorkflowIdForms } from '../core/contract-ids.js';
 
 /**
  * Fails the workflow immediately unless it was started by the parent that it claims. This stops manually started
@@ -14,7 +15,7 @@ function checkOrigin(isExpectedParent: (parent: string) => boolean, ownId: strin
     parent !== undefined &&
     parent.namespace === namespace &&
     isExpectedParent(parent.workflowId) &&
-    workflowId === ownId;
+    listWorkflowIdForms(ownId).includes(workflowId);
   if (isOwn) return;
   throw ApplicationFailure.nonRetryable(
     'this workflow was not started by its run and did nothing; check who may start workflows in this Temporal namespace',
@@ -25,9 +26,14 @@ function checkOrigin(isExpectedParent: (parent: string) => boolean, ownId: strin
 const SETTLE = '/settle';
 
 /** An operation's parent must be its run, or the workflow that settles that run. */
-export function checkOperationOrigin({ parent, operation, run }: TfOperationInput): void {
-  const runWorkflowId = parent.endsWith(SETTLE) ? parent.slice(0, -SETTLE.length) : parent;
-  checkOrigin((id) => id === parent, `${runWorkflowId}/${operation.slice(run.length + 1)}`);
+export function checkOperationOrigin({ parent, settledRun, operation, run }: TfOperationInput): void {
+  // An earlier release did not set `settledRun`, and did not shorten the parent's ID either.
+  const runWorkflowId = settledRun ?? (parent.endsWith(SETTLE) ? parent.slice(0, -SETTLE.length) : parent);
+  const parents = [runWorkflowId, ...listWorkflowIdForms(runChildWorkflowIds.settle(runWorkflowId))];
+  checkOrigin(
+    (id) => id === parent && parents.includes(id),
+    `${runWorkflowId}/${operation.slice(run.length + 1)}`,
+  );
 }
 
 export function checkTasksOrigin({ parent, stage }: TfTaskStageInput): void {
@@ -40,7 +46,6 @@ export function checkNotifyOrigin({ parent, event, about }: TfNotifyInput): void
 
 /** A settle workflow's parent must be its workspace. */
 export function checkSettleOrigin({ cluster, workspace, closed }: TfSettleInput): void {
-  const { namespace, name, uid } = workspace;
-  const workspacePrefix = `${workspaceIdPrefix(cluster)}${namespace}/${name}/${uid.slice(0, 8)}/`;
+  const workspacePrefix = entityEpochPrefix(workspaceIdPrefix(cluster), workspace);
   checkOrigin((id) => id.startsWith(workspacePrefix), runChildWorkflowIds.settle(closed.workflowId));
 }

@@ -19,6 +19,7 @@ import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
 import type { TfRunContext } from './run-context.js';
 import { awaitTaskResults, isTaskFinal } from './task-stage.js';
 import type { tfTaskStage } from './task-stage.js';
+import { fitChildId } from './child-id.js';
 
 /** Calls the tasks of a stage. The run continues only if all mandatory tasks pass (T10.6). */
 export async function callStageTasks(run: TfRunContext, stage: TaskStage): Promise<RunEnd | undefined> {
@@ -76,7 +77,7 @@ async function runTaskStage(run: TfRunContext, stage: TaskStage, tasks: PinnedTa
   try {
     const child = await scope.run(() =>
       startChild<typeof tfTaskStage>(TF_WORKFLOWS.taskStage, {
-        workflowId: runChildWorkflowIds.tasks(own, stage),
+        workflowId: fitChildId(runChildWorkflowIds.tasks(own, stage)),
         args: [task],
         parentClosePolicy: ParentClosePolicy.ABANDON,
         staticSummary: truncateSummary(`${stage}: ${tasks.map(({ name }) => name).join(', ')}`),

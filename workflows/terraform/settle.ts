@@ -43,6 +43,7 @@ async function settleOperation(
   const task: TfOperationInput = {
     cluster,
     parent: workflowInfo().workflowId,
+    settledRun: closed.workflowId,
     operation,
     run,
     times,

@@ -16,6 +16,7 @@ import { hasTurn } from './queue.js';
 import type { tfSettle } from './settle.js';
 import { SETTLE_RETRY_MS, dropQueuedRun, refreshWorkspace } from './workspace-state.js';
 import type { WorkspaceContext } from './workspace-state.js';
+import { fitChildId } from './child-id.js';
 
 /** Verifies a report that a run's workflow has closed, and settles the operations that the run started. */
 export async function settleClosedRun(workspace: WorkspaceContext, closed: ClosedRun): Promise<void> {
@@ -64,7 +65,7 @@ async function settleAndEndRun(
     const result = hasBegun
       ? await withPlansStopped(workspace, input, () =>
           executeChild<typeof tfSettle>(TF_WORKFLOWS.settle, {
-            workflowId: runChildWorkflowIds.settle(workflowId),
+            workflowId: fitChildId(runChildWorkflowIds.settle(workflowId)),
             args: [input],
             staticSummary: truncateSummary(`settle ${name}`),
           }),

@@ -15,7 +15,7 @@ import { connectRemoteComponent, serveActivities } from '../shared/remote-worker
 import { createStepActivity } from '../shared/step-activity.js';
 import { HUB_REPORT, type SendEventInput } from '../../../workflows/migration/contract-events.js';
 import type { MigrationTask } from '../../../workflows/migration/contract-steps.js';
-import { gatewayQueue, migrationWorkflowId } from '../../../workflows/migration/contract.js';
+import { gatewayQueue, migrationWorkflowIdForms } from '../../../workflows/migration/contract.js';
 import { openGatewayChannels, type GatewayChannels } from './channels.js';
 import { GATEWAY, type GatewayConfig } from './config.js';
 import { routeInboundEvent, type InboundEventDeps } from './inbound.js';
@@ -39,7 +39,11 @@ async function run(context: ComponentContext<GatewayConfig>): Promise<void> {
     kube,
     namespace: await ownNamespace(config.namespace),
     signal: (live, report) =>
-      workflows.signal(migrationWorkflowId(cluster, live, live.epoch), HUB_REPORT, report),
+      Promise.all(
+        migrationWorkflowIdForms(cluster, live, live.epoch).map((id) =>
+          workflows.signal(id, HUB_REPORT, report),
+        ),
+      ),
     // A bundle that cannot be relayed is dropped, and the next round replaces it. It must not block the reports behind
     // it.
     relay: (event) =>

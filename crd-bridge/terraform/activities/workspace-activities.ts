@@ -34,6 +34,7 @@ import { createDriftRun } from './drift-run.js';
 import { createReconcileRun } from './follow-up.js';
 import { handleResolveRequest } from './resolve.js';
 import { toQueuedRun } from '../start/order.js';
+import { isTfRunWorkflowOpen, tfRunWorkflowId } from '../start/workflow-id.js';
 
 /** @param verify authenticates the caller in the same way as the workspace mirror */
 export function createTfWorkspaceBridgeActivities(
@@ -93,7 +94,7 @@ export function createTfWorkspaceBridgeActivities(
         return;
       }
       if (!isTerminalRunPhase(run.status?.phase)) {
-        const found = await deps.runs.describe(workflowIdOf(deps, run));
+        const found = await deps.runs.describe(tfRunWorkflowId(deps.cluster, run));
         if (found?.state === 'Running')
           throw ApplicationFailure.nonRetryable(`run ${content.run.name} is still running`, 'RunGoesOn');
         const { run: ref, ...end } = content;
@@ -109,11 +110,6 @@ export function createTfWorkspaceBridgeActivities(
     },
   };
 }
-
-const workflowIdOf = (
-  { cluster }: IacDeps,
-  { metadata: { namespace = '', name, uid = '' } }: CachedRun,
-): string => runWorkflowId(cluster, { namespace, name, uid });
 
 /** Verifies a report that a run's workflow has closed, and returns what is known about the run. */
 async function confirmClosed(
@@ -136,7 +132,7 @@ async function confirmClosed(
     const lost = await findLostSlotHolder(deps, server, (await server.slot(uid)).held);
     return lost?.run === reported.run && pin !== undefined ? closed(pin.type) : { kind: 'over' };
   }
-  const found = await deps.runs.describe(workflowIdOf(deps, run));
+  const found = await deps.runs.describe(tfRunWorkflowId(deps.cluster, run));
   if (found?.state === 'Running') return { kind: 'alive' };
   const isFormer = pin !== undefined && pin.workspace !== uid && pin.namespace === namespace;
   return closed(normalizeRunType(run.spec), isFormer ? await findFormerWorkspace(server, pin) : undefined);
@@ -229,9 +225,9 @@ async function findLostSlotHolder(
   const live = await getLiveTfRun(deps, { metadata: object });
   // An unfinished run is reported by the run controller instead.
   if (live !== undefined && !isTerminalRunPhase(live.status?.phase)) return undefined;
-  const workflowId = runWorkflowId(deps.cluster, object);
-  const found = await deps.runs.describe(workflowId);
-  return found?.state === 'Running' ? undefined : { run: uid, name: pin.runName, workflowId, how: 'lost' };
+  if (await isTfRunWorkflowOpen(deps, object)) return undefined;
+  const workflowId = runWorkflowId(deps.cluster, object, live?.status?.temporal?.workflowId);
+  return { run: uid, name: pin.runName, workflowId, how: 'lost' };
 }
 
 /** Whether a run holds the slot or, for a run that only plans, has started alongside the holder. */

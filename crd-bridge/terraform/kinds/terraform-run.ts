@@ -1,12 +1,7 @@
 /** The TerraformRun-specific part of the run controller. */
 import { IAC_ANNOTATIONS, IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
 import type { RunDescription } from '../../../client/runs/runs.js';
-import {
-  REQUEST_UPDATE,
-  runIdPrefix,
-  runWorkflowId,
-  TF_WORKFLOWS,
-} from '../../../workflows/terraform/contract.js';
+import { REQUEST_UPDATE, runIdPrefix, TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
 import type { ClosedRun } from '../../../workflows/terraform/contract.js';
 import type { RunKind, RunState, RunView } from '../../core/kind.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
@@ -21,6 +16,7 @@ import { confirmRunRequest } from '../activities/confirm.js';
 import { readRunRequests } from '../activities/run-requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import type { CachedRun, IacDeps } from '../types.js';
+import { tfRunWorkflowId } from '../start/workflow-id.js';
 
 /** How long a task may wait for a worker before the wait is reported in status. */
 const WORKER_WAIT_MS = 30_000;
@@ -29,8 +25,7 @@ const CLOSED_REQUEUE_MS = 5_000;
 
 export function createTerraformRunKind(deps: IacDeps): RunKind<CachedRun> {
   const { cluster } = deps;
-  const workflowId = ({ metadata: { namespace = '', name, uid = '' } }: CachedRun): string =>
-    runWorkflowId(cluster, { namespace, name, uid });
+  const workflowId = (run: CachedRun): string => tfRunWorkflowId(cluster, run);
 
   /** The workspace cleans up after the run and writes its final status (T16.3). */
   async function handleClosed(run: CachedRun, how: ClosedRun['how']): Promise<number | undefined> {

@@ -1,9 +1,10 @@
 /** Runs of a workspace get their turns in creation order, regardless of how their workflows race (T3.2). */
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
-import { runWorkflowId, type QueuedRun } from '../../../workflows/terraform/contract.js';
+import type { QueuedRun } from '../../../workflows/terraform/contract.js';
 import { isWaitingForTurn, normalizeRunType } from '../status/run-properties.js';
 import type { CachedRun, IacDeps } from '../types.js';
+import { tfRunWorkflowId } from './workflow-id.js';
 
 /**
  * Returns a run's creation time in milliseconds. Kubernetes stores whole seconds, so the admission time orders runs
@@ -38,11 +39,11 @@ export function listRunsAhead({ runIndex }: Pick<IacDeps, 'runIndex'>, run: Cach
 
 /** Converts a run to an entry in its workspace's queue. */
 export function toQueuedRun({ cluster }: Pick<IacDeps, 'cluster'>, run: CachedRun): QueuedRun {
-  const { uid = '', namespace = '', name } = run.metadata;
+  const { uid = '', name } = run.metadata;
   return {
     run: uid,
     name,
-    workflowId: runWorkflowId(cluster, { namespace, name, uid }),
+    workflowId: tfRunWorkflowId(cluster, run),
     type: normalizeRunType(run.spec),
     isReconcile: run.spec.reconcile === true,
     createdAt: new Date(createdMs(run)).toISOString(),

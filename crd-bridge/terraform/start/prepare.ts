@@ -4,7 +4,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
-import { runWorkflowId, TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
+import { TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
 import type { TfRunInput } from '../../../workflows/terraform/contract.js';
 import { findCondition } from '../../core/conditions.js';
 import type { PreparedRun, StartDecision } from '../../core/kind.js';
@@ -19,6 +19,7 @@ import { findWorkspace } from './find-workspace.js';
 import { listRunsAhead } from './order.js';
 import { readVerifiedRequester } from './requester.js';
 import { createRunStamps } from './run-stamps.js';
+import { tfRunWorkflowId } from './workflow-id.js';
 
 /** The requeue delay while a start is blocked. */
 const REQUEUE_MS = 5_000;
@@ -115,7 +116,7 @@ function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): 
   const { cluster, temporal, workflows, writer, caches, runs } = deps;
   const { namespace = '', name, uid = '', creationTimestamp = '' } = run.metadata;
   const object = { namespace, name, uid };
-  const workflowId = runWorkflowId(cluster, object);
+  const workflowId = tfRunWorkflowId(cluster, run);
   const input: TfRunInput = {
     cluster,
     object,
@@ -142,11 +143,11 @@ function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): 
       const found = await workflows.describe(workflowId, firstRunId);
       const given = (await workflows.input(workflowId, firstRunId)) as Partial<TfRunInput> | undefined;
       // With this input the workflow does what the bridge wants, regardless of who started it. The mirror settings and
-      // the kill delay may differ, because another bridge may have used other settings.
+      // the configurable times may differ, because another bridge may have used other settings.
       const isOwn =
         found?.type === TF_WORKFLOWS.run &&
         found.taskQueue === taskQueue &&
-        hasOnlyKillTime(given?.times) &&
+        hasOnlyTimesOf(input, given?.times) &&
         canonicalJson({ ...given, mirror: null, times: null }) ===
           canonicalJson({ ...input, mirror: null, times: null });
       if (isOwn) return true;
@@ -186,6 +187,6 @@ function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): 
   };
 }
 
-/** Whether `times` sets nothing but the kill delay. Older bridge builds set no times at all. */
-const hasOnlyKillTime = (times: TfRunInput['times']): boolean =>
-  Object.keys(times ?? {}).every((name) => name === 'kill');
+/** Whether `times` sets nothing but what a bridge sets. Older bridge builds set fewer times, or none. */
+const hasOnlyTimesOf = (own: TfRunInput, times: TfRunInput['times']): boolean =>
+  Object.keys(times ?? {}).every((name) => Object.hasOwn(own.times ?? {}, name));

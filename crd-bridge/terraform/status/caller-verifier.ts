@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
-import { runWorkflowId } from '../../../workflows/terraform/contract.js';
+import { runWorkflowIdForms } from '../../../workflows/terraform/contract.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
@@ -40,7 +40,7 @@ export function createTfRunCallerVerifier(
         throw ApplicationFailure.nonRetryable(`run ${object.namespace}/${object.name}: ${why}`, 'NotSealed');
       };
       const caller = deps.caller();
-      if (caller?.workflowId !== runWorkflowId(cluster, object))
+      if (caller === undefined || !runWorkflowIdForms(cluster, object).includes(caller.workflowId))
         return refuse(`the caller "${caller?.workflowId ?? ''}" is not this run's workflow`);
       const run = await find(object);
       if (run === undefined) return undefined;

@@ -14,6 +14,7 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
 import { openClusterTemporal } from '../../core/temporal.js';
 import { getTf, parseTfName } from '../objects.js';
+import { shortenWorkflowId } from '../../../../workflows/core/contract-ids.js';
 
 /** Covers the wait for a worker plus the task's response time. */
 const TIMEOUT_MS = 120_000;
@@ -40,7 +41,7 @@ export async function testRunTask(
     const answer = (await temporal.client.workflow.execute(PING_WORKFLOW, {
       taskQueue: taskQueues(shortClusterUid).worker,
       // The bridge has already used the id without this suffix.
-      workflowId: `${pingWorkflowId(shortClusterUid, object, generation)}/${nameSuffix()}`,
+      workflowId: shortenWorkflowId(`${pingWorkflowId(shortClusterUid, object, generation)}/${nameSuffix()}`),
       workflowExecutionTimeout: TIMEOUT_MS,
       args: [input],
     })) as PingAnswer;
