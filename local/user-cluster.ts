@@ -18,25 +18,24 @@ export interface UserCluster {
  */
 export async function openUserCluster(source: { file: string } | 'current'): Promise<UserCluster> {
   // Loaded on demand, because the library is large and the local control plane does not need it.
-  const [{ KubeConfig }, { createKubeClient }] = await Promise.all([
-    import('../kube/client-node.js'),
-    import('../kube/kubeconfig-client.js'),
-  ]);
-  const config = new KubeConfig();
-  if (source === 'current') config.loadFromDefault();
-  else if (existsSync(source.file)) config.loadFromFile(source.file);
-  else throw new Error(`kubeconfig file ${source.file} does not exist`);
-  const cluster = config.getCurrentCluster();
-  const where = source === 'current' ? 'the current kubeconfig' : source.file;
-  if (cluster === null || config.getCurrentUser() === null) {
-    throw new Error(
-      `${where} has no usable current context; choose one with "kubectl config use-context NAME"`,
-    );
-  }
+  const [{ loadDefaultKubeConfig, loadKubeConfig }, kubeconfigFiles, { createKubeClient }] =
+    await Promise.all([
+      import('../kube/config.js'),
+      import('../kube/kubeconfig-files.js'),
+      import('../kube/kubeconfig-client.js'),
+    ]);
+  if (source !== 'current' && !existsSync(source.file))
+    throw new Error(`kubeconfig file ${source.file} does not exist`);
+  const files =
+    source === 'current' ? kubeconfigFiles.findDefaultKubeconfigFiles(process.env) : [source.file];
+  const config = source === 'current' ? loadDefaultKubeConfig(process.env) : loadKubeConfig(source);
+  const kube = createKubeClient(config);
   return {
-    kube: createKubeClient(config),
+    kube,
     context: config.getCurrentContext(),
-    server: cluster.server.replace(/\/$/, ''),
-    kubeconfig: config.exportConfig(),
+    server: kube.server,
+    // Without files, the credentials are those of the pod.
+    kubeconfig:
+      files.length === 0 ? config.exportConfig() : JSON.stringify(kubeconfigFiles.readKubeconfigFiles(files)),
   };
 }

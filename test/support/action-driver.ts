@@ -3,7 +3,6 @@
  * surrounding run.
  */
 import { randomUUID } from 'node:crypto';
-import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
 import type { Attempt, AttemptResult, Handler } from '../../activities/plan/attempt/handler.js';
 import { createPriorStore } from '../../activities/plan/objects/prior-store.js';
@@ -14,6 +13,7 @@ import { policyFor } from '../../api/plan/policy.js';
 import { ESCALATIONS } from '../../api/plan/schema/policy.js';
 import type { ActionAddress } from '../../api/plan/snapshot/run.js';
 import type { Action, ActionStatus } from '../../api/plan/types.js';
+import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -25,9 +25,7 @@ const sealer = createRandomKeySealer();
 
 /** Creates a client from a kubeconfig file. */
 export function connect(kubeconfig: string): KubeClient {
-  const config = new KubeConfig();
-  config.loadFromFile(kubeconfig);
-  return createKubeClient(config);
+  return createKubeClient(loadKubeConfig({ file: kubeconfig }));
 }
 
 /** A dedicated namespace with an execution that owns the data that actions record. */

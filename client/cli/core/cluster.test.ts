@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { CliError } from './cli-error.js';
 import { chooseKubeconfig, openCluster } from './cluster.js';
 
@@ -52,9 +52,10 @@ describe('cluster selection', () => {
         join(folder, 'endpoints.json'),
         JSON.stringify({ kubernetes, temporal: '127.0.0.1:7233' }),
       );
-      vi.stubEnv('KUBECONFIG', userKubeconfig);
-      onTestFinished(() => void vi.unstubAllEnvs());
-      const cluster = await openCluster({ dataDir: folder, useCurrentCluster: true }, standalone);
+      const cluster = await openCluster(
+        { dataDir: folder, useCurrentCluster: true },
+        { ...standalone, env: { KUBECONFIG: userKubeconfig } },
+      );
       expect(cluster.context).toBe('production');
       expect(cluster.local?.endpoints.temporal).toBe(temporal);
     },

@@ -59,24 +59,16 @@ export async function openCluster(
 ): Promise<ClusterConnection> {
   const source = await chooseKubeconfig(choice, environment);
   // Imported lazily because loading these modules takes longer than the rest of a short command.
-  const [{ KubeConfig }, { createKubeClient }] = await Promise.all([
-    import('../../../kube/client-node.js'),
+  const [config, { createKubeClient }] = await Promise.all([
+    loadKubeconfig(source, choice.context, environment.env),
     import('../../../kube/kubeconfig-client.js'),
   ]);
-  const config = new KubeConfig();
-  const file = loadKubeconfig(config, source, environment.env);
-  if (choice.context !== undefined) useContext(config, choice.context, file);
-  const context = config.getContextObject(config.getCurrentContext());
-  if (context === null || config.getCurrentCluster() === null) {
-    throw new CliError(`${file} has no current context`, {
-      hints: ['select one with --context NAME or "kubectl config use-context NAME"'],
-    });
-  }
+  const context = config.getCurrentContext();
   const kube = createKubeClient(config);
   return {
     kube,
-    context: context.name,
-    namespace: choice.namespace ?? context.namespace ?? 'default',
+    context,
+    namespace: choice.namespace ?? config.getContextObject(context)?.namespace ?? 'default',
     local:
       source.kind === 'embedded'
         ? { paths: source.paths, endpoints: source.endpoints }
@@ -141,40 +133,32 @@ function noClusterError(root: string, environment: ClusterEnvironment): CliError
   });
 }
 
-/** Loads a kubeconfig and returns a description of its source. */
-function loadKubeconfig(config: KubeConfig, source: KubeconfigSource, env: NodeJS.ProcessEnv): string {
+async function loadKubeconfig(
+  source: KubeconfigSource,
+  context: string | undefined,
+  env: NodeJS.ProcessEnv,
+): Promise<KubeConfig> {
+  const { ContextNotFoundError, loadDefaultKubeConfig, loadKubeConfig } =
+    await import('../../../kube/config.js');
   const file =
     source.kind === 'file' ? source.file : source.kind === 'embedded' ? source.paths.kubeconfig : undefined;
-  if (file === undefined) {
-    const where = env['KUBECONFIG'] ? `KUBECONFIG (${env['KUBECONFIG']})` : '~/.kube/config';
-    try {
-      config.loadFromDefault();
-    } catch (error) {
-      throw new CliError(`cannot read ${where}: ${reasonOf(error)}`, { cause: error });
-    }
-    return where;
-  }
-  if (!existsSync(file)) {
+  if (file !== undefined && !existsSync(file)) {
     throw new CliError(`kubeconfig file ${file} not found`, {
       hints: ['check the path passed to --kubeconfig'],
     });
   }
   try {
-    config.loadFromFile(file);
+    return file === undefined ? loadDefaultKubeConfig(env, context) : loadKubeConfig({ file, context });
   } catch (error) {
-    throw new CliError(`cannot read kubeconfig ${file}: ${reasonOf(error)}`, { cause: error });
-  }
-  return file;
-}
-
-function useContext(config: KubeConfig, name: string, file: string): void {
-  const known = config.getContexts().map((context) => context.name);
-  if (!known.includes(name)) {
-    throw new CliError(`${file} has no context "${name}"`, {
-      hints: [known.length === 0 ? 'it defines no contexts' : `available contexts: ${known.join(', ')}`],
+    if (!(error instanceof ContextNotFoundError)) throw new CliError(errorMessage(error), { cause: error });
+    const { problem, available } = error;
+    throw new CliError(problem, {
+      hints: [
+        available.length === 0 ? 'it defines no contexts' : `available contexts: ${available.join(', ')}`,
+        ...(context === undefined
+          ? ['select one with --context NAME or "kubectl config use-context NAME"']
+          : []),
+      ],
     });
   }
-  config.setCurrentContext(name);
 }
-
-const reasonOf = (error: unknown): string => errorMessage(error);
