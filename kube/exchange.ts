@@ -8,7 +8,7 @@ export interface KubeRequestRecord {
    * For example `pods`, `jobs.batch` or `pods/log`. `none` for non-resource requests such as discovery and readiness.
    */
   resource: string;
-  /** The HTTP status code, `unreachable` if there was no response, or `aborted` if the caller canceled the request. */
+  /** The HTTP status code, `unreachable` if there was no response, or `aborted` if the caller cancelled the request. */
   code: string;
   /** Time until the response headers arrived. */
   seconds: number;

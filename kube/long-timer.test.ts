@@ -21,7 +21,7 @@ it('fires once after 30 days, which exceeds the limit of a Node.js timer', () =>
   expect(fire).toHaveBeenCalledOnce();
 });
 
-it('can be canceled after the first underlying timer has elapsed', () => {
+it('can be cancelled after the first underlying timer has elapsed', () => {
   const fire = vi.fn();
   const end = startLongTimer(30 * DAY_MS, fire);
   vi.advanceTimersByTime(26 * DAY_MS);

@@ -123,7 +123,7 @@ export function createPlacementHubClient(
   { mayRecall = false }: { mayRecall?: boolean | undefined } = {},
 ): PlacementHubClient {
   const { kube, get, list } = createReaders(deps, signal);
-  // A shared read must not be canceled with the activity that started it.
+  // A shared read must not be cancelled with the activity that started it.
   const common = createReaders(deps, new AbortController().signal);
   const getCommon = <T>(
     object: ObjectKey,

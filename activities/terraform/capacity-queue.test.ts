@@ -16,7 +16,7 @@ it('admits the longest waiters first, and no newcomer ahead of them [T2.5]', asy
   expect(started).toEqual([1, 2, 3]);
 });
 
-it('is not blocked by a canceled waiter [T2.5]', async () => {
+it('is not blocked by a cancelled waiter [T2.5]', async () => {
   const wait = createCapacityQueue();
   const signal = AbortSignal.abort(new Error('cancelled'));
   await expect(wait({ since: 1, waitMs: Infinity, signal }, () => Promise.resolve('full'))).rejects.toThrow(

@@ -82,7 +82,7 @@ export interface FlowOptions<K extends Kind, Plan> {
   plan?: (c: Look<K>, previous: unknown) => Awaitable<Plan>;
   tasks: readonly AnyTask<K, NoInfer<Plan>>[];
   onFailure?: FailureRule<StatusOf<K>>;
-  /** For a flow that must not stop halfway: decides what happens when the flow is canceled or its run is deleted. */
+  /** For a flow that must not stop halfway: decides what happens when the flow is cancelled or its run is deleted. */
   onCut?: (c: Omit<Step<K>, 'plan' | 'item'>) => Awaitable<StatusOf<K> | 'finish'>;
 }
 

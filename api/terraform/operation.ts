@@ -202,7 +202,7 @@ export interface KillOrder {
   afterMs?: number;
 }
 
-/** Sent by the bridge when a user requests an interrupt or a kill, or when a plan is canceled. */
+/** Sent by the bridge when a user requests an interrupt or a kill, or when a plan is cancelled. */
 export type ControlRequest = { kind: 'interrupt'; order: InterruptOrder } | ({ kind: 'kill' } & KillOrder);
 
 /** Marks already stored content as the final state (T8.6). On 404 `NotStored`, send `PUT state` first. */

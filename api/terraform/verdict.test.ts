@@ -106,7 +106,7 @@ describe('the verdict of an apply follows from its result [T8.7]', () => {
       { phase: 'failed', reason: 'StaleState', message: 'm', hasNoEffect: true },
     ],
     [
-      'canceled before it started',
+      'cancelled before it started',
       { end: { kind: 'refused', reason: 'Cancelled', message: 'm' }, interrupted: by('revoked') },
       { phase: 'cancelled', hasNoEffect: true },
     ],
@@ -159,9 +159,9 @@ describe('only the exit code decides whether a plan has changes [T6.1]', () => {
       { end: killed(true), interrupted: by('timeout') },
       { phase: 'failed', reason: 'PlanTimeout' },
     ],
-    ['canceled', { end: exited(1), interrupted: by('request') }, { phase: 'cancelled' }],
+    ['cancelled', { end: exited(1), interrupted: by('request') }, { phase: 'cancelled' }],
     [
-      'canceled, although it completed',
+      'cancelled, although it completed',
       { end: exited(2), interrupted: by('request') },
       { phase: 'cancelled' },
     ],

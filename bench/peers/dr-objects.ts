@@ -100,7 +100,7 @@ export function readRunPhase(object: KubeObject): RunPhase {
 export function countOpenSteps(object: KubeObject): number | undefined {
   const stages = (object as unknown as DRPlanExecution).status?.stageStatuses;
   if (stages === undefined) return undefined;
-  // The later generation of bcs-drplan-controller has a separate phase for canceled steps.
+  // The later generation of bcs-drplan-controller has a separate phase for cancelled steps.
   const isOpen = ({ phase }: { phase: string }): boolean => !isTerminalItem(phase) && phase !== 'Canceled';
   return stages
     .flatMap((stage) => [

@@ -67,7 +67,7 @@ export const cancelScenario: Scenario = {
 interface CancelResult {
   ms: number;
   aborted: boolean;
-  /** True if the run is canceled and none of its steps is shown as running. */
+  /** True if the run is cancelled and none of its steps is shown as running. */
   right: boolean;
   calls: number;
 }

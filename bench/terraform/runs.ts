@@ -86,7 +86,7 @@ const SLOW_PLAN = Array.from(
   }`,
 ).join('\n');
 
-/** Measures runs that are canceled while their engine is planning. */
+/** Measures runs that are cancelled while their engine is planning. */
 export async function measureTerraformCancel(site: TerraformBench): Promise<Figure[]> {
   const times = await repeat(site, async (n, watch) => {
     const name = `cancel-${n}`;

@@ -239,7 +239,7 @@ describe('an object without a run', () => {
     expect(await reconcile()).toEqual({ after: undefined, calls: ['prepareStart'] });
   });
 
-  it('is canceled immediately, but only if Temporal has no run for it', async () => {
+  it('is cancelled immediately, but only if Temporal has no run for it', async () => {
     const { world, reconcile } = setup({ cancel: { via: 'Annotation' } });
     expect((await reconcile()).calls).toEqual(['describe', 'cancelBeforeStart']);
     world.run = running;
@@ -255,7 +255,7 @@ describe('an object without a run', () => {
     expect((await reconcile()).calls).toEqual(['prepareStart', 'start', 'record']);
   });
 
-  it('is canceled immediately while waiting, and leaves the start queue [S5.16] [S6.13]', async () => {
+  it('is cancelled immediately while waiting, and leaves the start queue [S5.16] [S6.13]', async () => {
     const { world, reconcile, room, woken: enqueued } = setup();
     room.acquire('another', 'ns/another');
     await reconcile();

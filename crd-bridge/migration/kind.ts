@@ -60,7 +60,7 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
     cancelBeforeStart: (migration) =>
       rejectMigration(deps, migration, {
         reason: 'Cancelled',
-        message: 'canceled before the migration started; nothing was changed',
+        message: 'cancelled before the migration started; nothing was changed',
       }),
     async alive(migration, run) {
       const blocker = findBlocker(deps, migration, run);
@@ -117,7 +117,7 @@ function buildRunView(cluster: string, migration: Migration): RunView {
   const { annotations, finalizers = [] } = migration.metadata;
   const record = isMigrationLive(migration) ? readMigrationRunRecord(migration) : undefined;
   const isUnconfirmed = record !== undefined && record.runId === undefined;
-  // An epoch that already has a run record is started first and then canceled. A later epoch starts without the
+  // An epoch that already has a run record is started first and then cancelled. A later epoch starts without the
   // annotation.
   const cancelRequest =
     hasMigrationEnded(migration) || isUnconfirmed ? undefined : parseCancelAnnotation(annotations);

@@ -186,7 +186,7 @@ describe('a rejection by a replica with stale caches', () => {
   });
 });
 
-describe('canceling an execution that this installation did not start', () => {
+describe('cancelling an execution that this installation did not start', () => {
   const cancel = { [ANNOTATIONS.cancel]: 'true' };
 
   it('ends it as abandoned, because the effects of the other controller are unknown [S5.14]', async () => {
@@ -352,7 +352,7 @@ describe('a start by one replica', () => {
     return { world, starter, other, workflowId, change, cancel };
   };
 
-  it('is awaited, then canceled, by a second replica that sees a cancellation between lock and start', async () => {
+  it('is awaited, then cancelled, by a second replica that sees a cancellation between lock and start', async () => {
     const { world, starter, other, cancel } = twoReplicas();
     world.once('start', 'dr/', async () => {
       cancel();
@@ -367,7 +367,7 @@ describe('a start by one replica', () => {
     expect(world.signals).toMatchObject([{ request: { via: 'Annotation' } }]);
   });
 
-  it('is awaited, then canceled, by a second replica that sees a deletion between lock and start', async () => {
+  it('is awaited, then cancelled, by a second replica that sees a deletion between lock and start', async () => {
     const { world, starter, other, change } = twoReplicas();
     world.once('start', 'dr/', async () => {
       change({ deletionTimestamp: new Date().toISOString() });
@@ -407,7 +407,7 @@ describe('a start by one replica', () => {
     expect(world.plan().status?.executionHistory).toEqual([]);
   });
 
-  it('is not reported as canceled before start if the run appears at the last moment', async () => {
+  it('is not reported as cancelled before start if the run appears at the last moment', async () => {
     const { world, starter, other, workflowId, cancel } = twoReplicas();
     let memo: RunMemo | undefined;
     starter.deps.runs.start = (request) => {

@@ -132,7 +132,7 @@ describe('a Subscription per cluster', () => {
     },
   );
 
-  it('stops the rollout when canceled, and a revert undoes the clusters that had started [S3.43]', async () => {
+  it('stops the rollout when cancelled, and a revert undoes the clusters that had started [S3.43]', async () => {
     await sites.fail('b', 'image cannot be pulled');
     await stack.simplePlan('stopped', [rollout('stopped', { maxConcurrentClusters: 1 })]);
     const execution = await stack.execute('stopped');

@@ -285,7 +285,7 @@ describe('while the bridge is down', () => {
         () => stack.temporal.workflow.getHandle(workflowIdOf(execution)).describe(),
         (run) => run.status.name !== 'RUNNING',
       );
-      // The run was canceled, not terminated, so it has settled the actions that it started.
+      // The run was cancelled, not terminated, so it has settled the actions that it started.
       expect(status.name).toBe('COMPLETED');
       expect(called(execution)).toMatchObject([{ aborted: true }]);
       const plan = await poll(

@@ -262,7 +262,7 @@ describe('an execution that must not start', () => {
 });
 
 describe('a running execution', () => {
-  it('is canceled by the annotation long before its HTTP call would end [S5.30]', async () => {
+  it('is cancelled by the annotation long before its HTTP call would end [S5.30]', async () => {
     const plan = unique('cancel');
     await stack.simplePlan(plan, [
       http('call', `${recorder.url}/${plan}?delay=20000`),
@@ -281,7 +281,7 @@ describe('a running execution', () => {
     expect((await stack.getPlan(plan)).status).toMatchObject({ phase: 'Ready' });
   });
 
-  it('is canceled by its deletion, which records a history row and unlocks the plan [S5.35]', async () => {
+  it('is cancelled by its deletion, which records a history row and unlocks the plan [S5.35]', async () => {
     const plan = unique('delete');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=20000`)]);
     const execution = await stack.execute(plan);
@@ -364,7 +364,7 @@ describe('a running execution', () => {
     expect(recorder.of(`/${plan}/undo-quick`)).toHaveLength(1);
   });
 
-  it('is canceled after two live reads find its object force-deleted, and then unlocks the plan [S5.44]', async () => {
+  it('is cancelled after two live reads find its object force-deleted, and then unlocks the plan [S5.44]', async () => {
     const plan = unique('orphan');
     await stack.simplePlan(plan, [http('call', `${recorder.url}/${plan}?delay=20000`)]);
     const execution = await stack.execute(plan);

@@ -257,13 +257,7 @@ describe('a credential plugin', () => {
   it('writes to the stderr of the command line', async () => {
     const file = await configure(await writePlugin({}));
     await expect(
-      promisify(execFile)(process.execPath, [
-        'bin/drover.js',
-        'get',
-        'plans',
-        '--kubeconfig',
-        file,
-      ]),
+      promisify(execFile)(process.execPath, ['bin/drover.js', 'get', 'plans', '--kubeconfig', file]),
     ).rejects.toMatchObject({
       code: 3,
       stderr: expect.stringMatching(/note from the plugin.*returned neither a token nor a certificate/s),

@@ -195,7 +195,7 @@ describe('migrating clusters', () => {
 });
 
 describe('the queue', () => {
-  it('runs different hub pairs concurrently, and advances past a failed, a canceled and a deleted migration (restart fault 6) [M2.1] [M2.3] [M2.4] [M6.2]', async () => {
+  it('runs different hub pairs concurrently, and advances past a failed, a cancelled and a deleted migration (restart fault 6) [M2.1] [M2.3] [M2.4] [M6.2]', async () => {
     const { cluster, migration: first } = await startHeldMigration();
     const failing = await environment.migrate(['missing'], {}, { name: randomName('a') });
     const cancelled = await environment.migrate([cluster], {}, { name: randomName('b') });

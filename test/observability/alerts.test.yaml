@@ -90,7 +90,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: No Drover bridge is ready
-              description: Executions cannot start or be canceled, and status is not updated. Active runs are not affected.
+              description: Executions cannot start or be cancelled, and status is not updated. Active runs are not affected.
               runbook_url: docs/operate/runbooks.md#drovernobridge
       - alertname: DroverNoWorker
         eval_time: 3m
@@ -125,7 +125,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: No Drover bridge is ready
-              description: Executions cannot start or be canceled, and status is not updated. Active runs are not affected.
+              description: Executions cannot start or be cancelled, and status is not updated. Active runs are not affected.
               runbook_url: docs/operate/runbooks.md#drovernobridge
       - alertname: DroverNotReady
         eval_time: 20m

@@ -191,7 +191,7 @@ async function verifySealed(
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
-  // An entity can outlive a cancel, and signal handlers run in the canceled scope.
+  // An entity can outlive a cancel, and signal handlers run in the cancelled scope.
   const found = await CancellationScope.nonCancellable(() =>
     'desired' in payload ? vouchDesired({ entity, ...payload }) : vouchRetirement({ entity, ...payload }),
   );

@@ -41,7 +41,7 @@ export interface MirrorSetup<Content, Options extends MirrorOptions = MirrorOpti
 
 /**
  * Starts mirroring. Call it inside a non-cancellable scope, because progress matters most while a run is being
- * canceled.
+ * cancelled.
  *
  * A change waits for `debounceMs` so that nearby changes share an update. The first update waits until `beginMs`, so a
  * workflow that ends by then sends none. Updates are at least `intervalMs` apart. The workflow never awaits an update:
@@ -96,7 +96,7 @@ export function startMirror<Content, Options extends MirrorOptions = MirrorOptio
     }
   }
 
-  // Updates are retried forever and cannot be canceled here, so this rejects only when the workflow is torn down.
+  // Updates are retried forever and cannot be cancelled here, so this rejects only when the workflow is torn down.
   loop().catch(() => undefined);
 
   return {

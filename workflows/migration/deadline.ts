@@ -5,7 +5,7 @@
 import type { MigrationFailure } from '../../api/migration/stages.js';
 import type { ClusterSelection, ClusterTally } from './contract-steps.js';
 import {
-  MIGRATION_CANCELED,
+  MIGRATION_CANCELLED,
   failAllClusters,
   namesExcept,
   type StepCallResult,
@@ -38,7 +38,7 @@ const MAX_ROUNDS = 100;
 /** Steps for more clusters also use longer rounds, because each round records their names. */
 const CLUSTERS_PER_ROUND = 100;
 
-/** @param options.cancellable whether canceling the migration stops these steps */
+/** @param options.cancellable whether cancelling the migration stops these steps */
 export function startStageDeadline(
   ports: Pick<MigrationPorts, 'now' | 'times' | 'isCancelled'>,
   ms: number,
@@ -50,7 +50,7 @@ export function startStageDeadline(
   const remainingMs = (): number => Math.max(0, Math.ceil(end - ports.now()));
   const attempt = <T>(call: StepCall<T>, withinMs: number): Promise<StepCallResult<T>> =>
     cancellable && ports.isCancelled()
-      ? Promise.resolve({ ok: false, failure: MIGRATION_CANCELED })
+      ? Promise.resolve({ ok: false, failure: MIGRATION_CANCELLED })
       : call({ withinMs, cancellable });
 
   return {

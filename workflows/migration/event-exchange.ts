@@ -4,7 +4,7 @@
 import type { HubRole } from '../../api/migration/messages.js';
 import type { MigrationFailure } from '../../api/migration/stages.js';
 import type { SendEventInput, HubReport } from './contract-events.js';
-import { MIGRATION_CANCELED, type StepCall } from './ports.js';
+import { MIGRATION_CANCELLED, type StepCall } from './ports.js';
 import type { MigrationRunContext } from './run.js';
 
 /** What a run needs to reach agents by CloudEvents. */
@@ -118,7 +118,7 @@ export async function requestFromAgent(
     if (role === 'source' && sends > 1) await awaitRealResult(run, request);
     const report = repliesTo(run, request).at(-1);
     if (report !== undefined && reportErrorOf(report) === undefined) return { report };
-    if (isStopped(run)) return { failure: MIGRATION_CANCELED };
+    if (isStopped(run)) return { failure: MIGRATION_CANCELLED };
 
     const hasFailed = rejection !== undefined || repliesTo(run, request).length > repliesSeen;
     const message = `${hubNameForRole(run, role)}: ${rejection ?? reportErrorOf(report) ?? `its agent has not reported on ${stage}`}`;

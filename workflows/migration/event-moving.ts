@@ -15,7 +15,7 @@ import {
   type StageWindow,
 } from './event-exchange.js';
 import { credentialLifetimeMs } from './moving.js';
-import { MIGRATION_CANCELED } from './ports.js';
+import { MIGRATION_CANCELLED } from './ports.js';
 import { callGlobalStep } from './run.js';
 import { validateHubs, summarizeObjections } from './validating.js';
 
@@ -111,7 +111,7 @@ export async function deployByEvents(
     const report = reportsForStage(run, confirmation).at(-1);
     const error = reportErrorOf(report);
     if (report !== undefined && error === undefined) return undefined;
-    if (ports.isCancelled()) return MIGRATION_CANCELED;
+    if (ports.isCancelled()) return MIGRATION_CANCELLED;
     if (isLast)
       return {
         reason: error === undefined ? 'Timeout' : 'Error',
@@ -128,7 +128,7 @@ async function beginRound(
   span: StageWindow,
 ): Promise<MigrationFailure | undefined> {
   for (const role of ['source', 'target'] as const) {
-    if (run.ports.isCancelled()) return MIGRATION_CANCELED;
+    if (run.ports.isCancelled()) return MIGRATION_CANCELLED;
     run.rounds[role] += 1;
     // The target gets no clusters to validate, because it would treat the previous round's copies as conflicts.
     const { failure } = await requestFromAgent(

@@ -14,7 +14,7 @@ export interface StepCallOptions {
   withinMs: number;
   /** Disables retries. */
   once?: boolean;
-  /** Whether canceling the migration stops the call. */
+  /** Whether cancelling the migration stops the call. */
   cancellable?: boolean;
 }
 
@@ -85,9 +85,9 @@ export function createStepCalls(
   return { global: of('global'), source: of('source'), target: of('target') };
 }
 
-export const MIGRATION_CANCELED: MigrationFailure = {
+export const MIGRATION_CANCELLED: MigrationFailure = {
   reason: 'Cancelled',
-  message: 'the migration was canceled',
+  message: 'the migration was cancelled',
 };
 
 /** Assigns the same failure to several clusters. */

@@ -8,7 +8,7 @@ import { failAllClusters, namesExcept, type ClusterBatchResult } from './ports.j
 import { callGlobalStep, runInBatches, type MigrationRunContext } from './run.js';
 import { describeRetryAdvice, removeSharedObjects } from './shared-objects.js';
 
-/** Runs the stage to completion, even if the migration is canceled. */
+/** Runs the stage to completion, even if the migration is cancelled. */
 export async function runRollbackStage(run: MigrationRunContext): Promise<void> {
   const { ledger, input } = run;
   const clusters = ledger.clustersWith('Pending', 'RollbackPending');

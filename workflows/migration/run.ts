@@ -3,7 +3,7 @@ import type { MigrationInput } from './contract.js';
 import type { StageDeadline } from './deadline.js';
 import { createMigrationLedger, type MigrationLedger } from './ledger.js';
 import {
-  MIGRATION_CANCELED,
+  MIGRATION_CANCELLED,
   failAllClusters,
   type StepCallResult,
   type ClusterBatch,
@@ -86,7 +86,7 @@ export async function runInBatches(
   const counts = batches.map(() => 0);
   await forEachConcurrently(batches, MAX_BATCHES, async (batch) => {
     if (isForwardBatch(batch) && ports.isCancelled())
-      return void Object.assign(all.failures, failAllClusters(batch.clusters, MIGRATION_CANCELED));
+      return void Object.assign(all.failures, failAllClusters(batch.clusters, MIGRATION_CANCELLED));
     // Deploying is all or nothing, so any further copies would only have to be removed.
     if (batch.kind === 'deploy' && Object.keys(all.failures).length > 0) return;
     const count = (done: number): void => {

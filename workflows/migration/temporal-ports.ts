@@ -22,7 +22,7 @@ import type { EventPorts } from './event-exchange.js';
 import { isHubReport } from './hub-report.js';
 import {
   createStepCalls,
-  MIGRATION_CANCELED,
+  MIGRATION_CANCELLED,
   type StepCallResult,
   type StepCallOptions,
   type MigrationPorts,
@@ -112,7 +112,7 @@ async function callStep(
     });
     return { ok: true, value };
   } catch (error) {
-    if (isCancellation(error)) return { ok: false, failure: MIGRATION_CANCELED };
+    if (isCancellation(error)) return { ok: false, failure: MIGRATION_CANCELLED };
     if (!(error instanceof ActivityFailure)) throw error;
     return { ok: false, failure: toStepFailure(error, { who, step }) };
   }

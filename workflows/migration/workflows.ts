@@ -20,7 +20,7 @@ import { MIGRATION_WORKFLOWS, type MigrationInput, type MigrationUpdate } from '
 import { migrateByEvents } from './event-migrate.js';
 import { runMigrationEpoch } from './migrate.js';
 import {
-  MIGRATION_CANCELED,
+  MIGRATION_CANCELLED,
   failAllClusters,
   type ClusterBatch,
   type ClusterBatchResult,
@@ -120,7 +120,7 @@ function createBatchRunner(
         done: [],
         failures: failAllClusters(
           batch.clusters,
-          isCancellation(error) ? MIGRATION_CANCELED : { reason: 'Error', message },
+          isCancellation(error) ? MIGRATION_CANCELLED : { reason: 'Error', message },
         ),
       };
     } finally {

@@ -50,7 +50,7 @@ export const actionTaskFields = ({
 /**
  * Runs one action: captures prior state if the action changes existing objects, attempts the effect, and settles an
  * attempt that ended without an outcome. It always returns an outcome, which is Failed with reason `Cancelled` if the
- * current scope is canceled. It starts nothing in a scope that is already canceled.
+ * current scope is cancelled. It starts nothing in a scope that is already cancelled.
  */
 export async function executeAction(series: SeriesSetup): Promise<ActionOutcome> {
   const { step, optional, cleanup } = series.input;

@@ -35,7 +35,7 @@ export interface Approvals {
   /**
    * Waits until enough users approve, one rejects or the timeout expires.
    *
-   * @throws CancelledFailure if the current scope is canceled
+   * @throws CancelledFailure if the current scope is cancelled
    */
   wait: (
     at: string,

@@ -81,7 +81,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
         );
         running.set(index, child);
         const ended = await child.result();
-        // Canceling one stage cancels the whole run (S5.30).
+        // Cancelling one stage cancels the whole run (S5.30).
         if (ended.cancelled !== undefined) setup.onCancelled(ended.cancelled);
         if (ended.pace !== undefined) setup.onPace(ended.pace);
         return ended;

@@ -48,7 +48,7 @@ export interface ClusterBatch {
   clustersLeft: () => number;
   /** Whether a failure in one cluster prevents others from starting. */
   failFast: boolean;
-  /** Returns the cause once the current scope is canceled. */
+  /** Returns the cause once the current scope is cancelled. */
   interruption: () => Cause;
 }
 

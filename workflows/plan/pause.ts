@@ -25,7 +25,7 @@ interface PauseDecision {
 export interface PauseSetup {
   stage: string;
   bounds: RunBounds;
-  /** Canceling this scope ends every pause. */
+  /** Cancelling this scope ends every pause. */
   scope: CancellationScope;
   touch: () => void;
 }

@@ -5,7 +5,7 @@ import type { ActionOutcome, ActionTask, NotStarted } from './contract-tasks.js'
 /**
  * Calls an activity that prepares an effect. Returns its result, or the outcome of an action that cannot start.
  *
- * @param messages.cancelled the message if the activity is canceled
+ * @param messages.cancelled the message if the activity is cancelled
  * @param messages.reason the action's reason if the activity fails
  * @param messages.problem the message if the activity fails, to which the cause is appended
  */

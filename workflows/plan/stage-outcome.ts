@@ -5,7 +5,7 @@ import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { failedOnItsOwn, isIntentionalSkip } from './outcome.js';
 
-/** The cause for items that are skipped because the run was canceled. */
+/** The cause for items that are skipped because the run was cancelled. */
 export const RUN_CANCELLED: Cause = {
   reason: 'Cancelled',
   message: 'the run was cancelled before it began',

@@ -23,7 +23,7 @@ import { createSealStore } from './seal-store.js';
 
 /**
  * Runs one stage: it runs the workflows sequentially or in parallel, applies the failure policy and mirrors the stage's
- * status. It always returns a result, even when canceled.
+ * status. It always returns a result, even when cancelled.
  */
 export async function drStage(input: StageRunInput): Promise<StageResult> {
   checkChildOrigin(input.run, (runId) => stageWorkflowId(runId, input.stage.index));

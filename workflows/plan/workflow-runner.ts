@@ -35,7 +35,7 @@ export interface WorkflowRunner {
   clustersLeft: () => number;
   /** Allocates the next number in the stage's completion order. */
   nextOrder: () => number;
-  /** Returns the cause once the scope is canceled. */
+  /** Returns the cause once the scope is cancelled. */
   stopCause: () => Cause;
 }
 

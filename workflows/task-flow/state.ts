@@ -66,7 +66,7 @@ export interface OpenCall {
   startedAt: number;
   /** The value of `FlowState.wakes` when the call started. */
   wakes: number;
-  /** The call is being canceled, and its reply is ignored. */
+  /** The call is being cancelled, and its reply is ignored. */
   isCut?: boolean;
 }
 

@@ -133,7 +133,7 @@ export interface TfRunBridgeActivities {
     planDigest: string;
     inDoubtCreated: string[];
   }) => Promise<{ kind: 'permitted' } | { kind: 'waits'; reason: string; message: string }>;
-  /** Interrupts or kills the plan of a canceled run. It rejects applies, which only a user's request may stop. */
+  /** Interrupts or kills the plan of a cancelled run. It rejects applies, which only a user's request may stop. */
   tfStopPlan: (task: {
     object: ObjectRef;
     operation: OperationId;

@@ -8,7 +8,7 @@ import { releaseWorkspaceSlot, leaveQueue } from './turn.js';
 
 /**
  * Runs the steps between a run's main work and its terminal phase: post-apply tasks, releasing the slot, and follow-up
- * runs. These steps cannot be canceled, and never change how the run ends (T3.4).
+ * runs. These steps cannot be cancelled, and never change how the run ends (T3.4).
  */
 export async function endRun(run: TfRunContext, end: RunEnd): Promise<void> {
   const { state, status } = run;

@@ -23,7 +23,7 @@ const RECORD_WAIT_MS = 30_000;
  * reset, or was closed externally, follows the operation's record instead (T16.3).
  *
  * @param onUpdate called with updates from the record; the child workflow reports to its run by signal instead
- * @throws CancelledFailure if the current scope is canceled before the operation starts
+ * @throws CancelledFailure if the current scope is cancelled before the operation starts
  */
 export async function followOperation(
   workflowId: string,

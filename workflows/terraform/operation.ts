@@ -30,7 +30,7 @@ export async function tfOperation(input: TfOperationInput): Promise<OperationEnd
       ({ hostId } = started);
     }
     const place = { hostId, revision };
-    // A started operation is watched until it ends, even if this workflow is canceled.
+    // A started operation is watched until it ends, even if this workflow is cancelled.
     const result = await CancellationScope.nonCancellable(() => watchOperationOnHost(input, place, reporter));
     switch (result.kind) {
       case 'ended':

@@ -16,7 +16,7 @@ export function executionPlaceOf({ executionMode, agentPool = '' }: PinSummary):
 }
 
 /**
- * Runs one of the run's operations, and stops it if the run is canceled (T15.2).
+ * Runs one of the run's operations, and stops it if the run is cancelled (T15.2).
  *
  * @param onUpdate called with the operation's progress updates
  */

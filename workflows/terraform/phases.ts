@@ -86,7 +86,7 @@ export function stageOfStep(kind: 'plan' | 'apply', step: OperationStep): TfRunS
 /** Maps a task stage to the run's stage. */
 export const stageOfTasks = (stage: TaskStage): TfRunStage => `${stage}_run_tasks`;
 
-/** The effect of canceling a run (T15). */
+/** The effect of cancelling a run (T15). */
 export type CancelEffect =
   /** The run ends immediately. */
   | 'atOnce'

@@ -33,7 +33,7 @@ export interface TfRunContext {
   /** This run's entry in the workspace's queue. */
   self: QueuedRun;
   status: RunStatus;
-  /** The scope of work that ends immediately when the run is canceled. */
+  /** The scope of work that ends immediately when the run is cancelled. */
   forward: CancellationScope;
   /** Mutated in place. */
   state: TfRunState;

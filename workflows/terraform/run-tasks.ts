@@ -72,7 +72,7 @@ async function runTaskStage(run: TfRunContext, stage: TaskStage, tasks: PinnedTa
       maxRunMs,
     })),
   };
-  // Post-apply tasks are called even if the run is canceled.
+  // Post-apply tasks are called even if the run is cancelled.
   const scope = stage === 'post_apply' ? CancellationScope.current() : forward;
   try {
     const child = await scope.run(() =>

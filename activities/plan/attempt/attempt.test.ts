@@ -469,7 +469,7 @@ describe('interruptions', () => {
   it.each([
     ['a lost attempt', { attempt: 3, heartbeatDetails: { failures: 1, round: 0 } }],
     ['an ambiguous failure', { attempt: 2, heartbeatDetails: { failures: 1, round: 0, effect: 'Unknown' } }],
-  ])('defers to settle if it is canceled before it has seen the effect of %s', async (_, info) => {
+  ])('defers to settle if it is cancelled before it has seen the effect of %s', async (_, info) => {
     const { environment } = attemptOn(info);
     const handler = untilAborted(() => ({ kind: 'interrupted', effect: 'None' }));
     const running = environment.run(runAction, taskOf(), handler, deps);

@@ -231,7 +231,7 @@ export const runStatusSchema = z
       .max(10)
       .optional()
       .describe('Warnings that an approval of the plan must acknowledge.'),
-    approveBy: time('When the run is canceled unless it is approved or rejected.'),
+    approveBy: time('When the run is cancelled unless it is approved or rejected.'),
     resources: z
       .array(resourceSchema)
       .max(200)

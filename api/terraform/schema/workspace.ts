@@ -45,7 +45,7 @@ const approvalSchema = z
       .boolean()
       .optional()
       .describe('Whether the user who requested the run is barred from approving it (default false).'),
-    timeout: duration('How long a run waits for approval before it is canceled (default 24h, at most 720h).')
+    timeout: duration('How long a run waits for approval before it is cancelled (default 24h, at most 720h).')
       .meta(
         cel({
           rule: "duration(self) > duration('0s') && duration(self) <= duration('720h')",

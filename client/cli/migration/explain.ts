@@ -22,7 +22,7 @@ const ADVICE: Record<string, string> = {
   Waiting:
     'No action is needed yet: the stage continues until its deadline. To watch it: drover migration watch NAME',
   Cancelled:
-    'The migration was canceled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
+    'The migration was cancelled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
   ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${CREATE_NEW}`,
   HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${CREATE_NEW}`,
   ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${CREATE_NEW}`,

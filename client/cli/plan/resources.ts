@@ -92,7 +92,7 @@ export async function buildNotFoundError(
     formatCommand,
   }: { namespace: string; name: string; formatCommand: (command: string) => string },
 ): Promise<CliError> {
-  const words = kinds.map(getSingularKindName).join(' or ');
+  const words = new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(kinds.map(getSingularKindName));
   const message = `${words} "${name}" not found${kinds.some(isNamespaced) ? ` in namespace ${namespace}` : ''}`;
   const lists = await Promise.all(
     kinds.map((kind) =>

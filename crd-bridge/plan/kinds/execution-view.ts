@@ -115,7 +115,7 @@ function collectApprovalAnswers(deps: ExecutionViewDeps, execution: CachedExecut
   }));
 }
 
-/** Warns about an unrecognized value, because a user who writes `yes` assumes that the run is being canceled. */
+/** Warns about an unrecognized value, because a user who writes `yes` assumes that the run is being cancelled. */
 function warnAboutUnknownCancelValue(
   { events }: Pick<ExecutionViewDeps, 'events'>,
   { metadata, status, ...execution }: CachedExecution,

@@ -77,7 +77,7 @@ describe('completions between two statuses', () => {
     ]);
   });
 
-  it('use one spelling for the phase of a canceled run', () => {
+  it('use one spelling for the phase of a cancelled run', () => {
     expect(findCompletedItems(running(), finished('Canceled', running())).run?.phase).toBe('Cancelled');
   });
 });

@@ -189,7 +189,7 @@ it.each<[string, Partial<Metadata>]>([
   expect(checkRestored({ metadata: now } as DRPlanExecution)).toMatchObject({ reason: 'RestoredCopy' });
 });
 
-it('records who canceled, and keeps the existing records', async () => {
+it('records who cancelled, and keeps the existing records', async () => {
   const before = { [requestedBy]: 'bob' };
   expect(await stamped('UPDATE', { ...before, [cancel]: 'true' }, before)).toEqual({
     [requestedBy]: 'bob',

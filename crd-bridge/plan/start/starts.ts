@@ -224,12 +224,12 @@ const accountFor = (
     target === undefined ? undefined : snapshot.plan.spec,
   );
 
-/** Whether an execution was ended, canceled or deleted while its start was being prepared. */
+/** Whether an execution was ended, cancelled or deleted while its start was being prepared. */
 const wasWithdrawn = (before: CachedExecution, latest: CachedExecution | undefined): boolean =>
   latest?.metadata.uid !== before.metadata.uid ||
   latest?.metadata.deletionTimestamp !== undefined ||
   isTerminalExecution(latest?.status?.phase) ||
-  // An execution that was already canceled only gets this far if its run exists.
+  // An execution that was already cancelled only gets this far if its run exists.
   (parseCancelAnnotation(latest?.metadata.annotations) !== undefined &&
     parseCancelAnnotation(before.metadata.annotations) === undefined);
 

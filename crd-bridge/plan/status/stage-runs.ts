@@ -32,7 +32,7 @@ const CONCURRENCY = 10;
 
 /**
  * Inspects the stages of a run that closed without a final update, ignoring unrelated workflows that use their IDs.
- * When the run closes, its stages are canceled and settle their interrupted actions, which can take minutes.
+ * When the run closes, its stages are cancelled and settle their interrupted actions, which can take minutes.
  */
 export async function inspectStageRuns(
   runs: Pick<Runs, 'describeChild' | 'stageResult'>,

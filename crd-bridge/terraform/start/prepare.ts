@@ -180,7 +180,7 @@ function buildPreparedRun(deps: IacDeps, run: CachedRun, workspace: Workspace): 
               },
             },
       );
-      // If the run was canceled or deleted in the meantime, the new workflow has nothing to do.
+      // If the run was cancelled or deleted in the meantime, the new workflow has nothing to do.
       const isWanted = written.kind !== 'gone' && !isTerminalRunPhase(written.object.status?.phase);
       if (!isWanted) await runs.signalCancel(workflowId, { reason: 'the run has already ended' });
     },

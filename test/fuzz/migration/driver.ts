@@ -22,7 +22,7 @@ import type { MigrationUpdate } from '../../../workflows/migration/contract.js';
 import { runMigrationEpoch } from '../../../workflows/migration/migrate.js';
 import {
   createStepCalls,
-  MIGRATION_CANCELED,
+  MIGRATION_CANCELLED,
   type StepCallResult,
   type StepCallOptions,
   type MigrationRunPorts,
@@ -135,7 +135,7 @@ function runWithRetries(
   const attempts = async (): Promise<StepCallResult<unknown>> => {
     for (let pause = 1000; clock.now() < end; pause = Math.min(pause * 2, 15_000)) {
       if (bounds.cancellable === true && bounds.isCancelled())
-        return { ok: false, failure: MIGRATION_CANCELED };
+        return { ok: false, failure: MIGRATION_CANCELLED };
       try {
         return { ok: true, value: await attempt() };
       } catch (error) {

@@ -1,4 +1,4 @@
-/** Canceling, interrupting and killing a Terraform run in each phase (T15). */
+/** Cancelling, interrupting and killing a Terraform run in each phase (T15). */
 import { CancelledFailure, Context } from '@temporalio/activity';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import {
@@ -22,7 +22,7 @@ const CANCEL = () => ({ kind: 'cancel', user: 'ann', interrupt: false }) as cons
 const waitForStage = (run: ScriptedTfRun, stage: string) =>
   run.until(`it is at ${stage}`, ({ progress }) => progress?.stage === stage);
 
-describe.concurrent('canceling a run', () => {
+describe.concurrent('cancelling a run', () => {
   it('ends a queued run immediately and removes it from the queue [T15.1]', async ({ expect }) => {
     const run = await scripted.run({ turn: 'test' });
     await run.until('the run is enqueued', () => run.recording.events.includes('enqueue'));
@@ -63,7 +63,7 @@ describe.concurrent('canceling a run', () => {
           heartbeat();
           await new Promise((resolve) => setTimeout(resolve, 50));
         }
-        throw new CancelledFailure('canceled');
+        throw new CancelledFailure('cancelled');
       },
     });
     await waitForStage(run, 'fetching');

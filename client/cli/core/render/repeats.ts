@@ -10,7 +10,10 @@ const MIN_REPEATED = 16;
 export function withoutRepeats(text: string, shown: readonly string[]): string {
   let short = text;
   for (const other of [...shown].sort((a, b) => b.length - a.length)) {
-    if (other.length >= MIN_REPEATED) short = short.replaceAll(other, '');
+    if (other.length < MIN_REPEATED) continue;
+    // The punctuation that introduces or encloses a repeated text goes with it.
+    for (const form of [` (${other})`, ` "${other}"`, `: ${other}`, `; ${other}`, other])
+      short = short.replaceAll(form, '');
   }
-  return short === text ? text : short.replace(/[\s:;,("]+$/, '').trim();
+  return short === text ? text : short.replaceAll(/^[\s:;,]+|[\s:;,(]+$/g, '');
 }

@@ -13,7 +13,7 @@ export function addUninstall(program: Command, perform: CommandRunner): void {
     .option('--abandon-runs', 'continue even if runs are in progress, leaving them unmanaged')
     .option('--ignore-bridge', 'continue even if a bridge is still running (it will recreate its webhooks)')
     .option('--keep-kinds', 'keep the CRDs and their objects, for example for another controller')
-    .option('--timeout <seconds>', 'how long to wait for canceled runs to finish', '600')
+    .option('--timeout <seconds>', 'how long to wait for cancelled runs to finish', '600')
     .addOption(yesOption())
     .action((options: UninstallOptions, self: Command) =>
       perform(self, async (context) =>

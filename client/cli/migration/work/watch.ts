@@ -25,7 +25,7 @@ export const watchMigration = async (
 ): Promise<number> =>
   migrationExitCode(await followMigration(context, { hub: await openGlobalHub(context), name }, flags));
 
-/** Returns 0 for Completed, 2 for canceled, and 1 for any other failure (M7.2). */
+/** Returns 0 for Completed, 2 for cancelled, and 1 for any other failure (M7.2). */
 export function migrationExitCode(migration: Migration): number {
   if (migration.status?.phase === 'Completed') return EXIT.ok;
   return findMigrationCondition(migration, 'Succeeded')?.reason === 'Cancelled'

@@ -10,7 +10,7 @@ export function addCancel(program: Command, perform: CommandRunner): void {
       'Cancel a run. Running actions are interrupted and the remaining actions are skipped. Completed actions are not undone, but can be reverted.',
     )
     .argument('<execution>', 'name of the execution')
-    .option('--reason <text>', 'reason for canceling; recorded with the run if Temporal is reachable')
+    .option('--reason <text>', 'reason for cancelling; recorded with the run if Temporal is reachable')
     .option('--force', 'also abort a rollback in progress (requires access to Temporal)')
     .addOption(
       new Option(
@@ -21,7 +21,7 @@ export function addCancel(program: Command, perform: CommandRunner): void {
     .addOption(
       new Option(
         '--temporal-lost',
-        'end an execution whose Temporal is permanently lost (TemporalMismatch); any other execution is canceled normally',
+        'end an execution whose Temporal is permanently lost (TemporalMismatch); any other execution is cancelled normally',
       ).conflicts(['force', 'reason', 'terminate']),
     )
     .addOption(yesOption())

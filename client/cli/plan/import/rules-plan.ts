@@ -93,7 +93,7 @@ function importStage(
         'differs',
         'SiblingsFinish',
         where,
-        `is ${failurePolicy === undefined ? `not set, so it inherits the plan's ${formatFieldValue(planPolicy)}` : formatFieldValue(failurePolicy)}: if a workflow fails, its parallel workflows run to completion; bcs-drplan-controller always canceled them. Use FailFast to keep that behavior`,
+        `is ${failurePolicy === undefined ? `not set, so it inherits the plan's ${formatFieldValue(planPolicy)}` : formatFieldValue(failurePolicy)}: if a workflow fails, its parallel workflows run to completion; bcs-drplan-controller always cancelled them. Use FailFast to keep that behavior`,
       );
     }
   } else if (failurePolicy !== undefined && failurePolicy !== planPolicy && failurePolicy !== 'FailFast') {

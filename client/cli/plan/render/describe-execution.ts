@@ -53,7 +53,7 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
         ['Ended', timeWithAge(status.completionTime, age(status.completionTime, now))],
         ['Cancel', cancelText(status.cancelRequest)],
         ['Reverted by', status.revertedBy?.name],
-        ['Not undone', status.unreverted?.join(', ')],
+        ['Not undone', status.unreverted?.map((position) => `action ${position}`).join(', ')],
         ['Run', status.temporal?.workflowId],
         ['Web UI', webUiAddress(execution, options.temporalUi)],
         ['Temporal', options.temporalState],

@@ -22,7 +22,7 @@ function countActions({ stageStatuses = [] }: DRPlanExecutionStatus): Counts {
   };
 }
 
-/** `status.summary.progress` counts finished actions, so a canceled run also ends at `3/3`. */
+/** `status.summary.progress` counts finished actions, so a cancelled run also ends at `3/3`. */
 const endedUnsuccessfully = (phase: string | undefined): boolean =>
   isTerminalExecution(phase) && phase !== 'Succeeded';
 

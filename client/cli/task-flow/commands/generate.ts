@@ -3,7 +3,7 @@ import { addExamples, type CommandRunner } from '../../core/commands/shared.js';
 
 /** Registers `drover generate operator`. */
 export function addGenerateCommand(program: Command, perform: CommandRunner): void {
-  const generate = program.command('generate').description('generate files from definitions');
+  const generate = program.command('generate').description("generate an operator's CRDs, RBAC and reference");
   generate
     .command('operator')
     .description(

@@ -9,7 +9,7 @@ const REVIEW_HELP = {
   },
   reject: {
     summary: 'reject the pending plan of a run',
-    effect: 'The run is canceled with reason Rejected.',
+    effect: 'The run is cancelled with reason Rejected.',
   },
 } as const;
 
@@ -20,9 +20,14 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
     const command = tf
       .command(answer)
       .summary(summary)
-      .description(`Review a plan that is waiting for approval, as the current kubeconfig user. ${effect}`)
+      .description(
+        `${verb === 'approve' ? 'Approve' : 'Reject'} a plan that is waiting for approval, as the current kubeconfig user. ${effect}`,
+      )
       .argument('<run>', 'name of the run')
-      .option('--digest <digits>', 'proceed only if the plan has this digest (at least its first 12 digits)')
+      .option(
+        '--digest <digits>',
+        'proceed only if the plan has this digest (at least its first 12 hex digits)',
+      )
       .option('--comment <text>', 'comment to record in the status of the run');
     if (answer === 'approve') {
       command

@@ -25,7 +25,7 @@ export function addTfStop(tf: Command, perform: CommandRunner): void {
     add(
       'cancel',
       'cancel a run',
-      'Cancel a run. Before the apply, the run is canceled immediately and its plan is interrupted. An apply in progress continues unless you pass --interrupt, which interrupts the engine once: it finishes the operations it has started, and its state is saved.',
+      'Cancel a run. Before the apply, the run is cancelled immediately and its plan is interrupted. An apply in progress continues unless you pass --interrupt, which interrupts the engine once: it finishes the operations it has started, and its state is saved.',
       (command) => command.option('--interrupt', 'also interrupt an apply in progress'),
     ),
     [

@@ -8,7 +8,7 @@ export function addTfWatch(tf: Command, perform: CommandRunner): void {
     .command('watch')
     .summary('watch a run until it finishes or needs user action')
     .description(
-      'Watch a run and print a line for every change. The exit code is 0 if the run succeeded, 1 if it failed, 2 if it was canceled, and 5 if it needs user action.',
+      'Watch a run and print a line for every change. The exit code is 0 if the run succeeded, 1 if it failed, 2 if it was cancelled, and 5 if it needs user action.',
     )
     .argument('<run>', 'name of the run')
     .option('--until-end', 'keep watching while the run waits for user action')

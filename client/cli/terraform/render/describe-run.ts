@@ -92,7 +92,7 @@ function approvalLines(run: TerraformRun, workspace: Workspace | undefined): str
     oneLine(`needs ${quorum} of: ${who}${excludeRequester === true ? '; excluding the requester' : ''}`),
     ...(status.approveBy === undefined
       ? []
-      : [`the run is canceled unless approved by ${oneLine(status.approveBy)}`]),
+      : [`the run is cancelled unless approved by ${oneLine(status.approveBy)}`]),
     ...(status.acknowledge ?? []).map(({ word, why }) => oneLine(`must acknowledge ${word}: ${why}`)),
     ...answers,
   ];

@@ -54,7 +54,7 @@ describe('describing a run that is waiting for approval', () => {
     expect(lines).toMatch(/Plan: +2 to create, 0 to change, 1 to destroy/);
     expect(lines).toMatch(/Digest: +0123456789ab \(0123456789abcdef/);
     expect(lines).toContain('needs 2 of: carol, group leads; excluding the requester');
-    expect(lines).toContain('the run is canceled unless approved by 2026-12-01T10:00:00Z');
+    expect(lines).toContain('the run is cancelled unless approved by 2026-12-01T10:00:00Z');
     expect(lines).toContain('approve by carol at 2026-11-30T10:30:00Z: fine');
   });
 

@@ -24,7 +24,7 @@ const USER_ACTION_GRACE_MS = 1500;
 /**
  * Prints a line for every change to a run until it finishes or needs user action. Ctrl-C does not affect the run.
  *
- * @returns 0 if the run succeeded, 1 if it failed, 2 if it was canceled, 5 if it needs user action, 130 after Ctrl-C
+ * @returns 0 if the run succeeded, 1 if it failed, 2 if it was cancelled, 5 if it needs user action, 130 after Ctrl-C
  */
 export async function watchTfRun(
   context: CommandContext,

@@ -118,7 +118,7 @@ export function describeTasks(env: StoreTestEnv): void {
       expect(await statusOf(task)).toBe('timeout');
     });
 
-    it('are canceled whether or not they were called, unless they have a result [T10.6]', async () => {
+    it('are cancelled whether or not they were called, unless they have a result [T10.6]', async () => {
       const task = await newTask();
       const [called, passed] = [
         { ...task, id: 'taskrs-2' },
@@ -166,7 +166,7 @@ export function describeTasks(env: StoreTestEnv): void {
       expect(await permit()).toBe('done');
     });
 
-    it('are canceled when their run finishes and deleted with it [T10.4] [T5.1]', async () => {
+    it('are cancelled when their run finishes and deleted with it [T10.4] [T5.1]', async () => {
       const task = await newTask();
       await env.store.tasks.call(task);
       await env.store.tasks.callback(task, { status: 'running', outcomes: await keepOutcomes('[]') });
