@@ -29,12 +29,25 @@ describe('bridge options', () => {
     });
   });
 
-  it('reject durations that would make a timer fire immediately and repeatedly', () => {
-    for (const name of ['silence', 'orphan-interval', 'resync', 'snapshot-unused', 'settle']) {
-      expect(optionErrors([`--${name}=0s`])).toContain('at least 1ms');
-      expect(optionErrors([`--${name}=8760h`])).toContain('at most 576h');
-      expect(read([`--${name}=576h`])).toMatchObject({ [name]: 576 * 3_600_000 });
-    }
+  it.each([
+    ['silence', '0s', 1000, 'must be greater than zero; using 1s'],
+    ['orphan-interval', '8760h', 576 * 3_600_000, 'using the maximum, 576h'],
+    ['plan-wait', '8760h', 576 * 3_600_000, 'using the maximum, 576h'],
+    ['undo-step', '0s', 576 * 3_600_000, 'must be greater than zero; using 576h'],
+    ['webhook-certificate-life', '0s', 3_600_000, 'must be greater than zero; using 1h'],
+    ['kubeconfig', '', undefined, 'ignored because it is empty'],
+  ])('accept --%s=%s, as the first release did, with a warning', (name, given, value, warning) => {
+    const result = readOptions(BRIDGE, [`--${name}=${given}`], {});
+    expect(result).toMatchObject({ values: { [name]: value }, warnings: [expect.stringContaining(warning)] });
+  });
+
+  it('do not take the name of an object property for a boolean', () => {
+    expect(optionErrors(['--controller-identity=constructor'])).toContain('expected true or false');
+  });
+
+  it('keep durations that are in range, and reject negative ones', () => {
+    expect(optionErrors(['--silence=-1s'])).toContain('expected a duration');
+    expect(readOptions(BRIDGE, ['--silence=576h', '--settle=1ms'], {})).toMatchObject({ warnings: [] });
     expect(read(['--plan-wait=0s', '--ttl-after-finished=8760h'])).toMatchObject({
       'plan-wait': 0,
       'ttl-after-finished': 8760 * 3_600_000,

@@ -29,25 +29,37 @@ import {
   valueType,
 } from '../runtime/options/types.js';
 
+const HOUR_MS = 3_600_000;
+
 /** The longest timer delay is just under 597 h. A timer with a longer delay fires immediately. */
-const MAX_TIMER_MS = 576 * 3_600_000;
+const MAX_TIMER_MS = 576 * HOUR_MS;
 
 /** Ten years. The CA is valid forty times as long. */
-const MAX_CERTIFICATE_MS = 87_600 * 3_600_000;
+const MAX_CERTIFICATE_MS = 87_600 * HOUR_MS;
 
-/** A duration setting. By default it must be positive and no longer than the longest timer delay. */
-export const durationIn = ({ min = 1, max = MAX_TIMER_MS } = {}): ValueType<number> =>
-  valueType(
-    'duration',
-    `a duration such as 500ms, 30s or 2m${min === 0 ? '' : `, at least ${formatDuration(min)}`}${max === Infinity ? '' : `, at most ${max / 3_600_000}h`}`,
-    (text) => {
-      const ms = parseDuration(text);
-      return ms !== undefined && ms >= min && ms <= max ? ms : undefined;
-    },
-  );
+/**
+ * A duration setting. A value that is out of range is adjusted with a warning, because the first release accepted it.
+ *
+ * @param options.insteadOfZero replaces zero, which would make a timer fire continuously
+ */
+export const durationIn = ({ insteadOfZero = 1000, max = MAX_TIMER_MS } = {}): ValueType<number> => ({
+  placeholder: 'duration',
+  read(given) {
+    const ms = parseDuration(given);
+    if (ms === undefined || ms < 0) return { problem: 'expected a duration such as 500ms, 30s or 2m' };
+    if (ms > max) return { value: max, warning: `using the maximum, ${max / HOUR_MS}h` };
+    if (ms >= 1 || insteadOfZero === 0) return { value: ms };
+    return {
+      value: insteadOfZero,
+      warning: `must be greater than zero; using ${formatDuration(insteadOfZero)}`,
+    };
+  },
+});
 const duration = durationIn();
+/** A timeout of zero usually means no timeout, and a very short one would fail every undo. */
+const timeout = durationIn({ insteadOfZero: MAX_TIMER_MS });
 /** A duration that may be zero. */
-const wait = durationIn({ min: 0 });
+const wait = durationIn({ insteadOfZero: 0 });
 const account = valueType('name', 'the name of a ServiceAccount; omit the setting for none', (name) =>
   isAccountName(name) ? name : undefined,
 );
@@ -122,8 +134,8 @@ const TIMEOUTS = group('Timeouts and intervals', {
   'delete-wait': setting(wait, '2m', {
     description: 'how long a deleted execution waits for its cancelled run',
   }),
-  'undo-step': setting(duration, '15m', { description: 'timeout of one undo step, including all attempts' }),
-  settle: setting(duration, '5m', {
+  'undo-step': setting(timeout, '15m', { description: 'timeout of one undo step, including all attempts' }),
+  settle: setting(timeout, '5m', {
     description:
       'timeout for settling an interrupted action; --stop-wait sets how long a Job may take to stop',
   }),
@@ -165,7 +177,7 @@ const RETENTION = group('Retention', {
     otherwise: 'all',
     see: 'operate/configuration.md#retention-of-finished-executions',
   }),
-  'ttl-after-finished': optional(durationIn({ min: 0, max: Infinity }), {
+  'ttl-after-finished': optional(durationIn({ insteadOfZero: 0, max: Infinity }), {
     description: 'how long to keep a finished execution if neither it nor its plan sets a TTL',
     otherwise: 'forever',
     see: 'operate/configuration.md#retention-of-finished-executions',
@@ -247,10 +259,14 @@ export const WEBHOOK = group('Admission', {
   'webhook-register': setting(onOff, 'true', {
     description: 'manage the webhook configurations; false only injects the CA bundle into existing ones',
   }),
-  'webhook-certificate-life': setting(durationIn({ max: MAX_CERTIFICATE_MS }), '2160h', {
-    description:
-      'lifetime of generated certificates, which are renewed after two thirds of it; their CA is valid forty times as long',
-  }),
+  'webhook-certificate-life': setting(
+    durationIn({ insteadOfZero: HOUR_MS, max: MAX_CERTIFICATE_MS }),
+    '2160h',
+    {
+      description:
+        'lifetime of generated certificates, which are renewed after two thirds of it; their CA is valid forty times as long',
+    },
+  ),
   'webhook-check': setting(duration, '60s', {
     description: 'interval between checks of the certificates and webhook configurations',
     deprecated: 'certificates and webhook configurations are checked every minute',

@@ -15,7 +15,16 @@ import {
   probePortsByFlag,
   probeOptions,
 } from '../runtime/options/shared.js';
-import { count, listOf, matching, onOff, path, text, valueType } from '../runtime/options/types.js';
+import {
+  count,
+  listOf,
+  matching,
+  onOff,
+  path,
+  pathOrEmpty,
+  text,
+  valueType,
+} from '../runtime/options/types.js';
 
 const MAX_SLOTS = 10_000;
 const slots = count({ max: MAX_SLOTS });
@@ -101,7 +110,7 @@ const BUILDS = group('Builds', {
       variables: ['TEMPORAL_DEPLOYMENT_NAME'],
     },
   ),
-  'workflow-bundle': optional(path, {
+  'workflow-bundle': optional(pathOrEmpty, {
     description: 'prebuilt workflow code',
     otherwise: 'the bundle shipped with the worker',
     hidden: true,

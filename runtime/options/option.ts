@@ -1,7 +1,7 @@
 /** Defines the settings of a component. Each setting has a flag and an environment variable. */
 
-/** A parsed value, or a description of what was expected. */
-export type OptionParseResult<T> = { value: T } | { problem: string };
+/** A parsed value, with a warning if it had to be adjusted, or a description of what was expected. */
+export type OptionParseResult<T> = { value: T; warning?: string } | { problem: string };
 
 /** The type of an option's value, with its parser. */
 export interface ValueType<T> {

@@ -56,6 +56,7 @@ export function readOptions<O extends OptionTable>(
     const parsed = option.read(source.text);
     if ('problem' in parsed) problems.push(`${formatSource(source)}: ${parsed.problem}`);
     else values[name] = parsed.value;
+    if ('warning' in parsed) warnings.push(`${formatSource(source)}: ${parsed.warning}`);
     if (option.deprecated !== undefined)
       warnings.push(`${source.by} is deprecated: ${option.deprecated}; remove it`);
   }

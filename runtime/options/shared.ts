@@ -2,7 +2,7 @@
 import { readUnsealedUntil } from '../unsealed-until.js';
 import { group, optional, setting } from './option.js';
 import type { Option, ValueType } from './option.js';
-import { host, listOf, onOff, oneOf, path, port, text } from './types.js';
+import { host, listOf, onOff, oneOf, path, pathOrEmpty, port, text } from './types.js';
 
 /** The deadline until which unsealed runs may continue. */
 const unsealedUntil: ValueType<Date> = {
@@ -15,7 +15,7 @@ const unsealedUntil: ValueType<Date> = {
 
 /** Options that select the cluster, the installation and the identity to act as. */
 export const INSTALLATION = group('Installation', {
-  kubeconfig: optional(path, {
+  kubeconfig: optional(pathOrEmpty, {
     description: 'path to a kubeconfig file',
     otherwise: "the pod's service account",
   }),

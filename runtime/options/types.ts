@@ -34,6 +34,12 @@ export const path: ValueType<string> = {
   onEmpty: 'read',
 };
 
+/** A path that the first release allowed to be empty, and for which the default is safe. */
+export const pathOrEmpty: ValueType<string | undefined> = {
+  ...path,
+  read: (value) => (value === '' ? { value: undefined, warning: 'ignored because it is empty' } : { value }),
+};
+
 /** An integer within a range. */
 export const count = ({ min = 1, max }: { min?: number; max?: number } = {}): ValueType<number> =>
   valueType(
@@ -52,11 +58,11 @@ export const port: ValueType<number> = { ...count({ min: 0, max: 65_535 }), plac
 /** An address to listen on. */
 export const host: ValueType<string> = { ...text, placeholder: 'address' };
 
-const SWITCH: Readonly<Record<string, boolean>> = { true: true, '1': true, false: false, '0': false };
+const SWITCH = new Map(Object.entries({ true: true, '1': true, false: false, '0': false }));
 
 /** A boolean. */
 export const onOff: ValueType<boolean> = {
-  ...valueType('true|false', 'true or false', (value) => SWITCH[value]),
+  ...valueType('true|false', 'true or false', (value) => SWITCH.get(value)),
   isSwitch: true,
 };
 

@@ -21,13 +21,13 @@ const OPTIONS = {
       description:
         'maximum number of concurrent tasks; the same number of read-only checks can run in addition',
     }),
-    sweep: setting(durationIn({ min: 0 }), '30s', {
+    sweep: setting(durationIn({ insteadOfZero: 0 }), '30s', {
       description: 'interval between checks of all idle objects; 0s disables them',
     }),
     backoff: setting(durationIn(), '1s', {
       description: 'delay before the first retry of a flow; doubles up to 10m',
     }),
-    'take-up-wait': setting(durationIn({ min: 0 }), '20s', {
+    'take-up-wait': setting(durationIn({ insteadOfZero: 0 }), '20s', {
       description: 'how long a workflow that replaces another waits before its first task',
     }),
     silence: setting(durationIn(), '2m', {
