@@ -35,12 +35,13 @@ export type AccountSecretResult =
  * Reads one key of a Secret.
  *
  * @param what the key's purpose, for messages: "which requests are signed with"
+ * @param host the host that the value is sent to, if it leaves the worker
  * @throws KubeError if a retry may help
  */
 export async function readAccountSecret(
   { kube, confirmIdentity, controllerIdentity }: SecretAccess,
   { namespace, name, serviceAccountName: account }: SecretOwner,
-  { key, what, signal }: { key: PinnedKey; what: string; signal: AbortSignal },
+  { key, what, signal, host }: { key: PinnedKey; what: string; signal: AbortSignal; host?: string },
 ): Promise<AccountSecretResult> {
   if (account === undefined && !controllerIdentity)
     return refused(
@@ -55,7 +56,7 @@ export async function readAccountSecret(
       ? kube
       : withIdentityCheck(kube.as({ user }), user, { confirm: confirmIdentity, signal });
   try {
-    const read = await readSecretKey(key, what, { kube: reader, namespace, signal });
+    const read = await readSecretKey(key, what, { kube: reader, namespace, signal, host });
     return 'kind' in read ? refused(read.reason, read.message) : { kind: 'value', text: read.text };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;

@@ -165,7 +165,7 @@ export const TERRAFORM_KINDS = [
     description: 'A webhook or bot that receives notifications about runs.',
     spec: notificationTargetSpecSchema,
     status: readyStatusSchema,
-    columns: [column('Type', '.spec.notificationType', 'webhook or lark_robot'), ...READY, AGE, MESSAGE],
+    columns: [column('Type', '.spec.notificationType', 'Notification type'), ...READY, AGE, MESSAGE],
     reviewed: true,
     access: ACCESS,
     selectable: [],

@@ -22,6 +22,7 @@
  * ({@link WorkspaceFacts}), `POST start-empty` (T9.6) and `POST free` (`{turn}`), which frees a run's slot if a release
  * would, or ends a recovery. The bridge and workers call `GET slot`. Errors are the same as in `operation.ts`.
  */
+import type { NotificationTargetSpec } from './schema/notification-target.js';
 import type { EngineName } from './engine.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { Digest } from './operation-terms.js';
@@ -96,7 +97,7 @@ export interface PinnedTarget {
   /** The name of the NotificationTarget. */
   name: string;
   namespace: string;
-  notificationType: 'webhook' | 'lark_robot';
+  notificationType: NotificationTargetSpec['notificationType'];
   /** Either this or `endpointUrlFrom` is set. */
   endpointUrl?: string;
   endpointUrlFrom?: PinnedKey;

@@ -741,6 +741,38 @@ describe('a notification target', () => {
     expect(received).toEqual([]);
   });
 
+  it.each([
+    ['wecom_robot', '{"errcode":0}', '{"errcode":93000}', '{"errcode":45009}'],
+    ['dingtalk_robot', '{"errcode":0}', '{"errcode":310000}', '{"errcode":130101}'],
+    ['teams', '1', 'returned HTTP error 400', 'returned HTTP error 429'],
+  ] as const)(
+    'of type %s is delivered only if the response body says so [T11.3]',
+    async (notificationType, ok, final, busy) => {
+      await makeTargetRun({ notificationType });
+      respond = () => Promise.resolve({ status: 200, text: ok });
+      expect(await deliver()).toEqual({ status: 'success', responseStatusCode: 200 });
+      expect(received[0]!.body.toString()).toContain('approval_required: network');
+      respond = () => Promise.resolve({ status: 200, text: final });
+      expect(await deliver()).toMatchObject({ status: 'failed', responseStatusCode: 200 });
+      respond = () => Promise.resolve({ status: 200, text: busy });
+      expect((await expectFailure(deliver())).nonRetryable).toBe(false);
+    },
+  );
+
+  it('of type pagerduty receives an event with the routing key [T11.3]', async () => {
+    await makeTargetRun({
+      notificationType: 'pagerduty',
+      secretRef: keyIn('hmac'),
+      serviceAccountName: 'reader',
+    });
+    respond = () => Promise.resolve({ status: 202, text: '{"status":"success"}' });
+    expect(await deliver()).toEqual({ status: 'success', responseStatusCode: 202 });
+    expect(sentBody()).toMatchObject({
+      routing_key: KEY,
+      payload: { summary: 'approval_required: network', severity: 'info' },
+    });
+  });
+
   it('that is a Lark bot receives a plain-text card, signed again on each attempt, and its URL is never revealed [T11.2] [T11.3]', async () => {
     await makeBotRun();
     respond = () => Promise.resolve({ status: 200, text: '{"code":11232,"msg":"too many"}' });

@@ -7,13 +7,17 @@ import { cutText } from '../../../api/core/text.js';
 import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
 import { checkHeaderName } from '../../core/header-names.js';
-import { larkCode } from '../../core/lark.js';
+import { larkCode } from '../../core/messaging/lark.js';
+import { buildServiceRequest, type MessagingService } from '../../core/messaging/requests.js';
+import { findServiceRejection } from '../../core/messaging/responses.js';
+import { listWebhookSecrets } from '../../core/messaging/webhook-url.js';
 import { postToService, type ServicePostResult } from '../post.js';
 import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
-import { readAccountSecret, type AccountSecretResult, type SecretAccess } from '../account-secrets.js';
+import { readAccountSecret, type SecretAccess } from '../account-secrets.js';
 import type { TaskDeps } from '../tasks/send.js';
 import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-facts.js';
 import { buildLarkBody } from './lark-card.js';
+import { buildServiceMessage, MESSAGING_SERVICES } from './service-message.js';
 import { validateNotificationEvent } from './validate-event.js';
 
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
@@ -67,36 +71,51 @@ async function attempt(
   const redactor = createSecretRedactor();
   const url = await resolveTargetUrl(target, secrets, redactor, signal);
   if (!(url instanceof URL)) return { kind: 'failed', message: url.message };
-  const key = await readOptionalSecret(
-    target,
-    'which is used to sign notifications',
-    target.secretRef,
-    secrets,
-    signal,
-  );
+  const service = MESSAGING_SERVICES[target.notificationType];
+  const key =
+    target.secretRef &&
+    (await readAccountSecret(secrets, target, {
+      key: target.secretRef,
+      signal,
+      ...(service === 'PagerDuty'
+        ? { what: 'which is the routing key', host: url.hostname }
+        : { what: 'which is used to sign notifications' }),
+    }));
   if (key?.kind === 'refused') return { kind: 'failed', message: `${key.reason}: ${key.message}` };
   if (key !== undefined) redactor.add(key.text);
-  const now = new Date();
-  const isLark = target.notificationType === 'lark_robot';
-  const body = isLark ? buildLarkBody(facts, key?.text, now) : buildWebhookBody(facts, now);
-  const headers = isLark
-    ? new Map<string, string>()
-    : webhookHeaders(target, facts, { key: key?.text, body });
+  const request = buildRequest(service, url, facts, key?.text);
+  redactor.add(request.url.searchParams.get('sign') ?? '');
+  const headers =
+    service === undefined
+      ? webhookHeaders(target, facts, { key: key?.text, body: request.body })
+      : new Map<string, string>();
   if (!(headers instanceof Map)) return { kind: 'failed', message: headers.message };
   headers.set('content-type', 'application/json; charset=utf-8');
   headers.set('user-agent', 'drover');
   const answer = await postToService(
-    { url, headers, body, timeoutMs: target.timeoutSeconds * 1000 },
+    { ...request, headers, timeoutMs: target.timeoutSeconds * 1000 },
     outgoing,
     {
       signal,
       redact: redactor.redact,
     },
   );
-  return classifyResponse(answer, isLark);
+  return classifyResponse(answer, service);
 }
 
-function classifyResponse(answer: ServicePostResult, isLark: boolean): AttemptResult {
+function buildRequest(
+  service: MessagingService | undefined,
+  url: URL,
+  facts: EventFacts,
+  secret: string | undefined,
+): { url: URL; body: string } {
+  const now = new Date();
+  if (service === undefined) return { url, body: buildWebhookBody(facts, now) };
+  if (service === 'Lark') return { url, body: buildLarkBody(facts, secret, now) };
+  return buildServiceRequest(service, url, buildServiceMessage(service, facts, now), secret);
+}
+
+function classifyResponse(answer: ServicePostResult, service: MessagingService | undefined): AttemptResult {
   switch (answer.kind) {
     case 'refused':
       return { kind: 'failed', message: `${answer.reason}: ${answer.message}` };
@@ -106,12 +125,10 @@ function classifyResponse(answer: ServicePostResult, isLark: boolean): AttemptRe
       const { status, text, message } = answer;
       if (status < 200 || status > 299)
         return { kind: status === GONE ? 'failed' : 'again', message, status };
-      if (!isLark) return { kind: 'success', status };
-      // Lark returns HTTP 200 even for errors.
-      const code = larkCode(text);
-      if (code === 0) return { kind: 'success', status };
-      const detail = `${message}; expected code 0, which means that the message was accepted`;
-      return { kind: isPermanentLarkCode(code) ? 'failed' : 'again', message: detail, status };
+      const rejection = service && findServiceRejection(service, text);
+      if (rejection === undefined) return { kind: 'success', status };
+      const mayRetry = service === 'Lark' ? !isPermanentLarkCode(larkCode(text)) : rejection.isTemporary;
+      return { kind: mayRetry ? 'again' : 'failed', message: `${message}; ${rejection.expected}`, status };
     }
   }
 }
@@ -144,13 +161,13 @@ async function resolveTargetUrl(
   signal: AbortSignal,
 ): Promise<URL | { message: string }> {
   const { endpointUrl, endpointUrlFrom, notificationType } = target;
-  const read = await readOptionalSecret(
-    target,
-    'which endpointUrlFrom references',
-    endpointUrlFrom,
-    secrets,
-    signal,
-  );
+  const read =
+    endpointUrlFrom &&
+    (await readAccountSecret(secrets, target, {
+      key: endpointUrlFrom,
+      what: 'which endpointUrlFrom references',
+      signal,
+    }));
   if (read?.kind === 'refused') return { message: `${read.reason}: ${read.message}` };
   const text = (read?.text ?? endpointUrl ?? '').trim();
   const isUrl = /^https?:\/\//.test(text) && URL.canParse(text);
@@ -158,22 +175,7 @@ async function resolveTargetUrl(
     return { message: `InvalidURL: the address of target ${target.name} is not an http or https URL` };
   const url = new URL(text);
   url.hash = '';
-  if (read !== undefined || notificationType === 'lark_robot') {
-    redactor.add(text);
-    redactor.add(url.pathname + url.search);
-    for (const part of url.pathname.split('/'))
-      if (part.length >= MIN_SECRET_SEGMENT_LENGTH) redactor.add(part);
-  }
+  const isChat = notificationType !== 'webhook' && notificationType !== 'pagerduty';
+  if (read !== undefined || isChat) for (const part of [text, ...listWebhookSecrets(url)]) redactor.add(part);
   return url;
 }
-
-const MIN_SECRET_SEGMENT_LENGTH = 8;
-
-const readOptionalSecret = async (
-  target: PinnedTarget,
-  what: string,
-  key: PinnedTarget['secretRef'],
-  secrets: SecretAccess,
-  signal: AbortSignal,
-): Promise<AccountSecretResult | undefined> =>
-  key === undefined ? undefined : readAccountSecret(secrets, target, { key, what, signal });

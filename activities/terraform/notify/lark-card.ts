@@ -3,7 +3,7 @@
  * mentions.
  */
 import { cutText } from '../../../api/core/text.js';
-import { signLark } from '../../core/lark.js';
+import { signLark } from '../../core/messaging/lark.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { sanitizeRunDescription } from '../run-text.js';
 import type { EventFacts } from './event-facts.js';
@@ -37,7 +37,7 @@ export function buildLarkBody(facts: EventFacts, secret: string | undefined, now
         title: { tag: 'plain_text', content: `${facts.event}: ${facts.pin.workspaceName}` },
         template: TEMPLATES[facts.event],
       },
-      elements: buildCardLines(facts).map((line) => ({
+      elements: describeEvent(facts).map((line) => ({
         tag: 'div',
         text: { tag: 'plain_text', content: cutText(line, MAX_LINE, '…') },
       })),
@@ -45,7 +45,8 @@ export function buildLarkBody(facts: EventFacts, secret: string | undefined, now
   });
 }
 
-function buildCardLines({ status, about, pin, plan }: EventFacts): string[] {
+/** Describes an event in a few lines for people. */
+export function describeEvent({ status, about, pin, plan }: EventFacts): string[] {
   const description = sanitizeRunDescription(pin);
   return [
     `${pin.namespace}/${pin.runName} (${pin.type}): ${status}`,

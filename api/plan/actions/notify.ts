@@ -10,7 +10,22 @@ import { checkHeaderNames, checkUrl, checkTlsVerification, checkUrlPolicy } from
 import { isTemplated, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 
-const NOTIFY_TYPES = ['Webhook', 'CloudEvents', 'Slack', 'Lark', 'Email'] as const;
+const CHAT_TYPES = ['Slack', 'Lark', 'WeCom', 'DingTalk', 'Teams'] as const;
+const HTTP_TYPES = ['Webhook', 'CloudEvents', ...CHAT_TYPES, 'PagerDuty'] as const;
+const NOTIFY_TYPES = [...HTTP_TYPES, 'Email'] as const;
+
+/** The webhook URL of a chat is a credential: it grants permission to post. */
+export const isChatType = (type: string): boolean => CHAT_TYPES.some((chat) => chat === type);
+
+const pagerDutySchema = z
+  .object({
+    routingKeySecretRef: secretKeySchema.describe('The integration key of an Events API v2 integration.'),
+    severity: z
+      .enum(['critical', 'error', 'warning', 'info'])
+      .optional()
+      .describe('Severity of the alert (default critical).'),
+  })
+  .describe('An alert in PagerDuty.');
 
 const emailSchema = z
   .object({
@@ -38,9 +53,7 @@ const emailSchema = z
 
 const notifyActionSchema = z
   .object({
-    type: z
-      .enum(NOTIFY_TYPES)
-      .describe('Webhook, CloudEvents, Slack (or a compatible service), Lark or Email.'),
+    type: z.enum(NOTIFY_TYPES).describe('The service or format. Slack also covers compatible services.'),
     url: z
       .string()
       .min(1)
@@ -50,19 +63,22 @@ const notifyActionSchema = z
     urlFrom: z
       .object({ secretKeyRef: secretKeySchema })
       .optional()
-      .describe('Reads url from a Secret. Slack and Lark webhook URLs are credentials.'),
+      .describe('Reads url from a Secret. Chat webhook URLs are credentials.'),
     headersFrom: z
       .array(headerFromSchema)
       .max(64)
       .optional()
       .describe('Webhook and CloudEvents: headers whose values come from Secrets.'),
-    signingSecretRef: secretKeySchema.optional().describe('Lark: the secret that signs the message.'),
+    signingSecretRef: secretKeySchema
+      .optional()
+      .describe('Lark and DingTalk: the secret that signs the message.'),
+    pagerDuty: pagerDutySchema.optional().describe('Routing key and severity (type PagerDuty).'),
     email: emailSchema.optional().describe('Server and addresses (type Email).'),
     subject: z
       .string()
       .max(1024)
       .optional()
-      .describe('Subject of the email or event (default: plan and execution).'),
+      .describe('Subject of the email, event, card or alert (default: plan and execution).'),
     template: z
       .string()
       .max(16384)
@@ -97,8 +113,7 @@ export const notify = {
   changesNothing: () => true,
   isOptional: ({ required }) => required !== true,
   refusals: ({ url }, policy) => checkUrlPolicy(url, policy, 'notify.url'),
-  // A chat webhook URL is a credential: it grants permission to post.
-  carriesSecret: ({ type, url }) => url !== undefined && (type === 'Slack' || type === 'Lark'),
+  carriesSecret: ({ type, url }) => url !== undefined && isChatType(type),
   summary: ({ type }) => `by ${type}`,
 } as const satisfies ActionDescriptor<NotifyAction>;
 
@@ -107,10 +122,11 @@ const ADDRESS = /^(?:[^<>\r\n,;]*<[^\s<>@,;]+@[^\s<>@,;]+>|[^\s<>@,;]+@[^\s<>@,;
 
 /** Fields that apply only to some notification types. */
 const TYPE_SPECIFIC_FIELDS = {
-  url: ['Webhook', 'CloudEvents', 'Slack', 'Lark'],
-  urlFrom: ['Webhook', 'CloudEvents', 'Slack', 'Lark'],
+  url: HTTP_TYPES,
+  urlFrom: HTTP_TYPES,
   headersFrom: ['Webhook', 'CloudEvents'],
-  signingSecretRef: ['Lark'],
+  signingSecretRef: ['Lark', 'DingTalk'],
+  pagerDuty: ['PagerDuty'],
   email: ['Email'],
 } as const satisfies Partial<Record<keyof NotifyAction, readonly NotifyAction['type'][]>>;
 
@@ -133,6 +149,10 @@ function checkNotify(block: NotifyAction, _: StepFields, path: string): Problem[
   for (const field of ['subject', 'template'] as const) {
     problems.push(...checkText(block[field], `${path}.${field}`));
   }
+  if (type === 'PagerDuty' && block.pagerDuty === undefined)
+    problems.push(
+      error(`${path}.pagerDuty`, 'InvalidField', 'is missing; type PagerDuty needs routingKeySecretRef'),
+    );
   return [...problems, ...(type === 'Email' ? checkEmail(block, path) : checkDestination(block, path))];
 }
 
@@ -162,7 +182,7 @@ function checkDestination(block: NotifyAction, path: string): Problem[] {
   const problems = checkHeaderNames(block.headersFrom ?? [], `${path}.headersFrom`);
   if (url === undefined) return problems;
   problems.push(...checkUrl(url, `${path}.url`));
-  if (type === 'Slack' || type === 'Lark') {
+  if (isChatType(type)) {
     problems.push(
       warning(
         `${path}.url`,

@@ -310,6 +310,8 @@ describe('rules', () => {
         notify('e', { type: 'Lark', url: 'https://x.example/', headersFrom: [] }),
         notify('f', { type: 'Webhook', url: 'ftp://x.example/' }),
         notify('g', { type: 'Webhook', url: 'https://x.example/', template: '{{ .params.db_password }}' }),
+        notify('h', { type: 'PagerDuty', url: 'https://x.example/' }),
+        notify('i', { type: 'WeCom', url: 'https://x.example/', signingSecretRef: { name: 's', key: 'k' } }),
       ],
       [
         'warning SecretInSpec spec.actions[2].notify.url',
@@ -319,6 +321,9 @@ describe('rules', () => {
         'error InvalidURL spec.actions[5].notify.url',
         'error SecretInNotification spec.actions[6].notify.template',
         'warning UndeclaredParameter spec.actions[6].notify',
+        'error InvalidField spec.actions[7].notify.pagerDuty',
+        'error InvalidField spec.actions[8].notify.signingSecretRef',
+        'warning SecretInSpec spec.actions[8].notify.url',
       ],
     ],
     [

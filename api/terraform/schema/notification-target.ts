@@ -4,11 +4,20 @@ import type { KubernetesObject } from '../../core/schema.js';
 import { DEFAULT_EVENTS, EVENTS, httpUrl, keyReference, objectName } from './common.js';
 import type { readyStatusSchema } from './run-task.js';
 
+export const NOTIFICATION_TYPES = [
+  'webhook',
+  'lark_robot',
+  'wecom_robot',
+  'dingtalk_robot',
+  'teams',
+  'pagerduty',
+] as const;
+
 export const notificationTargetSpecSchema = z
   .object({
     notificationType: z
-      .enum(['webhook', 'lark_robot'])
-      .describe('webhook for JSON over HTTP, or lark_robot for a Lark or Feishu bot.'),
+      .enum(NOTIFICATION_TYPES)
+      .describe('webhook for JSON over HTTP, or the chat or paging service. lark_robot also covers Feishu.'),
     endpointUrl: httpUrl(
       'URL that receives notifications. Mutually exclusive with endpointUrlFrom.',
     ).optional(),
@@ -16,7 +25,7 @@ export const notificationTargetSpecSchema = z
       'Secret key that holds the URL, for URLs that are themselves credentials.',
     ).optional(),
     secretRef: keyReference(
-      'Secret key used to sign notifications. If omitted, they are not signed.',
+      'Secret key that signs notifications for webhook, lark_robot and dingtalk_robot, or the routing key for pagerduty.',
     ).optional(),
     serviceAccountName: objectName(
       'Service account that reads the Secrets for the URL and the signing key.',
@@ -66,6 +75,14 @@ export const notificationTargetSpecSchema = z
       {
         rule: "!has(self.customHeaders) || self.notificationType == 'webhook'",
         message: 'customHeaders is only for webhooks',
+      },
+      {
+        rule: "has(self.secretRef) || self.notificationType != 'pagerduty'",
+        message: 'pagerduty needs its routing key in secretRef',
+      },
+      {
+        rule: "!has(self.secretRef) || !(self.notificationType in ['wecom_robot', 'teams'])",
+        message: 'wecom_robot and teams do not support signatures; remove secretRef',
       },
     ),
   )

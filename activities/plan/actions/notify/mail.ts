@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Socket } from 'node:net';
+import { hostname } from 'node:os';
+import { domainToASCII } from 'node:url';
 import { createTransport } from 'nodemailer';
 import { errorMessage } from '../../../../api/core/errors.js';
 import type { Redactor } from '../../../../api/core/redact.js';
@@ -51,6 +53,7 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
       host: server.host,
       port: server.port,
       connection: socket,
+      name: chooseGreetingName(hostname(), mail.from),
       secure: server.security === 'TLS',
       requireTLS: server.security === 'StartTLS',
       ignoreTLS: server.security === 'None',
@@ -101,6 +104,15 @@ export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolic
   }
 }
 
+/**
+ * Chooses the name for EHLO. A pod's host name is not fully qualified. The library would then greet as `[127.0.0.1]`,
+ * which many relays reject, so the sender's domain is used instead.
+ */
+export function chooseGreetingName(host: string, from: string): string {
+  const senderDomain = /@([^@>\s]+)>?\s*$/.exec(from)?.[1] ?? '';
+  return host.includes('.') ? host : domainToASCII(senderDomain) || host;
+}
+
 const describeMail = ({ host, port }: MailServer): string => `the email via ${host}:${port}`;
 
 /** Returns a failure if the email is not allowed, as far as that is known before DNS resolution. */
@@ -140,7 +152,8 @@ function classifyMailError(error: unknown, shown: string, redact: Redactor): Att
     };
   }
   const detail = sanitize(errorMessage(error));
-  if (codes.has('EAUTH')) {
+  const isTransient = responseCode !== undefined && responseCode >= 400 && responseCode < 500;
+  if (codes.has('EAUTH') && !isTransient) {
     return {
       kind: 'failed',
       reason: 'LoginRefused',
@@ -157,7 +170,7 @@ function classifyMailError(error: unknown, shown: string, redact: Redactor): Att
       effect: 'None',
     };
   }
-  if (codes.has('ETLS') || (codes.has('ESOCKET') && CERTIFICATE.test(detail))) {
+  if ((codes.has('ETLS') && !isTransient) || (codes.has('ESOCKET') && CERTIFICATE.test(detail))) {
     return {
       kind: 'failed',
       reason: 'TLSError',

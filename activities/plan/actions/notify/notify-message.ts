@@ -3,7 +3,7 @@ import type { RenderScope } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { RunIdentity } from '../../../../workflows/plan/contract.js';
 import { cutText } from '../../../../api/core/text.js';
-import { signLark } from '../../../core/lark.js';
+import { buildServiceRequest, withoutMentions } from '../../../core/messaging/requests.js';
 
 /** A notification and the run that it is about. */
 export interface NotifyMessage {
@@ -17,7 +17,7 @@ export interface NotifyMessage {
   action: string;
 }
 
-/** Chat services accept at most about 30 KB. */
+/** Services that limit a message in bytes shorten it further. */
 export const TEXT_CHARACTERS = 8000;
 const SUBJECT_CHARACTERS = 200;
 const DEFAULT_SUBJECT = '{{ .operation }} of {{ .planName }}: {{ .executionName }}';
@@ -33,10 +33,8 @@ export function renderNotifyMessage(
   scope: RenderScope,
   run: RunIdentity,
 ): Pick<NotifyMessage, 'subject' | 'text'> {
-  const values =
-    notify.type === 'Slack' || notify.type === 'Lark'
-      ? mapScopeValues(scope, escapeForChat[notify.type])
-      : scope;
+  const escape = ESCAPES[notify.type];
+  const values = escape === undefined ? scope : mapScopeValues(scope, escape);
   const subject = renderString(notify.subject || DEFAULT_SUBJECT, scope);
   const fallback = `${DEFAULT_SUBJECT} in namespace ${run.namespace} (${run.runMode})`;
   return {
@@ -46,11 +44,11 @@ export function renderNotifyMessage(
 }
 
 /** Escapes a value so that the chat service treats it as plain text. */
-const escapeForChat = {
+const ESCAPES: Partial<Record<NotifyAction['type'], (text: string) => string>> = {
   Slack: (text: string): string =>
     text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
-  // Lark has no escape syntax, so angle brackets are replaced to prevent `<at …>` tags.
-  Lark: (text: string): string => text.replaceAll('<', '‹').replaceAll('>', '›'),
+  Lark: withoutMentions,
+  WeCom: withoutMentions,
 };
 
 function mapScopeValues(scope: RenderScope, change: (text: string) => string): RenderScope {
@@ -80,21 +78,26 @@ const eventData = ({ subject, text, run, action }: NotifyMessage): Record<string
   ...(run.mode !== undefined && { mode: run.mode }),
 });
 
-/** Builds the HTTP body of a notification, and its media type. */
-export function buildNotifyBody(
-  type: Exclude<NotifyAction['type'], 'Email'>,
+const JSON_TYPE = 'application/json; charset=utf-8';
+
+/**
+ * Builds the HTTP request of a notification.
+ *
+ * @param secret the signing secret or routing key
+ */
+export function buildNotifyRequest(
+  { type, pagerDuty }: NotifyAction & { type: Exclude<NotifyAction['type'], 'Email'> },
+  url: URL,
   message: NotifyMessage,
-  signingSecret?: string,
-): { contentType: string; body: string } {
-  const json = (value: unknown): { contentType: string; body: string } => ({
-    contentType: 'application/json; charset=utf-8',
-    body: JSON.stringify(value),
-  });
+  secret: string | undefined,
+): { url: URL; contentType: string; body: string } {
+  const json = (value: unknown) => ({ url, contentType: JSON_TYPE, body: JSON.stringify(value) });
   switch (type) {
     case 'Webhook':
       return json({ id: message.key, time: message.time.toISOString(), ...eventData(message) });
     case 'CloudEvents':
       return {
+        url,
         contentType: 'application/cloudevents+json; charset=utf-8',
         body: JSON.stringify({
           specversion: '1.0',
@@ -109,11 +112,13 @@ export function buildNotifyBody(
       };
     case 'Slack':
       return json({ text: message.text });
-    case 'Lark':
-      return json({
-        ...(signingSecret !== undefined && signLark(signingSecret, message.time)),
-        msg_type: 'text',
-        content: { text: message.text },
-      });
+    default: {
+      const source = `${message.run.namespace}/${message.run.name}`;
+      const severity = pagerDuty?.severity ?? 'critical';
+      return {
+        contentType: JSON_TYPE,
+        ...buildServiceRequest(type, url, { ...message, source, severity }, secret),
+      };
+    }
   }
 }

@@ -1,3 +1,4 @@
+import { createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
 import { createServer as createTcpServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
@@ -11,8 +12,9 @@ import { createSelfSignedCertificate } from '../../../core/testing/self-signed.j
 import { createEgressPolicy } from '../../../core/egress.js';
 import type { EgressOptions } from '../../../core/egress-rules.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import { chooseGreetingName } from './mail.js';
 import { createNotifyHandler } from './notify.js';
-import { signLark } from '../../../core/lark.js';
+import { signLark } from '../../../core/messaging/lark.js';
 import { NO_PRIOR_STORE } from '../../objects/prior-store.js';
 
 const open: { close(): unknown }[] = [];
@@ -106,6 +108,88 @@ function notify(block: NotifyAction, options: Options = {}): Promise<AttemptResu
   };
   return createNotifyHandler(createEgressPolicy(options.egress ?? { allowLoopback: true })).run(attempt);
 }
+
+describe('chat and paging services [S3.56]', () => {
+  const secrets = { s: { key: 'canary-secret' } };
+  const ref = { name: 's', key: 'key' };
+  const send = async (type: NotifyAction['type'], body: string, more: Partial<NotifyAction> = {}) => {
+    const { url, seen } = await startReceiver({ body });
+    const block = { type, url: `${url}/send?key=canary-token`, template: 'to {{ .params.site }}', ...more };
+    return { result: await notify(block, { secrets, params: { site: '<@all> **b**' } }), request: seen[0]! };
+  };
+  const pagerDuty = { routingKeySecretRef: ref };
+  const teamsError = (status: number) =>
+    `Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP error ${status}`;
+
+  it.each<[NotifyAction['type'], string, string]>([
+    ['WeCom', '{"errcode":0,"errmsg":"ok"}', 'succeeded'],
+    ['WeCom', '{"errcode":93000,"errmsg":"invalid webhook url canary-token"}', 'failed'],
+    ['WeCom', '{"errcode":45009,"errmsg":"api freq out of limit"}', 'retry'],
+    ['DingTalk', '{"errcode":0,"errmsg":"ok"}', 'succeeded'],
+    ['DingTalk', '{"errcode":310000,"errmsg":"sign not match"}', 'failed'],
+    ['DingTalk', '{"errcode":130101,"errmsg":"send too fast"}', 'retry'],
+    ['DingTalk', '<html>a login page</html>', 'failed'],
+    ['Teams', '', 'succeeded'],
+    ['Teams', '1', 'succeeded'],
+    ['Teams', teamsError(413), 'failed'],
+    ['Teams', teamsError(429), 'retry'],
+    ['PagerDuty', '{"status":"success"}', 'succeeded'],
+    ['PagerDuty', '{"status":"invalid event","errors":["canary-secret"]}', 'failed'],
+  ])('%s: HTTP 200 with %j is %s', async (type, body, kind) => {
+    const { result } = await send(type, body, type === 'PagerDuty' ? { pagerDuty } : {});
+    expect(result).toMatchObject({ kind, ...(kind !== 'succeeded' && { reason: `${type}Refused` }) });
+    expect(JSON.stringify(result)).not.toContain(type === 'PagerDuty' ? 'canary-secret' : 'canary-token');
+  });
+
+  it('WeCom: a substituted value cannot mention users', async () => {
+    const { request } = await send('WeCom', '{"errcode":0}');
+    expect(request.body).toEqual({ msgtype: 'text', text: { content: 'to ‹@all› **b**' } });
+  });
+
+  it('DingTalk: adds the signature to the query', async () => {
+    const { request, result } = await send('DingTalk', '{"errcode":0}', { signingSecretRef: ref });
+    const { key, timestamp, sign } = Object.fromEntries(new URL(request.path, 'http://x').searchParams);
+    expect(key).toBe('canary-token');
+    expect(timestamp).toMatch(/^\d{13}$/);
+    expect(sign).toBe(
+      createHmac('sha256', 'canary-secret').update(`${timestamp}\ncanary-secret`).digest('base64'),
+    );
+    expect(JSON.stringify(result)).not.toContain(sign!.slice(0, 8));
+  });
+
+  it('Teams: sends an Adaptive Card whose text is not Markdown', async () => {
+    const { request } = await send('Teams', '');
+    const body = [{}, { type: 'RichTextBlock', inlines: [{ type: 'TextRun', text: 'to <@all> **b**' }] }];
+    expect(request.body).toMatchObject({
+      type: 'message',
+      attachments: [{ content: { type: 'AdaptiveCard', body } }],
+    });
+  });
+
+  it('PagerDuty: triggers one alert, however often the request is repeated', async () => {
+    const [first, second] = await Promise.all(
+      [1, 2].map(() => send('PagerDuty', '{"status":"success"}', { pagerDuty })),
+    );
+    expect(first!.request.body).toMatchObject({
+      routing_key: 'canary-secret',
+      event_action: 'trigger',
+      dedup_key: second!.request.body.dedup_key,
+      payload: { summary: 'Execute of failover: run-1', source: 'shop/run-1', severity: 'critical' },
+    });
+  });
+
+  it.each([
+    ['Lark', 20_000],
+    ['DingTalk', 20_000],
+    ['Teams', 28_000],
+    ['WeCom', 2100],
+  ] as const)('%s: shortens long Chinese text to %i bytes, and marks the cut', async (type, maxBytes) => {
+    const { request } = await send(type, '', { template: '故障🙂"'.repeat(2000) });
+    expect(Number(request.headers['content-length'])).toBeLessThan(maxBytes);
+    expect(Number(request.headers['content-length'])).toBeGreaterThan(maxBytes * 0.6);
+    expect(JSON.stringify(request.body)).toMatch(/^[^\ufffd]*…"/);
+  });
+});
 
 describe('HTTP notifications', () => {
   it('Webhook: sends the run details, the text and headers from Secrets [S3.56]', async () => {
@@ -261,13 +345,14 @@ interface SmtpServer {
   port: number;
   mails: string[];
   logins: string[];
+  greetings: string[];
 }
 
 /** Starts a minimal SMTP server: greeting, STARTTLS, PLAIN login and one message. */
 async function startSmtpServer(
   options: { tls?: { key: string; cert: string }; refuse?: { command: string; answer: string } } = {},
 ): Promise<SmtpServer> {
-  const state: SmtpServer = { port: 0, mails: [], logins: [] };
+  const state: SmtpServer = { port: 0, mails: [], logins: [], greetings: [] };
   const handleSession = (socket: Socket, secure: boolean): void => {
     let data: string | undefined;
     let rest = '';
@@ -288,6 +373,7 @@ async function startSmtpServer(
         const command = line.split(' ')[0]?.toUpperCase() ?? '';
         if (options.refuse?.command === command) reply(options.refuse.answer);
         else if (command === 'EHLO') {
+          state.greetings.push(line.slice('EHLO '.length));
           const offers = secure || options.tls === undefined ? ['AUTH PLAIN'] : ['STARTTLS'];
           reply(`250-test\r\n250 ${offers.join(' ')}`);
         } else if (command === 'STARTTLS' && options.tls === undefined) reply('502 not here');
@@ -375,6 +461,25 @@ describe('email', () => {
       reason: 'TLSError',
       message: expect.stringMatching(/does not speak TLS on this port; use security StartTLS/),
     });
+  });
+
+  it.each(['AUTH', 'STARTTLS'])('retries after a 454 reply to %s', async (command) => {
+    const tls = command === 'STARTTLS' ? await createSelfSignedCertificate() : undefined;
+    const { port } = await startSmtpServer({ tls, refuse: { command, answer: '454 4.7.0 try again later' } });
+    const email = { security: tls ? 'StartTLS' : 'None', credentialsSecretRef: { name: 's' } } as const;
+    const secrets = { s: { username: 'dr', password: 'canary-password' } };
+    expect(await notify(emailTo(port, email), { params, secrets })).toMatchObject({
+      kind: 'retry',
+      round: 'Refused',
+    });
+  });
+
+  it('greets with a fully qualified name', async () => {
+    const server = await startSmtpServer();
+    await notify(emailTo(server.port), { params });
+    expect(server.greetings).toEqual([expect.stringMatching(/^[\w-]+(\.[\w-]+)+$/)]);
+    expect(chooseGreetingName('worker-5d9c', 'Drover <dr@bücher.example>')).toBe('xn--bcher-kva.example');
+    expect(chooseGreetingName('a.site.example', 'dr@example.org')).toBe('a.site.example');
   });
 
   it('distinguishes permanent from temporary rejections, and never reveals the password', async () => {

@@ -1,6 +1,7 @@
 import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
+import { isChatType } from '../../../../api/plan/actions/notify.js';
 import { renderString, renderUrl } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { EgressPolicy } from '../../../core/egress.js';
@@ -10,11 +11,12 @@ import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/han
 import { checkRequestAllowed, sendWithRedirects } from '../http/http.js';
 import type { HttpSendPlan } from '../http/http.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
-import { LARK_TOO_MANY, larkCode } from '../../../core/lark.js';
+import { findServiceRejection } from '../../../core/messaging/responses.js';
+import { listWebhookSecrets } from '../../../core/messaging/webhook-url.js';
 import { readSecretHeaders } from '../http/http-request.js';
 import { checkMailAllowed, sendMail } from './mail.js';
 import type { Mail, MailServer } from './mail.js';
-import { buildNotifyBody, renderNotifyMessage } from './notify-message.js';
+import { buildNotifyRequest, renderNotifyMessage } from './notify-message.js';
 import type { NotifyMessage } from './notify-message.js';
 import { readSecretKey } from '../../../core/secrets.js';
 import type { SecretKey } from '../../../core/secrets.js';
@@ -116,14 +118,14 @@ async function preparePost(
   if (!(url instanceof URL)) return url;
   const own = await readSecretHeaders(notify.headersFrom ?? [], url, attempt, secrets);
   if ('kind' in own) return own;
-  const secret = await readOptionalSecret(
-    notify.signingSecretRef,
-    'used to sign the message',
-    secrets,
-    attempt,
-  );
+  const routingKey = notify.pagerDuty?.routingKeySecretRef;
+  // Only the routing key leaves the worker, so only its Secret can restrict the host.
+  const secret = await (routingKey === undefined
+    ? readOptionalSecret(notify.signingSecretRef, 'used to sign the message', secrets, attempt)
+    : readOptionalSecret(routingKey, 'used as the routing key', secrets, attempt, url.hostname));
   if (typeof secret === 'object') return secret;
-  const { contentType, body } = buildNotifyBody(notify.type, message, secret);
+  const { contentType, body, url: target } = buildNotifyRequest(notify, url, message, secret);
+  secrets.add(target.searchParams.get('sign') ?? '');
   const headers = new Map([
     ['user-agent', 'drover'],
     ['content-type', contentType],
@@ -132,7 +134,7 @@ async function preparePost(
   ]);
   const request = {
     method: 'POST',
-    url,
+    url: target,
     headers,
     ownHeaders: new Set(own.headers.keys()),
     body,
@@ -148,24 +150,21 @@ async function post(
   outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
   const result = await sendWithRedirects(sending, attempt, outgoing);
-  return type === 'Lark' ? checkLarkResponse(result) : result;
-}
-
-function checkLarkResponse(result: AttemptResult): AttemptResult {
-  if (result.kind !== 'succeeded') return result;
-  const code = larkCode(result.outputs?.httpResponse?.body ?? '');
-  if (code === 0) return result;
-  const message = `${result.message ?? ''}; Lark returns code 0 when it accepts a message`;
-  return code === LARK_TOO_MANY
-    ? { kind: 'retry', reason: 'LarkRefused', message, round: 'Refused' }
-    : { kind: 'failed', reason: 'LarkRefused', message, effect: 'None' };
+  if (result.kind !== 'succeeded' || type === 'Webhook' || type === 'CloudEvents' || type === 'Slack')
+    return result;
+  const rejection = findServiceRejection(type, result.outputs?.httpResponse?.body ?? '');
+  if (rejection === undefined) return result;
+  const failure = { reason: `${type}Refused`, message: `${result.message ?? ''}; ${rejection.expected}` };
+  return rejection.isTemporary
+    ? { kind: 'retry', ...failure, round: 'Refused' }
+    : { kind: 'failed', ...failure, effect: 'None' };
 }
 
 async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Promise<URL | Failed> {
   const { url: written, urlFrom, type } = notify;
   if (written !== undefined) {
     const url = new URL(renderUrl(written, attempt.scope));
-    if (type === 'Slack' || type === 'Lark') redactUrl(url, secrets);
+    if (isChatType(type)) redactUrl(url, secrets);
     return url;
   }
   if (urlFrom === undefined)
@@ -193,14 +192,10 @@ async function readUrl(notify: Posted, secrets: Secrets, attempt: Attempt): Prom
   return url;
 }
 
-/** A webhook's credentials are in its path and query. The host may be shown. */
 function redactUrl(url: URL, secrets: Secrets): void {
   url.hash = '';
-  secrets.add(url.pathname + url.search);
-  for (const part of url.pathname.split('/')) if (part.length >= MIN_SECRET_SEGMENT_LENGTH) secrets.add(part);
+  for (const part of listWebhookSecrets(url)) secrets.add(part);
 }
-
-const MIN_SECRET_SEGMENT_LENGTH = 8;
 
 async function prepareMail(
   notify: NotifyAction,

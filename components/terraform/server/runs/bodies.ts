@@ -1,5 +1,6 @@
 /** Schemas for the request bodies of runs. */
 import { z } from 'zod';
+import { NOTIFICATION_TYPES } from '../../../../api/terraform/schema/notification-target.js';
 import { isObject } from '../../../../api/core/json.js';
 import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
 import type { PinnedSpecs } from '../../../../api/terraform/pinned-specs.js';
@@ -45,7 +46,7 @@ const runTask = z.object({
 const target = z.object({
   name,
   namespace: name,
-  notificationType: z.enum(['webhook', 'lark_robot']),
+  notificationType: z.enum(NOTIFICATION_TYPES),
   endpointUrl: text.optional(),
   endpointUrlFrom: key.optional(),
   secretRef: key.optional(),

@@ -1,0 +1,49 @@
+/** Presents a run event as a message for a chat or paging service. */
+import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
+import type { RunEvent } from '../../../workflows/terraform/contract.js';
+import {
+  type MessagingService,
+  type ServiceMessage,
+  withoutMentions,
+} from '../../core/messaging/requests.js';
+import type { EventFacts } from './event-facts.js';
+import { describeEvent } from './lark-card.js';
+
+export const MESSAGING_SERVICES = {
+  webhook: undefined,
+  lark_robot: 'Lark',
+  wecom_robot: 'WeCom',
+  dingtalk_robot: 'DingTalk',
+  teams: 'Teams',
+  pagerduty: 'PagerDuty',
+} as const satisfies Record<PinnedTarget['notificationType'], MessagingService | undefined>;
+
+const SEVERITIES: Partial<Record<RunEvent, ServiceMessage['severity']>> = {
+  attention_required: 'critical',
+  task_failed: 'error',
+  approval_timeout: 'warning',
+  drift_detected: 'warning',
+};
+
+export function buildServiceMessage(
+  service: MessagingService,
+  facts: EventFacts,
+  time: Date,
+): ServiceMessage {
+  const { event, about = '', pin } = facts;
+  const subject = `${event}: ${pin.workspaceName}`;
+  // These two have no field for a subject.
+  const lines = [
+    ...(service === 'WeCom' || service === 'DingTalk' ? [subject] : []),
+    ...describeEvent(facts),
+  ];
+  const text = lines.join('\n');
+  return {
+    subject,
+    text: service === 'WeCom' ? withoutMentions(text) : text,
+    time,
+    key: `${pin.run}/${event}/${about}`,
+    source: `${pin.namespace}/${pin.workspaceName}`,
+    severity: SEVERITIES[event] ?? 'info',
+  };
+}
