@@ -157,8 +157,8 @@ export const SPECIFIER_RULES = [
   },
 ];
 
-/** This file has no imports of its own, so any folder may import it. */
-const ERRORS = 'api/core/errors.ts';
+/** These files import nothing of ours, so any folder may import them. */
+const LEAVES = ['api/core/errors.ts', 'api/core/proxy.ts'];
 
 const isIn = (path, folder) => path === folder || path.startsWith(`${folder}/`);
 const foldersOf = (path) => path.split('/').slice(0, -1);
@@ -205,7 +205,7 @@ function explainSharedCodeViolation(from, to) {
  * @returns {string | undefined}
  */
 export function explainForbiddenImport(from, to) {
-  if (to === ERRORS && !isIn(from, 'components/task-flow/oceanbase')) return undefined;
+  if (LEAVES.includes(to) && !isIn(from, 'components/task-flow/oceanbase')) return undefined;
   // A test of shared code may use a real system as its example.
   const sharedCodeViolation = from.endsWith('.test.ts') ? undefined : explainSharedCodeViolation(from, to);
   return explainViolation(Object.entries(ALLOWED_IMPORTS), from, to) ?? sharedCodeViolation;

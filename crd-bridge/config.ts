@@ -240,7 +240,7 @@ export const WEBHOOK = group('Admission', {
     see: 'plans/admission.md',
   }),
   'webhook-host': setting(host, '127.0.0.1', {
-    description: 'bind address of the admission webhooks; use 0.0.0.0 in a pod',
+    description: 'bind address of the admission webhooks; use :: in a pod',
   }),
   'webhook-service': setting(service, 'drover-webhook:443', {
     description: "Service in the bridge's namespace through which the API server reaches the webhooks",
@@ -281,7 +281,7 @@ const CODEC = group('Codec endpoint', {
     see: 'operate/encryption.md',
   }),
   'codec-host': setting(host, '127.0.0.1', {
-    description: 'bind address of the codec endpoint; use 0.0.0.0 in a pod',
+    description: 'bind address of the codec endpoint; use :: in a pod',
   }),
   'codec-origins': setting(listOf({ ...text, placeholder: 'origin' }), '', {
     description: 'Web UI origins that may call the codec endpoint, such as https://temporal.example.com',

@@ -1,6 +1,5 @@
 /** Entry point of the bridge. */
 import { hostname } from 'node:os';
-import { errorMessage } from '../api/core/errors.js';
 import { executionFromWorkflowId } from '../api/plan/naming.js';
 import { createRuns } from '../client/runs/runs.js';
 import { createWorkflows } from '../client/runs/workflows.js';
@@ -16,17 +15,13 @@ import { BRIDGE } from './config.js';
 import type { BridgeConfig } from './config.js';
 import { connectBridge } from './connect.js';
 import { createBridgeMetrics } from './core/metrics.js';
-import type { BridgeMetrics } from './core/metrics.js';
 import { bridgeNotReadyReasons, serveBridgeProbes } from './probes.js';
 import type { BridgeHealth } from './probes.js';
-import type { TemporalLink } from './temporal.js';
-
-/** Interval between Temporal health checks. */
-const TEMPORAL_CHECK_MS = 10_000;
+import { monitorTemporal } from './temporal.js';
 
 async function run({ config, log, stopped, tracing }: ComponentContext<BridgeConfig>): Promise<void> {
   installTemporalRuntime(log, { about: executionFromWorkflowId });
-  const health: BridgeHealth = { temporalError: 'not connected yet' };
+  const health: BridgeHealth = {};
   const program = createComponentMetrics({
     program: 'bridge',
     isReady: () => bridgeNotReadyReasons(health).length === 0,
@@ -65,9 +60,8 @@ async function run({ config, log, stopped, tracing }: ComponentContext<BridgeCon
     instance: hostname(),
   });
   health.bridge = bridge;
-  delete health.temporalError;
   metrics.temporalAnswered(true);
-  const check = startTemporalHealthCheck(temporal, { health, metrics });
+  const check = monitorTemporal(temporal, log, (isReachable) => metrics.temporalAnswered(isReachable));
   const stopRequested = stopped();
   try {
     await bridge.whenSynced();
@@ -91,24 +85,6 @@ async function run({ config, log, stopped, tracing }: ComponentContext<BridgeCon
       log.warn({ err: error }, 'cannot close the connection to Temporal');
     });
   }
-}
-
-function startTemporalHealthCheck(
-  temporal: TemporalLink,
-  { health, metrics }: { health: BridgeHealth; metrics: Pick<BridgeMetrics, 'temporalAnswered'> },
-): NodeJS.Timeout {
-  return setInterval(() => {
-    temporal.check(TEMPORAL_CHECK_MS / 2).then(
-      () => {
-        metrics.temporalAnswered(true);
-        delete health.temporalError;
-      },
-      (error: unknown) => {
-        metrics.temporalAnswered(false);
-        health.temporalError = errorMessage(error);
-      },
-    );
-  }, TEMPORAL_CHECK_MS);
 }
 
 await runComponent({ program: BRIDGE, component: 'bridge', run });

@@ -13,15 +13,11 @@ export interface BridgeHealth {
   bridge?: Bridge;
   /** What startup is waiting for. */
   problem?: string;
-  /** Why Temporal is unreachable. */
-  temporalError?: string;
 }
 
 /** The reasons why the bridge is not ready. Empty when it is ready. */
-export const bridgeNotReadyReasons = ({ bridge, problem, temporalError }: BridgeHealth): string[] => [
-  ...(bridge?.notReady() ?? [problem ?? 'starting']),
-  ...(temporalError === undefined ? [] : [`Temporal: ${temporalError}`]),
-];
+export const bridgeNotReadyReasons = ({ bridge, problem }: BridgeHealth): string[] =>
+  bridge?.notReady() ?? [problem ?? 'starting: connecting to Kubernetes and Temporal'];
 
 /** Serves probes and metrics. `health` is read on every request. */
 export async function serveBridgeProbes(

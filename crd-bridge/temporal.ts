@@ -1,16 +1,15 @@
 import { Client } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import type { NativeConnection } from '@temporalio/worker';
-import { SEARCH_ATTRIBUTES } from '../workflows/plan/contract.js';
 import { readTemporalIdentity } from '../client/runs/temporal-identity.js';
 import type { TemporalIdentity } from '../client/runs/temporal-identity.js';
-import { isRefusedByTemporal } from '../runtime/refused-by-temporal.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
 import { traceWorkflowStarts } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { traceHeaders } from '../workflows/core/contract-trace.js';
 import type { Log } from './core/log.js';
 import { isInOtherTemporal } from './core/temporal-identity.js';
+import { canQuerySearchAttributes, registerSearchAttributes } from './search-attributes.js';
 
 /** A connected Temporal namespace. */
 export interface TemporalLink {
@@ -34,7 +33,32 @@ export interface TemporalLink {
   close(): Promise<void>;
 }
 
-const KEYWORD = 2;
+const CHECK_INTERVAL_MS = 10_000;
+
+/**
+ * Checks the link periodically, and logs when an outage begins and ends. An outage does not make the process unready:
+ * that would remove the admission webhook's endpoints, and block every change to the resources.
+ */
+export function monitorTemporal(
+  link: TemporalLink,
+  log: Log,
+  onCheck?: (isReachable: boolean) => void,
+): NodeJS.Timeout {
+  let wasReachable = true;
+  const report = (isReachable: boolean, error?: unknown): void => {
+    onCheck?.(isReachable);
+    if (isReachable && !wasReachable) log.info({}, 'Temporal is reachable again');
+    if (!isReachable && wasReachable)
+      log.warn({ err: error }, 'Temporal is unreachable; runs wait until it is back');
+    wasReachable = isReachable;
+  };
+  return setInterval(() => {
+    link.check(CHECK_INTERVAL_MS / 2).then(
+      () => report(true),
+      (error: unknown) => report(false, error),
+    );
+  }, CHECK_INTERVAL_MS);
+}
 
 /**
  * Connects using the standard `TEMPORAL_*` variables or profile. The client and the worker share one connection.
@@ -69,17 +93,25 @@ export async function connectTemporal(options: {
     dataConverter,
     namespace,
     ...toIds(await read()),
-    searchAttributes: await registerAttributes(connection, namespace, log),
+    searchAttributes: await registerSearchAttributes(connection, namespace, log),
     async check(timeoutMs) {
-      const found = toIds(await client.withDeadline(Date.now() + timeoutMs, read));
-      if (!isInOtherTemporal(link, found)) return;
+      const deadline = Date.now() + timeoutMs;
+      const found = toIds(await client.withDeadline(deadline, read));
+      if (!isInOtherTemporal(link, found)) {
+        // The cluster ID changes when a replicated namespace fails over.
+        Object.assign(link, found);
+        link.searchAttributes ||= await client.withDeadline(deadline, () =>
+          canQuerySearchAttributes(connection, namespace),
+        );
+        return;
+      }
       log.warn(
         { before: toIds(link), now: found },
         'a different Temporal now responds at the same address; runs started in the previous one are left unchanged',
       );
       delete link.clusterId;
       Object.assign(link, found, {
-        searchAttributes: await registerAttributes(connection, namespace, log),
+        searchAttributes: await registerSearchAttributes(connection, namespace, log),
       });
     },
     close: () => connection.close(),
@@ -94,31 +126,3 @@ const toIds = ({
   namespaceId,
   ...(clusterId !== undefined && { clusterId }),
 });
-
-/** Registers missing search attributes. If that fails, runs start without them and can still be found by ID. */
-async function registerAttributes(
-  connection: NativeConnection,
-  namespace: string,
-  log: Log,
-): Promise<boolean> {
-  try {
-    const { customAttributes } = await connection.operatorService.listSearchAttributes({ namespace });
-    const missing = SEARCH_ATTRIBUTES.filter((name) => customAttributes[name] === undefined);
-    if (missing.length === 0) return true;
-    await connection.operatorService.addSearchAttributes({
-      namespace,
-      searchAttributes: Object.fromEntries(missing.map((name) => [name, KEYWORD])),
-    });
-    log.info({ missing, namespace }, 'registered search attributes');
-    return true;
-  } catch (error) {
-    const refused = isRefusedByTemporal(error);
-    log.warn(
-      { err: error, attributes: SEARCH_ATTRIBUTES },
-      refused
-        ? 'not permitted to register search attributes, so runs start without them; an administrator can register them as Keyword'
-        : 'could not register search attributes, so runs start without them until the bridge restarts',
-    );
-    return false;
-  }
-}

@@ -9,6 +9,7 @@ import type { Cluster, User } from '@kubernetes/client-node';
 import type { Dispatcher } from 'undici';
 import { Agent } from 'undici';
 import { errorMessage } from '../api/core/errors.js';
+import { findEnvironmentProxy, unbracketedHost } from '../api/core/proxy.js';
 import { HttpMethod, KubeConfig, RequestContext } from './client-node.js';
 import { createEndpointClient } from './client.js';
 import type { KubeClient } from './client.js';
@@ -38,8 +39,9 @@ export function createKubeClient(config: KubeConfig, options?: TransportOptions)
  * @throws Error if the kubeconfig has no current cluster.
  */
 export function createKubeconfigEndpoint(config: KubeConfig): Endpoint {
-  const cluster = config.getCurrentCluster();
-  if (cluster === null) throw new Error(`context "${config.getCurrentContext()}" has no cluster`);
+  const configured = config.getCurrentCluster();
+  if (configured === null) throw new Error(`context "${config.getCurrentContext()}" has no cluster`);
+  const cluster = withEnvironmentProxy(configured);
   let cached: (Credentials & ResolvedUser & { tls: string }) | undefined;
   let loading: Promise<Credentials> | undefined;
 
@@ -63,6 +65,17 @@ export function createKubeconfigEndpoint(config: KubeConfig): Endpoint {
       return (loading ??= load().finally(() => (loading = undefined)));
     },
   };
+}
+
+/** As in client-go, HTTPS_PROXY applies unless the kubeconfig names a proxy. */
+function withEnvironmentProxy(cluster: Cluster): Cluster {
+  if (cluster.proxyUrl || !cluster.server.startsWith('https://')) return cluster;
+  const url = new URL(cluster.server);
+  const proxy = findEnvironmentProxy(
+    { host: unbracketedHost(url), port: Number(url.port) || 443 },
+    process.env,
+  );
+  return { ...cluster, proxyUrl: proxy?.href };
 }
 
 /** Replaces a token file or a credential plugin with what it yields. The library handles the other credential types. */

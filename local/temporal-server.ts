@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { Connection } from '@temporalio/client';
 import { errorMessage } from '../api/core/errors.js';
+import { configureGrpcProxy } from '../runtime/temporal/address.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';
 import type { PortName } from './state.js';
@@ -74,7 +75,11 @@ export function temporalSpec(options: TemporalServerOptions): ProcessSpec {
 export async function checkTemporal(address: string, namespace: string): Promise<string | undefined> {
   let connection: Connection | undefined;
   try {
-    connection = await Connection.connect({ address, connectTimeout: 3000 });
+    connection = await Connection.connect({
+      address,
+      channelArgs: configureGrpcProxy(address),
+      connectTimeout: 3000,
+    });
     await connection.withDeadline(Date.now() + 3000, () =>
       connection!.workflowService.describeNamespace({ namespace }),
     );
@@ -97,7 +102,11 @@ export async function prepareNamespace(
   namespace: string,
   options: { setRetention: boolean },
 ): Promise<string[]> {
-  const connection = await Connection.connect({ address, connectTimeout: 5000 });
+  const connection = await Connection.connect({
+    address,
+    channelArgs: configureGrpcProxy(address),
+    connectTimeout: 5000,
+  });
   try {
     return await connection.withDeadline(Date.now() + 20_000, async () => {
       const known = await connection.operatorService.listSearchAttributes({ namespace });

@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
@@ -18,4 +19,17 @@ it('reports why a port cannot be bound and how to fix it', async () => {
   } finally {
     first.close();
   }
+});
+
+it('listens on all IPv4 addresses instead of :: if the kernel has no IPv6', async () => {
+  const hosts: string[] = [];
+  const server = Object.assign(new EventEmitter(), {
+    listen(_port: number, host: string, onListening: () => void) {
+      hosts.push(host);
+      if (host === '::') server.emit('error', Object.assign(new Error('no IPv6'), { code: 'EAFNOSUPPORT' }));
+      else onListening();
+    },
+  });
+  await listen(server as never, { host: '::', port: 8081, setting: '--health-port' });
+  expect(hosts).toEqual(['::', '0.0.0.0']);
 });

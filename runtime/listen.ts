@@ -1,7 +1,10 @@
 import type { Server } from 'node:net';
 
+/** The errors of a kernel on which IPv6 is disabled. */
+const NO_IPV6 = ['EAFNOSUPPORT', 'EADDRNOTAVAIL'];
+
 /**
- * Starts a server listening on a port.
+ * Starts a server listening on a port. The host `::` means all IPv4 and IPv6 addresses, also on a kernel without IPv6.
  *
  * @param at.setting the setting that the port comes from, such as `--metrics-port`, for error messages
  * @throws Error with a one-sentence message that gives the cause and the fix
@@ -10,6 +13,8 @@ export function listen(server: Server, at: { host: string; port: number; setting
   const { host, port, setting } = at;
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void => {
+      if (host === '::' && NO_IPV6.includes(error.code ?? ''))
+        return resolve(listen(server, { ...at, host: '0.0.0.0' }));
       reject(new Error(`${host}:${port} (${setting}) ${describeListenError(error, host)}`, { cause: error }));
     };
     server.once('error', fail);

@@ -69,7 +69,7 @@ test('the sample server accepts its settings, and its ClusterRole allows only to
   );
   expect(readOptions(SERVER, [], variables)).toMatchObject({
     kind: 'values',
-    values: { host: '0.0.0.0', port: 8444, 'store-url': 'postgres://store/drover' },
+    values: { host: '::', port: 8444, 'store-url': 'postgres://store/drover' },
     warnings: [],
   });
   const role = objects.find(({ kind }) => kind === 'ClusterRole') as unknown as {

@@ -124,6 +124,7 @@ function buildEgressPolicy(
     allowLoopback: config['egress-allow-loopback'],
     allow: config['egress-allow'],
     deny: config['egress-deny'],
+    proxy: config['egress-proxy'] && { url: config['egress-proxy'], except: config['egress-no-proxy'] },
     apiServers: [connected.kube.server],
     never: listOwnEndpoints({
       temporal: connected.temporal,

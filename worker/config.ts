@@ -35,6 +35,9 @@ const endpoint = valueType(
   (value) => parseEndpoint(value.trim()),
 );
 const hosts = listOf({ ...text, placeholder: 'host' });
+const proxyUrl = valueType('url', 'an http:// URL such as http://proxy.example:3128', (value) =>
+  URL.canParse(value) && value.startsWith('http://') ? new URL(value) : undefined,
+);
 /** Valid as a Temporal deployment name or build ID, and as a Kubernetes label value. */
 const label = matching(
   'name',
@@ -58,6 +61,14 @@ const EGRESS = group('Network access of actions', {
     description:
       'Drover endpoints, as HOST:PORT or URL, that no action can reach even if allowed; HOST may be a name, *.domain, an address or a CIDR',
     see: 'operate/configuration.md#egress-from-actions',
+  }),
+  'egress-proxy': optional(proxyUrl, {
+    description: 'HTTP proxy for actions, notifications and run tasks; it must allow CONNECT to their ports',
+    otherwise: 'direct connections',
+    see: 'operate/configuration.md#outbound-proxy',
+  }),
+  'egress-no-proxy': setting(hosts, '', {
+    description: 'hosts that are reached without --egress-proxy, in the format of NO_PROXY',
   }),
   'temporal-ui': optional(endpoint, {
     description: 'address of the Temporal Web UI, which no action can reach',

@@ -17,6 +17,8 @@ export interface EgressOptions {
   apiServers?: readonly string[];
   /** Drover's own endpoints. Always blocked, under any name, address or notation. */
   never?: readonly ProtectedEndpoint[];
+  /** An HTTP proxy for all connections, except those to hosts that match an entry in the format of NO_PROXY. */
+  proxy?: { url: URL; except: readonly string[] } | undefined;
 }
 
 export interface EgressRules {
@@ -24,6 +26,8 @@ export interface EgressRules {
   refuseAddress: (host: string, address: Address, port: number) => string | undefined;
   /** Returns why a host is blocked, as far as that is known before DNS resolution. */
   refuseHost: (host: string, port: number) => string | undefined;
+  /** Whether the allow list has an entry for this name, as opposed to one for its addresses. */
+  isAllowedByName: (host: string) => boolean;
   /** Resolves the host names used in the rules again. */
   refresh: () => Promise<unknown>;
 }
@@ -58,7 +62,7 @@ const REFUSED_RANGES: Record<string, string> = {
  */
 const CONTROL_PLANE_PORTS = new Set([2379, 2380, 10250, 10255, 10257, 10259, 7233, 7243]);
 /** Appended only to rejections that the allow list can override. */
-const ALLOW_HOST_HINT =
+export const ALLOW_HOST_HINT =
   "; an administrator can add it to the worker's egress allow list, DROVER_EGRESS_ALLOW";
 const ALLOW_ADDRESS_HINT =
   "; an administrator can add the address to the worker's egress allow list, DROVER_EGRESS_ALLOW";
@@ -122,6 +126,7 @@ export function createEgressRules(options: EgressOptions, resolve: HostResolver)
   return {
     refuseAddress,
     refuseHost,
+    isAllowedByName: (host) => listed(allow, host),
     refresh: () => Promise.all([never.refresh(), apiServers.refresh()]),
   };
 }

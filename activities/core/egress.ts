@@ -7,10 +7,13 @@ import { connect as connectSocket, isIP } from 'node:net';
 import type { LookupFunction, Socket } from 'node:net';
 import ipaddr from 'ipaddr.js';
 import { buildConnector } from 'undici';
+import { matchesNoProxy } from '../../api/core/proxy.js';
 import { hostOf, normalizeHost, portOf, parseIpAddress } from './addresses.js';
 import type { HostResolver } from './addresses.js';
-import { createEgressRules } from './egress-rules.js';
+import { codeOf } from './causes.js';
+import { ALLOW_HOST_HINT, createEgressRules } from './egress-rules.js';
 import type { EgressOptions } from './egress-rules.js';
+import { openTunnel } from './proxy-tunnel.js';
 
 /** Checks hosts and connects to the allowed ones. */
 export interface EgressPolicy {
@@ -55,11 +58,12 @@ export class EgressRefused extends Error {
 }
 
 const CONNECT_TIMEOUT_MS = 10_000;
+const UNRESOLVABLE = ['ENOTFOUND', 'EAI_AGAIN'];
 
 /**
  * Creates an egress policy. Without `allow`, public and private addresses are allowed, while loopback, link-local,
- * metadata and reserved addresses and the cluster's own API are blocked (S1.6; SEC5). Proxy environment variables are
- * ignored.
+ * metadata and reserved addresses and the cluster's own API are blocked (S1.6; SEC5). Only `options.proxy`
+ * selects a proxy; environment variables do not.
  *
  * @throws Error if a list entry is not a host name, an IP address or a CIDR
  */
@@ -82,6 +86,27 @@ export function createEgressPolicy(
     }
     return addresses;
   };
+  /** The proxy connects to the addresses that were checked. It resolves a name only if the allow list names it. */
+  const listTunnelTargets = async (host: string, port: number): Promise<string[]> => {
+    try {
+      return (await resolveAllowed(host, port)).map(({ address }) => address);
+    } catch (error) {
+      if (!UNRESOLVABLE.includes(codeOf(error) ?? '')) throw error;
+      if (rules.isAllowedByName(host)) return [host];
+      // A resolver outage must stay retryable.
+      if (codeOf(error) !== 'ENOTFOUND') throw error;
+      throw new EgressRefused(
+        `${host} cannot be resolved here, so its addresses cannot be checked${ALLOW_HOST_HINT}`,
+      );
+    }
+  };
+  const tunnel: Tunnel = (host, port, signal) => {
+    const { proxy } = options;
+    if (proxy === undefined || matchesNoProxy(proxy.except, { host, port })) return undefined;
+    return listTunnelTargets(host, port).then((hosts) =>
+      openTunnel(proxy.url, { hosts, port, timeoutMs: CONNECT_TIMEOUT_MS, signal }),
+    );
+  };
   return {
     refuse(url) {
       const host = hostOf(url);
@@ -95,8 +120,9 @@ export function createEgressPolicy(
     },
     refuseHost: (host, port) => rules.refuseHost(normalizeHost(host), port),
     addresses: (host, port) => resolveAllowed(normalizeHost(host), port),
-    connector: (connectorOptions) => createConnector(resolveAllowed, connectorOptions),
-    connect: (target) => openSocket(resolveAllowed, target),
+    connector: (connectorOptions) => createConnector(resolveAllowed, tunnel, connectorOptions),
+    connect: (target) =>
+      tunnel(normalizeHost(target.host), target.port, target.signal) ?? openSocket(resolveAllowed, target),
   };
 }
 
@@ -107,28 +133,33 @@ export function createEgressPolicy(
  */
 type ResolveAllowed = (host: string, port: number) => Promise<{ address: string; family: number }[]>;
 
+/** Opens a tunnel through the proxy, or returns undefined if the host is reached directly. */
+type Tunnel = (host: string, port: number, signal?: AbortSignal) => Promise<Socket> | undefined;
+
 function createConnector(
   resolveAllowed: ResolveAllowed,
+  tunnel: Tunnel,
   { insecure, onConnect, tls }: ConnectorOptions,
 ): buildConnector.connector {
-  return (target, callback) => {
+  const settings = { timeout: CONNECT_TIMEOUT_MS, ...tls, rejectUnauthorized: !insecure };
+  async function connect(target: buildConnector.Options, callback: buildConnector.Callback): Promise<void> {
     const host = normalizeHost(target.hostname);
-    const port = Number(target.port) || (target.protocol === 'https:' ? 443 : 80);
-    resolveAllowed(host, port).then(
-      (addresses) => {
-        const connect = buildConnector({
-          timeout: CONNECT_TIMEOUT_MS,
-          ...tls,
-          rejectUnauthorized: !insecure,
-          lookup: createPinnedLookup(addresses),
-        });
-        connect(target, (...result) => {
-          if (result[0] === null) onConnect();
-          callback(...result);
-        });
-      },
-      (error: unknown) => callback(error instanceof Error ? error : new Error(String(error)), null),
-    );
+    const isTls = target.protocol === 'https:';
+    const port = Number(target.port) || (isTls ? 443 : 80);
+    const httpSocket = await tunnel(host, port);
+    if (httpSocket === undefined)
+      buildConnector({ ...settings, lookup: createPinnedLookup(await resolveAllowed(host, port)) })(
+        target,
+        callback,
+      );
+    else if (isTls) buildConnector(settings)({ ...target, httpSocket }, callback);
+    else callback(null, httpSocket);
+  }
+  return (target, callback) => {
+    connect(target, (...result) => {
+      if (result[0] === null) onConnect();
+      callback(...result);
+    }).catch((error: unknown) => callback(error instanceof Error ? error : new Error(String(error)), null));
   };
 }
 

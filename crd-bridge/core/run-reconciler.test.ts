@@ -407,8 +407,17 @@ describe('an object with a run', () => {
     expect((await reconcile()).calls).toEqual(['mismatch']);
     const deleted = setup({ run: { workflowId: 'id', namespaceId: 'elsewhere' }, deleting: true });
     expect((await deleted.reconcile()).calls).toEqual(['mismatch']);
-    const restored = setup({ run: { workflowId: 'id', clusterId: 'another', namespaceId: 'here' } });
-    expect((await restored.reconcile()).calls).toEqual(['mismatch']);
+    const withoutNamespace = setup({ run: { workflowId: 'id', clusterId: 'another' } });
+    expect((await withoutNamespace.reconcile()).calls).toEqual(['mismatch']);
+  });
+
+  it('follows a run after its replicated namespace fails over to another cluster [S5.15]', async () => {
+    const failedOver = setup({ run: { workflowId: 'id', clusterId: 'another', namespaceId: 'here' } });
+    const { calls } = await failedOver.reconcile();
+    expect(calls).toEqual(
+      (await setup({ run: { workflowId: 'id', clusterId: 'this', namespaceId: 'here' } }).reconcile()).calls,
+    );
+    expect(calls).not.toContain('mismatch');
   });
 
   it('is left alone if its run is missing because a new Temporal uses the old address [S5.15]', async () => {

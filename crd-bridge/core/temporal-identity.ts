@@ -4,16 +4,13 @@ export type { TemporalIdentity } from '../../client/runs/temporal-identity.js';
 
 /**
  * Whether a run recorded with these IDs is in a different Temporal from the connected one. If so, its absence from the
- * connected Temporal proves nothing (S5.15).
+ * connected Temporal proves nothing (S5.15). The namespace ID decides, because a replicated namespace keeps it when it
+ * fails over to another cluster.
  */
 export function isInOtherTemporal(
   recorded: TemporalIdentity | undefined,
   connected: TemporalIdentity,
 ): boolean {
-  return (
-    differs(recorded?.clusterId, connected.clusterId) || differs(recorded?.namespaceId, connected.namespaceId)
-  );
+  const id = recorded?.namespaceId && connected.namespaceId ? 'namespaceId' : 'clusterId';
+  return Boolean(recorded?.[id] && connected[id]) && recorded?.[id] !== connected[id];
 }
-
-const differs = (recorded: string | undefined, connected: string | undefined): boolean =>
-  (recorded ?? '') !== '' && (connected ?? '') !== '' && recorded !== connected;

@@ -47,7 +47,7 @@ temporal:
   # Temporal host are blocked.
   ui: temporal-web.temporal:8080
   apiKey:
-    # Secret in the release namespace that holds the API key. Requires tls.enabled.
+    # Secret in the release namespace that holds the API key, which is read again when it changes. Requires tls.enabled.
     secret: ''
     key: api-key
   tls:
@@ -101,6 +101,8 @@ egress:
 # reported only in status.
 webhook:
   enabled: true
+  # The port in the bridge's pod. Choose one that the control plane's firewall allows, such as 10250 on a private GKE cluster.
+  port: 9443
   certificates:
     # bridge: the bridge issues and renews them. cert-manager: the chart creates a Certificate. secret: you manage them.
     from: bridge
@@ -129,8 +131,14 @@ clusternet:
 # first.
 priorityClassName: ''
 
+# Security context of all pods, on top of runAsNonRoot and the default seccomp profile. If empty, the user, group and
+# fsGroup are 1000, except on OpenShift, which assigns them.
+podSecurityContext: {}
+
 bridge:
   replicas: 2
+  # Use the node's network, for a control plane that cannot reach pods. webhook.port and 8081 must be free on the nodes.
+  hostNetwork: false
   # Bridge flags without the leading dashes, such as { plan-wait: 1m }. See docs/reference/settings.md.
   settings: {}
   # Let users who have the verb `decode` view encrypted payloads in the Temporal Web UI.
@@ -239,6 +247,10 @@ networkPolicy:
   # The cluster's pod and Service CIDRs. They are excluded from the IP ranges that actions may reach; access inside the
   # cluster is granted by namespace instead (see closedNamespaces).
   clusterRanges: []
+  # Peers that select the DNS servers, and their ports. If empty: kube-system and 53, or on OpenShift, openshift-dns and
+  # also 5353. For NodeLocal DNSCache, add an ipBlock with its address.
+  dns: []
+  dnsPorts: []
   # NetworkPolicy peers that select Temporal. Ignored if temporal.dev.enabled is true.
   temporal:
     - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: temporal } }

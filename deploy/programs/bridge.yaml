@@ -20,8 +20,6 @@ spec:
       terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: bridge
@@ -30,9 +28,9 @@ spec:
           env:
             - { name: TEMPORAL_ADDRESS, value: 'temporal-frontend.temporal:7233' }
             - { name: TEMPORAL_NAMESPACE, value: default }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
-            - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
+            - { name: DROVER_WEBHOOK_HOST, value: '::' }
             - { name: DROVER_WEBHOOK_PORT, value: '9443' }
           ports:
             - { name: health, containerPort: 8081 }

@@ -21,8 +21,6 @@ spec:
       terminationGracePeriodSeconds: 45
       securityContext:
         runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: worker
@@ -31,7 +29,7 @@ spec:
           env:
             - { name: TEMPORAL_ADDRESS, value: 'temporal-frontend.temporal:7233' }
             - { name: TEMPORAL_NAMESPACE, value: default }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             # Actions can never reach these, regardless of the allow list. List every address of the Web UI, including
             # any Ingress, and of a codec endpoint. A CIDR such as 10.244.0.0/16:7243 covers the pods behind a Service.

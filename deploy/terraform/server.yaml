@@ -68,10 +68,10 @@ spec:
             - name: DROVER_STORE_URL
               valueFrom: { secretKeyRef: { name: drover-server-store, key: url } }
             - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
-            - { name: DROVER_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HOST, value: '::' }
             - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
             - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
           ports:
             - { name: https, containerPort: 8444 }

@@ -1,5 +1,5 @@
 # The Service through which the API server calls the webhook. The bridge's pods must have these labels and run with
-# DROVER_WEBHOOK_PORT=9443 and DROVER_WEBHOOK_HOST=0.0.0.0.
+# DROVER_WEBHOOK_PORT=9443 and DROVER_WEBHOOK_HOST="::".
 apiVersion: v1
 kind: Service
 metadata:

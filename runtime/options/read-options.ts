@@ -101,7 +101,9 @@ function findSource(option: {
   return undefined;
 }
 
-function formatSource({ text, by, or }: Source): string {
+function formatSource({ text: given, by, or }: Source): string {
+  // A URL may contain a password.
+  const text = given.replace(/\/\/[^/]*@/, '//…@');
   const shown = text.length <= MAX_SHOWN_CHARACTERS ? text : `${text.slice(0, MAX_SHOWN_CHARACTERS - 1)}…`;
   return `${by}=${JSON.stringify(shown)} (or ${or})`;
 }

@@ -121,7 +121,7 @@ type ProbeOptions = Record<'health-host' | 'log-level', Option<string>> &
 export const probeOptions = (healthPort: string): ProbeOptions =>
   group('Probes, metrics, profiling and logging', {
     'health-host': setting(host, '127.0.0.1', {
-      description: 'bind address for probes and metrics; use 0.0.0.0 in a pod',
+      description: 'bind address for probes and metrics; use :: in a pod',
     }),
     'health-port': optional(port, {
       description: 'port for /healthz, /readyz and /metrics',

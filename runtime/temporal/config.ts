@@ -2,6 +2,7 @@
  * Reads the Temporal connection settings from the standard TEMPORAL_* variables or profile, and validates them before
  * connecting.
  */
+import { readFileSync } from 'node:fs';
 import { loadClientConfigProfile, toClientOptions } from '@temporalio/envconfig';
 import type { ClientConfigProfile, ClientConnectConfig } from '@temporalio/envconfig';
 import { errorMessage } from '../../api/core/errors.js';
@@ -39,13 +40,30 @@ export function readTemporalConfig(env?: Record<string, string>, now = new Date(
     profile = loadClientConfigProfile(env === undefined ? {} : { overrideEnvVars: env });
   } catch (error) {
     throw new Error(
-      `cannot read the Temporal configuration: ${reasonOf(error)}; correct the TEMPORAL_* variables or the file named by TEMPORAL_CONFIG_FILE`,
+      `cannot read the Temporal configuration: ${errorMessage(error)}; correct the TEMPORAL_* variables or the file named by TEMPORAL_CONFIG_FILE`,
       { cause: error },
     );
   }
   if (profile.tls !== undefined && profile.tls.disabled !== true) checkTls(profile.tls, now);
-  const { connectionOptions, namespace = DEFAULT_NAMESPACE } = toClientOptions(profile);
+  const apiKeyPath = (env ?? process.env)['TEMPORAL_API_KEY_PATH'];
+  const { connectionOptions, namespace = DEFAULT_NAMESPACE } = toClientOptions(
+    apiKeyPath ? { ...profile, apiKey: readApiKey(apiKeyPath) } : profile,
+  );
   return { address: connectionOptions.address ?? DEFAULT_ADDRESS, namespace, connectionOptions };
+}
+
+/** A file, unlike the standard TEMPORAL_API_KEY, can change while the process runs. */
+function readApiKey(path: string): string {
+  try {
+    const key = readFileSync(path, 'utf8').trim();
+    if (key === '') throw new Error('the file is empty');
+    return key;
+  } catch (error) {
+    throw new Error(
+      `cannot read the Temporal API key (TEMPORAL_API_KEY_PATH=${path}): ${errorMessage(error)}`,
+      { cause: error },
+    );
+  }
 }
 
 function checkTls(tls: Tls, now: Date): void {
@@ -66,5 +84,3 @@ function readTlsSource(source: Source, { what, variable }: typeof CA): Pem {
   const text = typeof source.data === 'string' ? source.data : Buffer.from(source.data).toString();
   return { label: `${what} (${variable}_DATA)`, text };
 }
-
-const reasonOf = (error: unknown): string => errorMessage(error);

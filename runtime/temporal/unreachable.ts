@@ -6,10 +6,10 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
+import { parseTemporalAddress } from './address.js';
 import type { TemporalConfig } from './config.js';
 
 const TIMEOUT_MS = 5_000;
-const DEFAULT_PORT = 7233;
 
 /** The HTTP/2 client preface, followed by an empty SETTINGS frame. */
 const HTTP2_PREFACE = Buffer.concat([
@@ -34,7 +34,7 @@ export function explainTemporalUnreachable(
   { address, connectionOptions }: Pick<TemporalConfig, 'address' | 'connectionOptions'>,
   timeoutMs = TIMEOUT_MS,
 ): Promise<string | undefined> {
-  const target = parseAddress(address);
+  const target = parseTemporalAddress(address);
   const { tls } = connectionOptions;
   if (tls === undefined || tls === null || tls === false)
     return probeHttp2(connect(target), 'connect', { explain: explainPlain, timeoutMs, address });
@@ -53,14 +53,6 @@ export function explainTemporalUnreachable(
   const explain = (error: NodeJS.ErrnoException | undefined): string | undefined =>
     explainTls(error, { servername, hasClientCertificate: clientCertPair !== undefined });
   return probeHttp2(connectTls(options), 'secureConnect', { explain, timeoutMs, address });
-}
-
-function parseAddress(address: string): { host: string; port: number } {
-  const url = new URL(`tcp://${address}`);
-  return {
-    host: url.hostname.replace(/^\[|\]$/g, ''),
-    port: url.port === '' ? DEFAULT_PORT : Number(url.port),
-  };
 }
 
 /** Sends the HTTP/2 preface and inspects the response. Some rejections arrive only after the TLS handshake. */

@@ -38,8 +38,8 @@ const components: Record<string, OptionTable> = { bridge: BRIDGE.options, worker
 const optionsOf = (component: string): [string, OptionTable[string]][] =>
   listDocumentedOptions(components[component] ?? {}).filter(([name]) => !EXCLUDED_OPTIONS.test(name));
 
-/** Values that may be absent: they have alternatives, are optional, or (`dev`) are missing in values reused from chart 0.1. */
-const REPLACEABLE = /^(maxUnavailable|requests|limits|dev)$/;
+/** Values that may be absent: they have alternatives, are optional, or (from `dev` on) are missing in values reused from chart 0.1. */
+const REPLACEABLE = /^(maxUnavailable|requests|limits|dev|port|hostNetwork|podSecurityContext|dns|dnsPorts)$/;
 
 describe.each(Object.keys(components))('settings of the %s', (component) => {
   it('match its options, except those that other values set', () => {

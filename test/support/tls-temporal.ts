@@ -1,7 +1,8 @@
 /** A TLS proxy in front of the stack's Temporal server, which stands in for a frontend with its own certificates. */
+import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { createServer } from 'node:tls';
+import { createServer, type TLSSocket } from 'node:tls';
 import { listen } from '../../runtime/listen.js';
 import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import type { KeyPair, Validity } from '../../runtime/x509.js';
@@ -15,6 +16,8 @@ export interface TlsTemporal {
   authority: KeyPair;
   /** Issues a client certificate. Pass a validity period that excludes now to get one that is rejected. */
   client(validity?: Validity): Promise<KeyPair>;
+  /** Closes the connections that use a client certificate, and rejects new ones. */
+  revoke(client: KeyPair): void;
   close(): void;
 }
 
@@ -29,9 +32,14 @@ export async function startTlsTemporal(): Promise<TlsTemporal> {
     validity,
   });
   const { hostname, port } = new URL(`tcp://${servers.temporal}`);
+  const open = new Set<TLSSocket>();
+  const revoked = new Set<string>();
+  const isRevoked = (socket: TLSSocket) => revoked.has(socket.getPeerCertificate()?.fingerprint);
   const server = createServer(
     { cert, key, ca: authority.cert, requestCert: true, ALPNProtocols: ['h2'] },
     (socket) => {
+      if (isRevoked(socket)) return void socket.destroy();
+      open.add(socket.once('close', () => open.delete(socket)));
       const to = connect({ host: hostname, port: Number(port) });
       for (const [from, into] of [
         [socket, to],
@@ -50,6 +58,10 @@ export async function startTlsTemporal(): Promise<TlsTemporal> {
     authority,
     client: (clientValidity = validity) =>
       issueCertificate(authority, { commonName: 'drover', usage: ['client'], validity: clientValidity }),
+    revoke({ cert: clientCert }) {
+      revoked.add(new X509Certificate(clientCert).fingerprint);
+      for (const socket of open) if (isRevoked(socket)) socket.destroy();
+    },
     close: () => server.close(),
   };
 }

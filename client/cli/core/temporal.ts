@@ -82,17 +82,24 @@ export async function openClusterTemporal(
     { explainTemporalUnreachable },
     { explainNamespaceError },
     { createRuns },
+    { configureGrpcProxy },
   ] = await Promise.all([
     import('@temporalio/client'),
     import('../../../runtime/temporal/config.js'),
     import('../../../runtime/temporal/unreachable.js'),
     import('../../../runtime/temporal/namespace.js'),
     import('../../runs/runs.js'),
+    import('../../../runtime/temporal/address.js'),
   ]);
   const dataConverter = await clientDataConverter(context, () => Promise.resolve(cluster.kube));
   const { address, namespace } = target;
   const standard = target.fromEnvironment ? readTemporalConfig().connectionOptions : {};
-  const connection = Connection.lazy({ ...standard, address, connectTimeout: CONNECT_TIMEOUT_MS });
+  const connection = Connection.lazy({
+    ...standard,
+    address,
+    connectTimeout: CONNECT_TIMEOUT_MS,
+    channelArgs: configureGrpcProxy(address),
+  });
   const withDeadline = <T>(work: () => Promise<T>): Promise<T> =>
     connection.withDeadline(Date.now() + CONNECT_TIMEOUT_MS, work);
   try {

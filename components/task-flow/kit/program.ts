@@ -1,7 +1,7 @@
 import { clusterId } from '../../../api/core/cluster-id.js';
 import type { Operator } from '../../../api/task-flow/operator.js';
 import { createWorkflows } from '../../../client/runs/workflows.js';
-import { connectTemporal } from '../../../crd-bridge/temporal.js';
+import { connectTemporal, monitorTemporal } from '../../../crd-bridge/temporal.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
@@ -17,8 +17,6 @@ import type { OperatorConfig } from './config.js';
 import { createActivityGuard } from './guard.js';
 import type { OperatorComponent } from './component.js';
 import { startOperatorWorker } from './worker.js';
-
-const TEMPORAL_CHECK_MS = 10_000;
 
 /** Reads the settings, runs the operator and exits the process. */
 export function runOperatorProcess(operator: Operator): Promise<void> {
@@ -72,12 +70,7 @@ async function run(
     (config.only === undefined ? Object.values(starts) : [starts[config.only]]).map((start) => start(parts)),
   );
   problems = [];
-  const check = setInterval(() => {
-    temporal.check(TEMPORAL_CHECK_MS / 2).then(
-      () => (problems = []),
-      (error: unknown) => (problems = [`Temporal: ${String(error)}`]),
-    );
-  }, TEMPORAL_CHECK_MS);
+  const check = monitorTemporal(temporal, log);
   log.info({ cluster, server: kube.server, only: config.only }, 'the operator has started');
   try {
     await Promise.race([stopped(), ...components.map(({ done }) => done)]);

@@ -17,6 +17,7 @@ import { runComponent, type ComponentContext } from '../../../runtime/run-progra
 import { mintServerToken } from '../shared/server-tokens.js';
 import { traceRequests } from '../../../runtime/tracing/requests.js';
 import { createExemplarProvider } from '../../../runtime/tracing/trace-fields.js';
+import { listen as listenOn } from '../../../runtime/listen.js';
 import { createUserReviewer } from './auth/callers.js';
 import { cachePodReviews } from './auth/pods.js';
 import type { ServerContext } from './context.js';
@@ -213,10 +214,7 @@ function startCertificateReload(
 }
 
 async function listen(server: Server, { host, port }: ListenerConfig): Promise<number> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, host, resolve);
-  });
+  await listenOn(server, { host, port, setting: '--host and --port, or their --public- forms' });
   return (server.address() as AddressInfo).port;
 }
 

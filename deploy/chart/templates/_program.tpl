@@ -8,6 +8,7 @@ The ServiceAccount, Deployment and PodDisruptionBudget of a component. Each comp
   ports     additional ports, as YAML
   volumes, mounts   additional volumes and volume mounts, as YAML
   graceSeconds      the termination grace period
+  hostNetwork       if true, the pod uses the node's network
   isAlone           if true, the old pod terminates before a new one starts
 
 The server gets no Temporal settings or credentials: it is reachable from other networks and does not need them.
@@ -44,6 +45,9 @@ spec:
   replicas: {{ $values.replicas }}
   {{- if .isAlone }}
   strategy: { type: Recreate }
+  {{- else if .hostNetwork }}
+  # A new pod cannot bind the node's ports until the old one is gone.
+  strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
   {{- end }}
   selector:
     matchLabels:
@@ -69,13 +73,12 @@ spec:
       {{- with $root.Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
+      {{- if .hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        {{- include "drover.podSecurityContext" $root | nindent 8 }}
       {{- with $values.topologySpreadConstraints }}
       topologySpreadConstraints:
         {{- range . }}
@@ -154,6 +157,22 @@ spec:
 {{- end }}
 {{- end }}
 
+{{/* OpenShift assigns the IDs itself and rejects fixed ones. Elsewhere, fsGroup lets the process read mounted Secrets. */}}
+{{- define "drover.podSecurityContext" -}}
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") }}
+{{- if .Values.podSecurityContext }}
+{{- $context = mergeOverwrite $context .Values.podSecurityContext }}
+{{- else if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
+{{- $context = merge $context (dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000) }}
+{{- end }}
+{{- toYaml $context }}
+{{- end }}
+
+{{/* Values reused from an earlier chart have no port. */}}
+{{- define "drover.webhookPort" -}}
+{{ .Values.webhook.port | default 9443 }}
+{{- end }}
+
 {{/* All environment variables that the chart sets for a component. */}}
 {{- define "drover.env" -}}
 {{- $root := .root }}
@@ -175,9 +194,8 @@ spec:
 - { name: TEMPORAL_TLS_CLIENT_KEY_PATH, value: /etc/drover/temporal-client/tls.key }
 {{- end }}
 {{- end }}
-{{- with $temporal.apiKey.secret }}
-- name: TEMPORAL_API_KEY
-  valueFrom: { secretKeyRef: { name: {{ . }}, key: {{ $temporal.apiKey.key }} } }
+{{- if $temporal.apiKey.secret }}
+- { name: TEMPORAL_API_KEY_PATH, value: /etc/drover/temporal-api-key/key }
 {{- end }}
 {{- if $root.Values.encryption.secret }}
 - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
@@ -211,7 +229,7 @@ spec:
 - { name: DROVER_PROFILE_PORT, value: '6060' }
 {{- end }}
 - { name: DROVER_LOG_LEVEL, value: {{ $root.Values.logLevel }} }
-- { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+- { name: DROVER_HEALTH_HOST, value: '::' }
 - { name: DROVER_HEALTH_PORT, value: '8081' }
 {{- with .env }}
 {{ . }}
@@ -231,6 +249,10 @@ spec:
 {{- if and $tls.enabled $tls.clientSecret }}
 - name: temporal-client
   secret: { secretName: {{ $tls.clientSecret }}, defaultMode: 0440 }
+{{- end }}
+{{- with .Values.temporal.apiKey.secret }}
+- name: temporal-api-key
+  secret: { secretName: {{ . }}, defaultMode: 0440, items: [{ key: {{ $.Values.temporal.apiKey.key }}, path: key }] }
 {{- end }}
 {{- if .Values.server.enabled }}
 - name: server
@@ -252,6 +274,9 @@ spec:
 {{- end }}
 {{- if and $tls.enabled $tls.clientSecret }}
 - { name: temporal-client, mountPath: /etc/drover/temporal-client, readOnly: true }
+{{- end }}
+{{- if .Values.temporal.apiKey.secret }}
+- { name: temporal-api-key, mountPath: /etc/drover/temporal-api-key, readOnly: true }
 {{- end }}
 {{- if .Values.server.enabled }}
 - { name: server, mountPath: /etc/drover/server, readOnly: true }

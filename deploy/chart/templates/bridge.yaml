@@ -5,8 +5,8 @@
 {{- define "drover.bridge.env" }}
 {{- $webhook := .Values.webhook }}
 {{- if $webhook.enabled }}
-- { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
-- { name: DROVER_WEBHOOK_PORT, value: '9443' }
+- { name: DROVER_WEBHOOK_HOST, value: '::' }
+- { name: DROVER_WEBHOOK_PORT, value: {{ include "drover.webhookPort" . | quote }} }
 # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
 - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
 {{- if eq $webhook.certificates.from "bridge" }}
@@ -19,7 +19,7 @@
 {{- end }}
 {{- with .Values.bridge.codec }}
 {{- if .enabled }}
-- { name: DROVER_CODEC_HOST, value: 0.0.0.0 }
+- { name: DROVER_CODEC_HOST, value: '::' }
 - { name: DROVER_CODEC_PORT, value: '8082' }
 - { name: DROVER_CODEC_ORIGINS, value: {{ join "," .origins | quote }} }
 {{- end }}
@@ -27,7 +27,7 @@
 {{- end }}
 {{- define "drover.bridge.ports" }}
 {{- if .Values.webhook.enabled }}
-- { name: webhook, containerPort: 9443 }
+- { name: webhook, containerPort: {{ include "drover.webhookPort" . }} }
 {{- end }}
 {{- if .Values.bridge.codec.enabled }}
 - { name: codec, containerPort: 8082 }
@@ -39,6 +39,7 @@
 {{- end }}
 {{- include "drover.program" (dict
   "root" . "name" "bridge" "main" "dist/programs/crd-bridge.js" "graceSeconds" 45
+  "hostNetwork" .Values.bridge.hostNetwork
   "env" (include "drover.bridge.env" . | trim)
   "ports" (include "drover.bridge.ports" . | trim)
   "volumes" ($files | ternary (include "drover.bridge.volumes" .) "")

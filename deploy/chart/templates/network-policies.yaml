@@ -18,9 +18,19 @@ spec:
     # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
+    # OpenShift runs DNS in its own namespace, on port 5353.
+    {{- $isOpenShift := $.Capabilities.APIVersions.Has "security.openshift.io/v1" }}
     - to:
-        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
-      ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+        {{- with .dns }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
+        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ $isOpenShift | ternary "openshift-dns" "kube-system" }} } }
+        {{- end }}
+      ports:
+        {{- range .dnsPorts | default ($isOpenShift | ternary (list 53 5353) (list 53)) }}
+        - { port: {{ . }}, protocol: UDP }
+        - { port: {{ . }}, protocol: TCP }
+        {{- end }}
     - to:
         {{- if include "drover.temporalDev.enabled" $ }}
         - podSelector:
@@ -63,7 +73,7 @@ spec:
   ingress:
     - ports:
         {{- if $.Values.webhook.enabled }}
-        - port: 9443
+        - port: {{ include "drover.webhookPort" $ }}
         {{- end }}
         {{- if $.Values.bridge.codec.enabled }}
         - port: 8082

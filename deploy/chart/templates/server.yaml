@@ -8,14 +8,14 @@
 - { name: DROVER_STORE_DIR, value: /var/lib/drover/store }
 {{- end }}
 - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
-- { name: DROVER_HOST, value: 0.0.0.0 }
+- { name: DROVER_HOST, value: '::' }
 - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
 - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
 - { name: DROVER_BRIDGE_ACCOUNT, value: {{ .Release.Namespace }}/drover-bridge }
 - { name: DROVER_WORKER_ACCOUNT, value: {{ .Release.Namespace }}/drover-worker }
 {{- with $server.publicUrl }}
 - { name: DROVER_PUBLIC_URL, value: {{ . | quote }} }
-- { name: DROVER_PUBLIC_HOST, value: 0.0.0.0 }
+- { name: DROVER_PUBLIC_HOST, value: '::' }
 - { name: DROVER_PUBLIC_TLS_CERT, value: /etc/drover/tls/tls.crt }
 - { name: DROVER_PUBLIC_TLS_KEY, value: /etc/drover/tls/tls.key }
 {{- end }}

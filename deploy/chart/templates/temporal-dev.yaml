@@ -57,11 +57,7 @@ spec:
       priorityClassName: {{ . }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        runAsGroup: 1000
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        {{- include "drover.podSecurityContext" . | nindent 8 }}
       {{- with $dev.nodeSelector }}
       nodeSelector:
         {{- toYaml . | nindent 8 }}

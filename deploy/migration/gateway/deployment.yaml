@@ -20,7 +20,6 @@ spec:
       serviceAccountName: drover-migration
       securityContext:
         runAsNonRoot: true
-        runAsUser: 1000
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: gateway
@@ -36,7 +35,7 @@ spec:
             - name: TEMPORAL_NAMESPACE
               valueFrom: { configMapKeyRef: { name: drover-global, key: temporal-namespace, optional: true } }
             - { name: DROVER_VOUCHER_KEYS, value: /etc/drover/voucher-keys }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
           ports:
             - { name: health, containerPort: 8081 }

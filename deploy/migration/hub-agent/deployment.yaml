@@ -19,7 +19,6 @@ spec:
       serviceAccountName: drover-hub-agent
       securityContext:
         runAsNonRoot: true
-        runAsUser: 1000
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: agent
@@ -35,7 +34,7 @@ spec:
             - name: TEMPORAL_NAMESPACE
               valueFrom: { configMapKeyRef: { name: drover-global, key: temporal-namespace, optional: true } }
             - { name: DROVER_VOUCHER_KEYS, value: /etc/drover/voucher-keys }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
           ports:
             - { name: health, containerPort: 8081 }

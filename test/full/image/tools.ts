@@ -36,16 +36,16 @@ async function findOnPath(name: string): Promise<string | undefined> {
   return undefined;
 }
 
-/** Installs the Debian package of the same name if a command is missing. */
-export async function ensureDebianTool(name: string): Promise<void> {
+/** Installs a Debian package if its command is missing. */
+export async function ensureDebianTool(name: string, debianPackage = name): Promise<void> {
   if ((await findOnPath(name)) !== undefined) return;
   if (process.getuid?.() !== 0 || (await findOnPath('apt-get')) === undefined)
     throw new Error(
-      `${name} is not on the PATH: install it on Debian or Ubuntu with "sudo apt-get install ${name}"`,
+      `${name} is not on the PATH: install it on Debian or Ubuntu with "sudo apt-get install ${debianPackage}"`,
     );
   await withProgress(`installing ${name}`, async () => {
     await run('apt-get', ['update']);
-    await run('apt-get', ['install', '--yes', '--no-install-recommends', name], {
+    await run('apt-get', ['install', '--yes', '--no-install-recommends', debianPackage], {
       DEBIAN_FRONTEND: 'noninteractive',
     });
   });

@@ -21,7 +21,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
       .command(answer)
       .summary(summary)
       .description(
-        `${verb === 'approve' ? 'Approve' : 'Reject'} a plan that is waiting for approval, as the current kubeconfig user. ${effect}`,
+        `${answer === 'approve' ? 'Approve' : 'Reject'} a plan that is waiting for approval, as the current kubeconfig user. ${effect}`,
       )
       .argument('<run>', 'name of the run')
       .option(

@@ -1,0 +1,82 @@
+/** Replaces the stack's bridge and worker with processes whose whole environment the test chooses. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { readKubeconfigFiles } from '../../kube/kubeconfig-files.js';
+import { dataPaths } from '../../local/paths.js';
+import { systemNamespace } from '../../local/system-namespace.js';
+import { freePort } from '../../runtime/free-port.js';
+import { pollFor } from '../support/poll.js';
+import { servers } from '../support/servers.js';
+import { stop } from '../support/stack-processes.js';
+
+/**
+ * Starts both and waits until they are ready. They stop with the test; the next file gets the stack's own back.
+ *
+ * @param host the address that they listen on
+ */
+export async function startOwnComponents(env: Record<string, string>, host = '127.0.0.1') {
+  await Promise.all([stop('bridge'), stop('worker')]);
+  const inUrl = host.includes(':') ? `[${host}]` : host;
+  const start = async (name: string, own: Record<string, string>) => {
+    const port = await freePort();
+    const child = spawn(process.execPath, [`dist/programs/${name}.js`], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+      env: {
+        DROVER_KUBECONFIG: servers.kubeconfig,
+        DROVER_NAMESPACE: systemNamespace,
+        DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
+        DROVER_CONTROLLER_IDENTITY: 'true',
+        DROVER_HEALTH_HOST: host,
+        DROVER_HEALTH_PORT: String(port),
+        TEMPORAL_ADDRESS: servers.temporal,
+        TEMPORAL_NAMESPACE: servers.temporalNamespace,
+        ...own,
+        ...env,
+      },
+    });
+    const exited = once(child, 'close');
+    onTestFinished(async () => void (child.kill('SIGKILL'), await exited));
+    let log = '';
+    child.stdout.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    const url = `http://${inUrl}:${port}`;
+    await pollFor(
+      () => `${name} to be ready; its log: ${log}`,
+      () => {
+        if (child.exitCode !== null) throw new Error(`${name} exited: ${log}`);
+        return fetch(`${url}/readyz`).then(
+          ({ ok }) => ok,
+          () => false,
+        );
+      },
+    );
+    return { url, log: () => log };
+  };
+  const webhookPort = await freePort();
+  const [bridge, worker] = await Promise.all([
+    start('crd-bridge', {
+      DROVER_WEBHOOK_HOST: host,
+      DROVER_WEBHOOK_PORT: String(webhookPort),
+      DROVER_WEBHOOK_URL: `https://${inUrl}:${webhookPort}`,
+    }),
+    start('worker', { DROVER_EGRESS_ALLOW_LOOPBACK: 'true' }),
+  ]);
+  return { bridge, worker };
+}
+
+/** Writes a copy of the administrator's kubeconfig that reaches the API server at another address. */
+export async function writeKubeconfigVia(authority: string): Promise<string> {
+  const document = readKubeconfigFiles([servers.kubeconfig]);
+  Object.assign(document.clusters[0]!.cluster, {
+    server: `https://${authority}`,
+    'tls-server-name': 'localhost',
+  });
+  const file = join(await mkdtemp(join(tmpdir(), 'kubeconfig-')), 'config');
+  await writeFile(file, JSON.stringify(document));
+  return file;
+}
+
+export const portOf = (address: string): number => Number(address.split(':').at(-1));
