@@ -2,7 +2,7 @@
  * What a failed attempt knows about the effect identified by its idempotency key.
  * - `Unclear`: the effect may exist, or may still happen.
  * - `Refused`: this attempt did not cause the effect, and knows nothing about earlier attempts.
- * - `SettledAction`: the effect was looked up by its key and has finished, whichever attempt started it.
+ * - `Settled`: the effect was looked up by its key and has finished, whichever attempt started it.
  */
 export type RoundAfter = 'Unclear' | 'Refused' | 'Settled';
 

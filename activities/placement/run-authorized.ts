@@ -25,7 +25,7 @@ const PERMANENT_ERROR_CODES: ReadonlySet<number> = new Set([400, 401, 403, 422])
 /**
  * Runs a read for a workflow that the bridge has sealed.
  *
- * @throws ApplicationFailure `PlacementSealRejection` or `Forbidden`, both non-retryable
+ * @throws ApplicationFailure `NotSealed` or `Forbidden`, both non-retryable
  */
 export async function runPlacementRead<T>(
   deps: PlacementDeps,

@@ -68,7 +68,7 @@ export interface Attempt<K extends Kind = Kind, Plan = unknown> extends Step<K, 
   readonly round: number;
   /**
    * Creates an object unless it exists. While an object with that name is being deleted, the task is pending. If the
-   * object has another owner, the task fails with `OwnershipLost`.
+   * object has another owner, the task fails with `NotOurs`.
    *
    * @param options.outlives omits the owner reference, so the object remains when its owner is deleted
    */

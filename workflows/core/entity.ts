@@ -71,7 +71,7 @@ const SOURCE = 'entity';
  * Initializes an entity's workflow: verifies its input, registers signal handlers and starts the mirror. Call it once,
  * before anything else.
  *
- * @throws ApplicationFailure `PlacementSealRejection`, which fails the workflow, if the bridge did not start it
+ * @throws ApplicationFailure `NotSealed`, which fails the workflow, if the bridge did not start it
  */
 export async function openEntity<S, C, U>(
   input: EntityInput<S, C>,

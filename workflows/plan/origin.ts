@@ -10,7 +10,7 @@ const NOT_SEALED = 'NotSealed';
  * Fails a run immediately if its workflow ID or input differs from its sealed identity. Every activity verifies the
  * seal; this function only compares the identity with what Temporal started.
  *
- * @throws ApplicationFailure `PlacementSealRejection`. Runs started by a release without seals have neither field and pass.
+ * @throws ApplicationFailure `NotSealed`. Runs started by a release without seals have neither field and pass.
  */
 export function checkRunOrigin(input: RunInput): void {
   const { workflowId, inputDigest } = input.run;
@@ -26,7 +26,7 @@ export function checkRunOrigin(input: RunInput): void {
  * Fails a stage or its rollback immediately unless its parent is the run that it claims to belong to.
  *
  * @param idOf returns the expected child workflow ID for a parent's ID
- * @throws ApplicationFailure `PlacementSealRejection`
+ * @throws ApplicationFailure `NotSealed`
  */
 export function checkChildOrigin(run: RunIdentity, idOf: (runId: string) => string): void {
   const { workflowId, namespace, parent } = workflowInfo();

@@ -15,7 +15,7 @@ export const waitsForQuery = defineQuery<string | undefined>(QUERIES.waitsFor);
  * the run can still execute it.
  *
  * @returns the outcomes of the unfinished actions
- * @throws ApplicationFailure `PlacementSealRejection` if its workflow ID is not the stage's settlement ID
+ * @throws ApplicationFailure `NotSealed` if its workflow ID is not the stage's settlement ID
  */
 export async function drStageSettlement(input: SettlementInput): Promise<SettledAction[]> {
   // The bridge and the worker use this ID to determine which stage the workflow may act on.

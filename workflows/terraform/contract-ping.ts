@@ -25,7 +25,7 @@ export interface TfPingInput {
 
 /**
  * The workflow's result. Reasons: `NotAnswered`, `EgressRefused`, `SecretNotFound`, `Forbidden`, `NoServiceAccount`,
- * `DeletionWaitResult`.
+ * `Gone`.
  */
 export type PingAnswer = { kind: 'answered' } | TfRefusedAnswer;
 

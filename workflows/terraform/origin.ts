@@ -7,7 +7,7 @@ import { entityEpochPrefix, listWorkflowIdForms } from '../core/contract-ids.js'
  * Fails the workflow immediately unless it was started by the parent that it claims. This stops manually started
  * workflows from doing anything. Attackers who run their own workflows are rejected by the server instead (T2.6).
  *
- * @throws ApplicationFailure `PlacementSealRejection`
+ * @throws ApplicationFailure `NotSealed`
  */
 function checkOrigin(isExpectedParent: (parent: string) => boolean, ownId: string): void {
   const { workflowId, namespace, parent } = workflowInfo();

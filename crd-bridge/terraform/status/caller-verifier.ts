@@ -10,7 +10,7 @@ import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
 export interface TfRunCallerVerifier {
   /**
    * @returns the current run, or undefined if it was deleted
-   * @throws ApplicationFailure `PlacementSealRejection` for any other caller, or a retryable one while the run's start is not
+   * @throws ApplicationFailure `NotSealed` for any other caller, or a retryable one while the run's start is not
    *   recorded yet
    */
   verify(object: ObjectRef): Promise<CachedRun | undefined>;

@@ -21,7 +21,7 @@ type PollResult = Exclude<PodsStopState, { kind: 'quiet' }> | { kind: 'quiet'; n
  * - `interrupted`: its action ended without a result.
  * - `stageEnded`: its stage was terminated externally.
  * - `displaced`: it was left by an earlier run and blocked a hook.
- * - `handleDeletedJob`: it is gone, although Drover did not delete it.
+ * - `disappeared`: it is gone, although Drover did not delete it.
  * - `unknown`: the run was started by an older release, which does not record the cause.
  */
 export type StopCause =
