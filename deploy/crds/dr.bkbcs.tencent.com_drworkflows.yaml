@@ -670,12 +670,16 @@ spec:
                         type: object
                         properties:
                           type:
-                            description: Webhook, CloudEvents, Slack (or a compatible service), Lark or Email.
+                            description: The service or format. Slack also covers compatible services.
                             enum:
                               - Webhook
                               - CloudEvents
                               - Slack
                               - Lark
+                              - WeCom
+                              - DingTalk
+                              - Teams
+                              - PagerDuty
                               - Email
                             type: string
                           url:
@@ -684,7 +688,7 @@ spec:
                             maxLength: 8192
                             type: string
                           urlFrom:
-                            description: Reads url from a Secret. Slack and Lark webhook URLs are credentials.
+                            description: Reads url from a Secret. Chat webhook URLs are credentials.
                             type: object
                             properties:
                               secretKeyRef:
@@ -744,7 +748,7 @@ spec:
                                 - name
                                 - secretKeyRef
                           signingSecretRef:
-                            description: "Lark: the secret that signs the message."
+                            description: "Lark and DingTalk: the secret that signs the message."
                             type: object
                             properties:
                               name:
@@ -760,6 +764,37 @@ spec:
                             required:
                               - name
                               - key
+                          pagerDuty:
+                            description: Routing key and severity (type PagerDuty).
+                            type: object
+                            properties:
+                              routingKeySecretRef:
+                                description: The integration key of an Events API v2 integration.
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the Secret, in the plan's namespace.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  key:
+                                    description: Key in the Secret.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                required:
+                                  - name
+                                  - key
+                              severity:
+                                description: Severity of the alert (default critical).
+                                enum:
+                                  - critical
+                                  - error
+                                  - warning
+                                  - info
+                                type: string
+                            required:
+                              - routingKeySecretRef
                           email:
                             description: Server and addresses (type Email).
                             type: object
@@ -812,7 +847,7 @@ spec:
                               - from
                               - to
                           subject:
-                            description: "Subject of the email or event (default: plan and execution)."
+                            description: "Subject of the email, event, card or alert (default: plan and execution)."
                             maxLength: 1024
                             type: string
                           template:
@@ -1165,7 +1200,7 @@ spec:
                         type: object
                         properties:
                           beforeCreate:
-                            description: First delete existing objects of the same name, whoever created them (default false).
+                            description: First delete existing objects of the same name, regardless of who created them (default false).
                             type: boolean
                           onSuccess:
                             description: Delete the created objects if the action succeeds (default false).

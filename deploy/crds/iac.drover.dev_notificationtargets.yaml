@@ -25,7 +25,7 @@ spec:
         - name: Type
           type: string
           jsonPath: .spec.notificationType
-          description: webhook or lark_robot
+          description: Notification type
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -65,13 +65,21 @@ spec:
                   message: exactly one of endpointUrl and endpointUrlFrom must be set
                 - rule: "!has(self.customHeaders) || self.notificationType == 'webhook'"
                   message: customHeaders is only for webhooks
+                - rule: has(self.secretRef) || self.notificationType != 'pagerduty'
+                  message: pagerduty needs its routing key in secretRef
+                - rule: "!has(self.secretRef) || !(self.notificationType in ['wecom_robot', 'teams'])"
+                  message: wecom_robot and teams do not support signatures; remove secretRef
               type: object
               properties:
                 notificationType:
-                  description: webhook for JSON over HTTP, or lark_robot for a Lark or Feishu bot.
+                  description: webhook for JSON over HTTP, or the chat or paging service. lark_robot also covers Feishu.
                   enum:
                     - webhook
                     - lark_robot
+                    - wecom_robot
+                    - dingtalk_robot
+                    - teams
+                    - pagerduty
                   type: string
                 endpointUrl:
                   description: URL that receives notifications. Mutually exclusive with endpointUrlFrom.
@@ -96,7 +104,7 @@ spec:
                     - name
                     - key
                 secretRef:
-                  description: Secret key used to sign notifications. If omitted, they are not signed.
+                  description: Secret key that signs notifications for webhook, lark_robot and dingtalk_robot, or the routing key for pagerduty.
                   type: object
                   properties:
                     name:

@@ -413,7 +413,7 @@ spec:
                       - word
                       - why
                 approveBy:
-                  description: When the run is canceled unless it is approved or rejected.
+                  description: When the run is cancelled unless it is approved or rejected.
                   type: string
                   format: date-time
                 resources:

@@ -340,7 +340,7 @@ spec:
                       description: Whether the user who requested the run is barred from approving it (default false).
                       type: boolean
                     timeout:
-                      description: How long a run waits for approval before it is canceled (default 24h, at most 720h).
+                      description: How long a run waits for approval before it is cancelled (default 24h, at most 720h).
                       pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                       maxLength: 32
                       x-kubernetes-validations:

@@ -16,7 +16,7 @@ spec:
             severity: critical
           annotations:
             summary: No Drover bridge is ready
-            description: Executions cannot start or be canceled, and status is not updated. Active runs are not affected.
+            description: Executions cannot start or be cancelled, and status is not updated. Active runs are not affected.
             runbook_url: docs/operate/runbooks.md#drovernobridge
         - alert: DroverNoWorker
           expr: absent(drover_ready{program="worker"} == 1)

@@ -134,7 +134,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -164,14 +164,14 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # To add and remove the finalizer.
+  # Adds and removes the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
+  # Creates triggered, drift check and reconcile runs, and deletes finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
@@ -291,7 +291,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # patch: to set the annotations that carry manual requests for a run.
+  # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -342,7 +342,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
-  # patch: to set the annotations that carry manual requests for a run.
+  # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -369,7 +369,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
-  # patch: to set the annotations that approve or reject a run.
+  # patch: sets the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [patch]
@@ -399,7 +399,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # To read the endpoint and the key reference for a ping.
+  # Reads the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
@@ -763,12 +763,12 @@ spec:
       serviceAccountName: drover-bridge
       terminationGracePeriodSeconds: 45
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -796,10 +796,10 @@ spec:
             - { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
             - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
             - { name: DROVER_LOG_LEVEL, value: info }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
-            - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
-            - { name: DROVER_WEBHOOK_PORT, value: '9443' }
+            - { name: DROVER_WEBHOOK_HOST, value: '::' }
+            - { name: DROVER_WEBHOOK_PORT, value: "9443" }
             # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
             - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
             - { name: DROVER_WEBHOOK_CERTIFICATE_LIFE, value: 2160h }
@@ -869,12 +869,12 @@ spec:
       serviceAccountName: drover-server
       terminationGracePeriodSeconds: 30
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -897,12 +897,12 @@ spec:
           args: [dist/programs/drover-server.js]
           env:
             - { name: DROVER_LOG_LEVEL, value: info }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - name: DROVER_STORE_URL
               valueFrom: { secretKeyRef: { name: drover-server-store, key: url } }
             - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
-            - { name: DROVER_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HOST, value: '::' }
             - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
             - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
             - { name: DROVER_BRIDGE_ACCOUNT, value: drover-system/drover-bridge }
@@ -972,12 +972,12 @@ spec:
       serviceAccountName: drover-worker
       terminationGracePeriodSeconds: 45
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1005,7 +1005,7 @@ spec:
             - { name: DROVER_IAC_SERVER_TOKEN, value: /etc/drover/server/token }
             - { name: DROVER_IAC_SERVER_CA, value: /etc/drover/server/ca.crt }
             - { name: DROVER_LOG_LEVEL, value: info }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: "30" }
             - { name: DROVER_TEMPORAL_UI, value: "temporal-web.temporal:8080" }

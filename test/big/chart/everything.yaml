@@ -21,9 +21,12 @@ spec:
     # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
+    # OpenShift runs DNS in its own namespace, on port 5353.
     - to:
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
-      ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+      ports:
+        - { port: 53, protocol: UDP }
+        - { port: 53, protocol: TCP }
     - to:
         - namespaceSelector:
             matchLabels:
@@ -333,7 +336,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -363,14 +366,14 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # To add and remove the finalizer.
+  # Adds and removes the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
+  # Creates triggered, drift check and reconcile runs, and deletes finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
@@ -568,7 +571,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # patch: to set the annotations that carry manual requests for a run.
+  # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -627,7 +630,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
-  # patch: to set the annotations that carry manual requests for a run.
+  # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -658,7 +661,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
-  # patch: to set the annotations that approve or reject a run.
+  # patch: sets the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [patch]
@@ -692,7 +695,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # To read the endpoint and the key reference for a ping.
+  # Reads the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
@@ -1473,12 +1476,12 @@ spec:
         - name: registry
       priorityClassName: dr-critical
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1521,8 +1524,7 @@ spec:
             - { name: TEMPORAL_TLS_SERVER_CA_CERT_PATH, value: /etc/drover/temporal-ca/ca.crt }
             - { name: TEMPORAL_TLS_CLIENT_CERT_PATH, value: /etc/drover/temporal-client/tls.crt }
             - { name: TEMPORAL_TLS_CLIENT_KEY_PATH, value: /etc/drover/temporal-client/tls.key }
-            - name: TEMPORAL_API_KEY
-              valueFrom: { secretKeyRef: { name: temporal-key, key: api-key } }
+            - { name: TEMPORAL_API_KEY_PATH, value: /etc/drover/temporal-api-key/key }
             - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
             - { name: DROVER_ACCEPT_UNSEALED_UNTIL, value: "2027-01-31T12:00:00Z" }
             - { name: DROVER_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
@@ -1538,16 +1540,16 @@ spec:
             - { name: DROVER_METRICS_EXEMPLARS, value: 'true' }
             - { name: DROVER_PROFILE_PORT, value: '6060' }
             - { name: DROVER_LOG_LEVEL, value: debug }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
-            - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
-            - { name: DROVER_WEBHOOK_PORT, value: '9443' }
+            - { name: DROVER_WEBHOOK_HOST, value: '::' }
+            - { name: DROVER_WEBHOOK_PORT, value: "9443" }
             # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
             - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
             - { name: DROVER_WEBHOOK_CERT, value: /etc/drover/webhook/tls.crt }
             - { name: DROVER_WEBHOOK_KEY, value: /etc/drover/webhook/tls.key }
             - { name: DROVER_WEBHOOK_CA, value: /etc/drover/webhook/ca.crt }
-            - { name: DROVER_CODEC_HOST, value: 0.0.0.0 }
+            - { name: DROVER_CODEC_HOST, value: '::' }
             - { name: DROVER_CODEC_PORT, value: '8082' }
             - { name: DROVER_CODEC_ORIGINS, value: "https://temporal.example.com" }
             - { name: DROVER_AUTHORIZATION, value: "Warn" }
@@ -1582,6 +1584,9 @@ spec:
             - mountPath: /etc/drover/temporal-client
               name: temporal-client
               readOnly: true
+            - mountPath: /etc/drover/temporal-api-key
+              name: temporal-api-key
+              readOnly: true
             - mountPath: /etc/drover/server
               name: server
               readOnly: true
@@ -1602,6 +1607,13 @@ spec:
           secret:
             defaultMode: 288
             secretName: temporal-client
+        - name: temporal-api-key
+          secret:
+            defaultMode: 288
+            items:
+            - key: api-key
+              path: key
+            secretName: temporal-key
         - name: server
           projected:
             sources:
@@ -1662,12 +1674,12 @@ spec:
         - name: registry
       priorityClassName: dr-critical
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1699,18 +1711,18 @@ spec:
             - { name: DROVER_METRICS_EXEMPLARS, value: 'true' }
             - { name: DROVER_PROFILE_PORT, value: '6060' }
             - { name: DROVER_LOG_LEVEL, value: debug }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - name: DROVER_STORE_URL
               valueFrom: { secretKeyRef: { name: drover-server-store, key: url } }
             - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
-            - { name: DROVER_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HOST, value: '::' }
             - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
             - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
             - { name: DROVER_BRIDGE_ACCOUNT, value: drover-system/drover-bridge }
             - { name: DROVER_WORKER_ACCOUNT, value: drover-system/drover-worker }
             - { name: DROVER_PUBLIC_URL, value: "https://tasks.example.com" }
-            - { name: DROVER_PUBLIC_HOST, value: 0.0.0.0 }
+            - { name: DROVER_PUBLIC_HOST, value: '::' }
             - { name: DROVER_PUBLIC_TLS_CERT, value: /etc/drover/tls/tls.crt }
             - { name: DROVER_PUBLIC_TLS_KEY, value: /etc/drover/tls/tls.key }
             - { name: DROVER_STORE_CONNECTIONS, value: "20" }
@@ -1790,12 +1802,12 @@ spec:
         - name: registry
       priorityClassName: dr-critical
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: worker
           image: "registry.example.com/drover@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
@@ -1809,8 +1821,7 @@ spec:
             - { name: TEMPORAL_TLS_SERVER_CA_CERT_PATH, value: /etc/drover/temporal-ca/ca.crt }
             - { name: TEMPORAL_TLS_CLIENT_CERT_PATH, value: /etc/drover/temporal-client/tls.crt }
             - { name: TEMPORAL_TLS_CLIENT_KEY_PATH, value: /etc/drover/temporal-client/tls.key }
-            - name: TEMPORAL_API_KEY
-              valueFrom: { secretKeyRef: { name: temporal-key, key: api-key } }
+            - { name: TEMPORAL_API_KEY_PATH, value: /etc/drover/temporal-api-key/key }
             - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
             - { name: DROVER_ACCEPT_UNSEALED_UNTIL, value: "2027-01-31T12:00:00Z" }
             - { name: DROVER_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
@@ -1826,7 +1837,7 @@ spec:
             - { name: DROVER_METRICS_EXEMPLARS, value: 'true' }
             - { name: DROVER_PROFILE_PORT, value: '6060' }
             - { name: DROVER_LOG_LEVEL, value: debug }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: "120" }
             - { name: DROVER_TEMPORAL_UI, value: "temporal.example.com:443" }
@@ -1863,6 +1874,9 @@ spec:
             - mountPath: /etc/drover/temporal-client
               name: temporal-client
               readOnly: true
+            - mountPath: /etc/drover/temporal-api-key
+              name: temporal-api-key
+              readOnly: true
             - mountPath: /etc/drover/server
               name: server
               readOnly: true
@@ -1885,6 +1899,13 @@ spec:
           secret:
             defaultMode: 288
             secretName: temporal-client
+        - name: temporal-api-key
+          secret:
+            defaultMode: 288
+            items:
+            - key: api-key
+              path: key
+            secretName: temporal-key
         - name: server
           projected:
             sources:
@@ -2442,7 +2463,7 @@ spec:
     rules:
     - alert: DroverNoBridge
       annotations:
-        description: Executions cannot start or be canceled, and status is not updated.
+        description: Executions cannot start or be cancelled, and status is not updated.
           Active runs are not affected.
         runbook_url: docs/operate/runbooks.md#drovernobridge
         summary: No Drover bridge is ready

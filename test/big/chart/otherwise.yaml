@@ -20,9 +20,12 @@ spec:
     # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
+    # OpenShift runs DNS in its own namespace, on port 5353.
     - to:
         - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
-      ports: [{ port: 53, protocol: UDP }, { port: 53, protocol: TCP }]
+      ports:
+        - { port: 53, protocol: UDP }
+        - { port: 53, protocol: TCP }
     - to:
         - namespaceSelector:
             matchLabels:
@@ -296,7 +299,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -326,14 +329,14 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # To add and remove the finalizer.
+  # Adds and removes the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
+  # Creates triggered, drift check and reconcile runs, and deletes finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]
@@ -381,7 +384,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [list]
-  # To read the endpoint and the key reference for a ping.
+  # Reads the endpoint and the key reference for a ping.
   - apiGroups: [iac.drover.dev]
     resources: [runtasks]
     verbs: [get]
@@ -869,12 +872,12 @@ spec:
       serviceAccountName: drover-bridge
       terminationGracePeriodSeconds: 45
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -908,10 +911,10 @@ spec:
             - { name: OTEL_TRACES_SAMPLER_ARG, value: "1" }
             - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
             - { name: DROVER_LOG_LEVEL, value: info }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
-            - { name: DROVER_WEBHOOK_HOST, value: 0.0.0.0 }
-            - { name: DROVER_WEBHOOK_PORT, value: '9443' }
+            - { name: DROVER_WEBHOOK_HOST, value: '::' }
+            - { name: DROVER_WEBHOOK_PORT, value: "9443" }
             # The chart owns the webhook configurations, so uninstalling removes them. The bridge injects the CA bundle.
             - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
             - { name: DROVER_WEBHOOK_CERT, value: /etc/drover/webhook/tls.crt }
@@ -997,12 +1000,12 @@ spec:
       serviceAccountName: drover-server
       terminationGracePeriodSeconds: 30
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1030,11 +1033,11 @@ spec:
             - { name: OTEL_TRACES_SAMPLER_ARG, value: "1" }
             - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
             - { name: DROVER_LOG_LEVEL, value: info }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_STORE_DIR, value: /var/lib/drover/store }
             - { name: DROVER_STORE_KEYS, value: /etc/drover/keys }
-            - { name: DROVER_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HOST, value: '::' }
             - { name: DROVER_TLS_CERT, value: /etc/drover/tls/tls.crt }
             - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
             - { name: DROVER_BRIDGE_ACCOUNT, value: drover-system/drover-bridge }
@@ -1114,12 +1117,12 @@ spec:
       serviceAccountName: drover-worker
       terminationGracePeriodSeconds: 45
       securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
         runAsNonRoot: true
         runAsUser: 1000
-        runAsGroup: 1000
-        # Lets the process read mounted Secrets.
-        fsGroup: 1000
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - labelSelector:
             matchLabels:
@@ -1153,7 +1156,7 @@ spec:
             - { name: OTEL_TRACES_SAMPLER_ARG, value: "1" }
             - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
             - { name: DROVER_LOG_LEVEL, value: info }
-            - { name: DROVER_HEALTH_HOST, value: 0.0.0.0 }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
             - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: "30" }
             - { name: DROVER_EGRESS_NEVER, value: "drover-webhook.drover-system:443" }

@@ -54,6 +54,16 @@ describe('the chart', () => {
       expect(await readFile(path, 'utf8'), path).toBe(text);
   });
 
+  it('leaves user and group IDs to OpenShift, and allows its DNS', async () => {
+    const render = async (...more: string[]) =>
+      (await helm.run(['template', 'drover', CHART, '--values', EVERYTHING_VALUES, ...more])).stdout;
+    const fixedIds = /^\s*(runAsUser|runAsGroup|fsGroup):/m;
+    expect(await render()).toMatch(fixedIds);
+    const onOpenShift = await render('--api-versions', 'security.openshift.io/v1');
+    expect(onOpenShift).toContain('openshift-dns');
+    expect(onOpenShift).not.toMatch(fixedIds);
+  });
+
   it('requires a supported Kubernetes version', async () => {
     expect(await renderRejected('{}', '--kube-version', '1.30.4')).toMatch(
       /requires kubeVersion: >=1\.31\.0-0.*1\.30\.4/,

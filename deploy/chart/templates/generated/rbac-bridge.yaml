@@ -15,7 +15,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, stamps and the finalizer on executions.
+  # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -45,14 +45,14 @@ rules:
       - runtriggers/status
       - notificationtargets/status
     verbs: [patch]
-  # To add and remove the finalizer.
+  # Adds and removes the finalizer.
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns]
     verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces/finalizers, terraformruns/finalizers]
     verbs: [update]
-  # To create triggered, drift check and reconcile runs, and to delete finished runs beyond historyLimit.
+  # Creates triggered, drift check and reconcile runs, and deletes finished runs beyond historyLimit.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, delete]

@@ -87,7 +87,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
-  # patch: to set the annotations that carry manual requests for a run.
+  # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -132,7 +132,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
-  # patch: to set the annotations that carry manual requests for a run.
+  # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [create, patch]
@@ -156,7 +156,7 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
-  # patch: to set the annotations that approve or reject a run.
+  # patch: sets the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
     verbs: [patch]
