@@ -37,6 +37,8 @@ export const LABELS = {
   subscription: `${GROUP}/subscription`,
   /** On snapshot revisions: the content digest, shortened to a label value. */
   snapshot: `${GROUP}/snapshot`,
+  /** On the revisions that record runs adopted from a release without seals. */
+  adopted: `${GROUP}/adopted`,
   /** On namespaces: `disabled` exempts the namespace's objects from the admission webhooks. */
   admission: `${GROUP}/admission`,
   /** On hook Jobs: identifies the hook and its plan, so that a later run can find Jobs left by an earlier one. */

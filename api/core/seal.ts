@@ -27,6 +27,7 @@ import { canonicalJson } from './json.js';
  * - `retire`: an object's deletion, as sent to its workflow
  * - `request`: a manual request on an object, as recorded by admission
  * - `resolve`: a user's decision for a waiting workflow, as delivered by the bridge
+ * - `adoption`: the identity of a run that a release without seals started
  */
 export const SEAL_PURPOSES = [
   'run',
@@ -47,6 +48,7 @@ export const SEAL_PURPOSES = [
   'retire',
   'request',
   'resolve',
+  'adoption',
 ] as const;
 export type SealPurpose = (typeof SEAL_PURPOSES)[number];
 

@@ -29,6 +29,7 @@ import { createSnapshotSweep } from './retention/snapshot-sweep.js';
 import { createPlanAuthorizer } from './review/authorizer.js';
 import { createPlanAdmissionRules } from './review/rules.js';
 import { drSettings } from './settings.js';
+import { createAdoptionSweep } from './start/adoption-sweep.js';
 import { createExecutionStarts } from './start/starts.js';
 import { createSnapshotStore } from './start/snapshot-store.js';
 import { createCallerVerifier } from './start/caller-verifier.js';
@@ -225,6 +226,7 @@ function createSweeps({ config, gate }: Services, deps: DrDeps, metrics: PlanMet
       paceMs: RETENTION_PACE_MS,
       mayAct,
     }),
+    createAdoptionSweep(deps, { mayAct }),
     createFinalizerSweep(deps, { intervalMs: FINALIZER_INTERVAL_MS, paceMs: FINALIZER_PACE_MS, mayAct }),
   ];
 }

@@ -104,8 +104,8 @@ export const KEYS = group('Encryption and seals', {
     see: 'operate/seal-keys.md',
   }),
   'accept-unsealed-until': optional(unsealedUntil, {
-    description: 'time, at most 24h ahead, until which runs started by a release without seals may continue',
-    see: 'operate/seal-keys.md',
+    description: 'time, at most 24h ahead, until which unsealed runs may continue without being adopted',
+    see: 'operate/security.md',
   }),
 });
 

@@ -12,10 +12,11 @@ import { buildRelease } from '../big/upgrade/builds.js';
 import { RELEASES, type Release } from '../compat/releases.js';
 import { openCli, type Cli } from '../compat/systems/cli.js';
 import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT } from '../compat/systems/index.js';
+import { plan } from '../compat/systems/plan.js';
 import { listWorkflows, type WorkflowSummary } from '../compat/systems/temporal.js';
 
 const TIMEOUT_MS = 1_200_000;
-/** It has DR plans only, and this build cannot continue the runs that wait in it. */
+/** It has DR plans only, and its runs have no seals. */
 const FIRST_RELEASE = '0.1.0-078949f';
 
 /** Returns the CLIs of a release and of this build, for one new data directory. */
@@ -83,20 +84,26 @@ describe.each(UPGRADES)(
 describe.each(RELEASES.filter(({ name }) => name === FIRST_RELEASE))(
   'an upgrade from release $name',
   (release) => {
-    it('shows a finished run, and reverts it', { timeout: TIMEOUT_MS }, async ({ onTestFinished }) => {
-      const { released, current } = await openBuilds(release);
-      onTestFinished(async () => void (await current.run('down')));
-      await released.run('up');
-      await released.applyExample('minimal/plan.yaml');
-      await released.waitFor('.status.phase', 'Ready', 'drplan/hello');
-      await released.run('run', 'hello', '--name', 'first', '--watch', '--yes');
-      await released.run('down');
+    it(
+      'finishes a waiting run, and reverts a finished one',
+      { timeout: TIMEOUT_MS },
+      async ({ onTestFinished }) => {
+        const { released, current } = await openBuilds(release);
+        onTestFinished(async () => void (await current.run('down')));
+        await released.run('up');
+        await released.applyExample('minimal/plan.yaml');
+        await released.waitFor('.status.phase', 'Ready', 'drplan/hello');
+        await released.run('run', 'hello', '--name', 'first', '--watch', '--yes');
+        await plan.start(released);
+        await released.run('down');
 
-      await current.run('up');
-      expect(await current.run('describe', 'first')).toMatch(/Succeeded[^]*say-hello/);
-      expect(await current.read('.data.by', 'configmap/hello')).toBe('hello');
-      await current.run('revert', 'first', '--watch', '--yes');
-      expect(await current.read('.data.by', 'configmap/hello', '--ignore-not-found')).toBe('');
-    });
+        await current.run('up');
+        await plan.finish(current);
+        expect(await current.run('describe', 'first')).toMatch(/Succeeded[^]*say-hello/);
+        expect(await current.read('.data.by', 'configmap/hello')).toBe('hello');
+        await current.run('revert', 'first', '--watch', '--yes');
+        expect(await current.read('.data.by', 'configmap/hello', '--ignore-not-found')).toBe('');
+      },
+    );
   },
 );

@@ -277,7 +277,7 @@ export function describeSealFailure(
     case 'unsealed':
       return {
         reason: 'NotSealed',
-        message: `${run} was started without seals, by an earlier release or directly in Temporal. If you trust it, allow it to continue with DROVER_ACCEPT_UNSEALED_UNTIL (24 h at most); otherwise cancel it`,
+        message: `${run} was started without seals, by an earlier release or directly in Temporal. It continues once a bridge of this release has adopted it. If its execution no longer exists, cancel the run, or allow it with DROVER_ACCEPT_UNSEALED_UNTIL (24 h at most)`,
         final: false,
       };
     case 'refused':

@@ -49,6 +49,7 @@ const deps: AttemptDeps = {
   // Seal verification is tested separately.
   priors: NO_PRIOR_STORE,
   verifier: createTaskVerifier({
+    kube: { get: () => Promise.resolve(undefined) },
     sealer: createRandomKeySealer(),
     acceptUnsealedUntil: new Date('2999-01-01'),
   }),

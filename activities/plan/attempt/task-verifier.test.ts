@@ -51,7 +51,9 @@ const verifyFrom = (workflowId: string, verifier: TaskVerifier, task: ActionTask
     task,
   );
 
-const verifier = createTaskVerifier({ sealer });
+const kubeWith = (data?: unknown) => ({ get: () => Promise.resolve(data && { data }) }) as never;
+const kube = kubeWith();
+const verifier = createTaskVerifier({ sealer, kube });
 
 describe('seal verification in the worker', () => {
   it('accepts a sealed task only from its run or its own stage [S6.20]', async () => {
@@ -80,7 +82,7 @@ describe('seal verification in the worker', () => {
       message: expect.stringContaining('DROVER_ACCEPT_UNSEALED_UNTIL') as string,
     });
     const until = (ms: number): TaskVerifier =>
-      createTaskVerifier({ sealer, acceptUnsealedUntil: new Date(Date.now() + ms) });
+      createTaskVerifier({ sealer, kube, acceptUnsealedUntil: new Date(Date.now() + ms) });
     await expect(verifyFrom('run', until(-1), old)).rejects.toMatchObject({ reason: 'NotSealed' });
     expect(await verifyFrom('anything', until(60_000), old)).toEqual(old);
     // A task that has a seal is still verified.
@@ -90,6 +92,22 @@ describe('seal verification in the worker', () => {
       body: { action: { name: 'b', type: 'HTTP' as const }, params: {} },
     };
     await expect(verifyFrom('run', until(60_000), forged)).rejects.toMatchObject({ name: 'SealRejected' });
+  });
+
+  it('accepts an adopted run, but not the action bodies that it sends', async () => {
+    const old = unsealed(taskOf());
+    const adopted = { run: old.run, workflowId: 'run', mayUndo: false };
+    const record = { ...adopted, seal: sealer.seal('adoption', adopted) };
+    const after = createTaskVerifier({ sealer, kube: kubeWith(record) });
+    expect(await verifyFrom('run/s0', after, old)).toEqual({ ...old, body: undefined });
+
+    const rejected = { name: 'SealRejected' };
+    await expect(verifyFrom('run-2/s0', after, old)).rejects.toMatchObject(rejected);
+    await expect(verifyFrom('run/s0', after, { ...old, direction: 'undo' })).rejects.toMatchObject(rejected);
+    const asAdmin = { ...old, run: { ...old.run, serviceAccountName: 'admin' } };
+    await expect(verifyFrom('run/s0', after, asAdmin)).rejects.toMatchObject(rejected);
+    const edited = createTaskVerifier({ sealer, kube: kubeWith({ ...record, run: asAdmin.run }) });
+    await expect(verifyFrom('run/s0', edited, asAdmin)).rejects.toMatchObject({ reason: 'NotSealed' });
   });
 
   it('seals the objects that an action created, and its target cluster', () => {

@@ -7,6 +7,10 @@ import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.
 import type { ActionAddress, ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { Sealer } from '../../../api/core/seal.js';
 import { extractEffectTrace } from '../../../api/plan/undo/trace.js';
+import type { KubeClient } from '../../../kube/client.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { adoptionKey, verifyAdoption } from '../../../workflows/plan/adoption.js';
+import type { Adoption } from '../../../workflows/plan/adoption.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionOutcome, ActionTask, ClusterTarget } from '../../../workflows/plan/contract-tasks.js';
 import {
@@ -86,34 +90,49 @@ export function retryVerificationLater({
   return createRetryFailure(reason, message, activityInfo().attempt <= firstTries ? first : later);
 }
 
-/** @param options.acceptUnsealedUntil until this time, runs started by a release without seals may continue */
+/** @param options.acceptUnsealedUntil until this time, unsealed runs may continue even if they were not adopted */
 export function createTaskVerifier(options: {
   sealer: Sealer;
+  kube: Pick<KubeClient, 'get'>;
   acceptUnsealedUntil?: Date | undefined;
 }): TaskVerifier {
-  const { sealer, acceptUnsealedUntil } = options;
+  const { sealer, kube, acceptUnsealedUntil } = options;
+  const caller = (): string | undefined => activityInfo().workflowExecution?.workflowId;
+  const skipsChecks = ({ seal }: RunIdentity): boolean =>
+    seal === undefined && Date.now() < (acceptUnsealedUntil?.getTime() ?? 0);
 
   function assertVerified(verification: TaskVerification, run: RunIdentity): void {
-    const isLate = acceptUnsealedUntil === undefined || Date.now() >= acceptUnsealedUntil.getTime();
-    if (verification.kind === 'unsealed' && !isLate) return;
     const refusal = describeSealFailure(verification, run);
     if (refusal === undefined) return;
     throw refusal.final
       ? new SealRejected(refusal.message)
       : new SealNotYetVerified(refusal.reason, refusal.message);
   }
-  const caller = (): string | undefined => activityInfo().workflowExecution?.workflowId;
+
+  async function assertAdopted(run: RunIdentity, isUndo: boolean): Promise<void> {
+    const record = await kube.get<KubeObject & { data?: Adoption }>(adoptionKey(run));
+    assertVerified(await verifyAdoption(record?.data, { run, caller: caller(), isUndo }, sealer.verify), run);
+  }
 
   return {
     async task(task) {
+      if (skipsChecks(task.run)) return task;
+      if (task.run.seal === undefined) {
+        await assertAdopted(task.run, task.direction !== 'forward');
+        // No seal covers the body, so the action is read from the snapshot, whose digest the adoption covers.
+        const { body: _, ...withoutBody } = task;
+        return withoutBody as typeof task;
+      }
       const from = caller();
       assertVerified(await verifyTaskSeals(task, from, sealer.verify), task.run);
       return withEffectiveMode(task, from);
     },
     action: (task, body) => {
-      if (task.run.seal !== undefined) assertVerified(verifyTaskMatchesAction(task, body), task.run);
+      if (!skipsChecks(task.run)) assertVerified(verifyTaskMatchesAction(task, body), task.run);
     },
     async run(run, stage) {
+      if (skipsChecks(run)) return;
+      if (run.seal === undefined) return assertAdopted(run, false);
       assertVerified(await verifyRunSeal(run, { caller: caller(), stage }, sealer.verify), run);
     },
     async answer(run, answer) {
