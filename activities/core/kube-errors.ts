@@ -39,14 +39,14 @@ export function fromKubeError(
 
 /**
  * API server messages for an object that does not match its schema. They come with a 400, a 422, or a 500 without a
- * reason.
+ * reason. Two of the patterns match text that `kube/echo.ts` substitutes for the server's.
  */
 const SCHEMA_FAULTS = [
   /strict decoding error/,
   /cannot be handled as a/,
-  /the patch does not fit the kind/,
+  /the patch does not match the schema/,
   /failed to create typed patch object/,
-  /an item of a list has no/,
+  /a list item has no/,
 ];
 
 /**
