@@ -35,8 +35,14 @@ const ENTRIES: Record<string, [after: string, line: string][]> = {
     ['  ...createActionActivities(deps),', '  ...createToyActivities(),'],
   ],
   'crd-bridge/kinds.ts': [
-    ["import { createPlanControllers } from './plan/controllers.js';", "import { createToyControllers } from './toy/controllers.js';"],
-    ['    ...createPlanControllers(services, terraform.actionRuns),', '    ...createToyControllers(services),'],
+    [
+      "import { createPlanControllers } from './plan/controllers.js';",
+      "import { createToyControllers } from './toy/controllers.js';",
+    ],
+    [
+      '    ...createPlanControllers(services, terraform.actionRuns),',
+      '    ...createToyControllers(services),',
+    ],
   ],
   'api/plan/actions/table.ts': [
     ["import type { ActionDescriptor } from './descriptor.js';", "import { echo } from './echo.js';"],

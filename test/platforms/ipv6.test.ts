@@ -4,7 +4,7 @@ import { listen } from '../../runtime/listen.js';
 import { startRecorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';
-import { portOf, startOwnComponents, writeKubeconfigVia } from './own-components.js';
+import { portOf, startOwnComponents } from './own-components.js';
 
 /** Makes a server of the stack reachable on ::1, and returns that address. */
 async function forwardFromIpv6(address: string): Promise<string> {
@@ -23,14 +23,13 @@ it('runs a plan when the bridge and the worker listen and connect only on ::1', 
   onTestFinished(async () => void (await Promise.all([stack.close(), recorder.close()])));
   await startOwnComponents(
     {
-      DROVER_KUBECONFIG: await writeKubeconfigVia(await forwardFromIpv6(servers.endpoints.kubernetes)),
       TEMPORAL_ADDRESS: await forwardFromIpv6(servers.temporal),
     },
-    '::1',
+    { host: '::1', apiServer: await forwardFromIpv6(servers.endpoints.kubernetes) },
   );
-  await expect(stack.workflow('invalid', { actions: [http('a', 'ftp://x/')] })).rejects.toThrow(
-    'denied the request',
-  );
+  await expect(
+    stack.workflow('invalid', { actions: [{ ...http('a', recorder.url), dependsOn: ['missing'] }] }),
+  ).rejects.toThrow('denied the request');
   await stack.simplePlan('p', [http('a', `http://${await forwardFromIpv6(recorder.url)}/over-ipv6`)]);
   expect((await stack.ended(await stack.execute('p'))).status?.phase).toBe('Succeeded');
   expect(recorder.of('/over-ipv6')).toHaveLength(1);

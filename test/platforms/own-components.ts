@@ -16,17 +16,23 @@ import { stop } from '../support/stack-processes.js';
 /**
  * Starts both and waits until they are ready. They stop with the test; the next file gets the stack's own back.
  *
- * @param host the address that they listen on
+ * @param options.host the address that they listen on
+ * @param options.apiServer the address at which they reach the API server, if not the usual one
  */
-export async function startOwnComponents(env: Record<string, string>, host = '127.0.0.1') {
+export async function startOwnComponents(
+  env: Record<string, string>,
+  { host = '127.0.0.1', apiServer }: { host?: string; apiServer?: string } = {},
+) {
   await Promise.all([stop('bridge'), stop('worker')]);
   const inUrl = host.includes(':') ? `[${host}]` : host;
-  const start = async (name: string, own: Record<string, string>) => {
+  const start = async (name: string, role: string, own: Record<string, string>) => {
+    // Admission skips the bridge's own requests, so the bridge must not share the test's identity.
+    const kubeconfig = join(dataPaths(servers.dataDir).pki, `${role}.kubeconfig`);
     const port = await freePort();
     const child = spawn(process.execPath, [`dist/programs/${name}.js`], {
-      stdio: ['ignore', 'pipe', 'inherit'],
+      stdio: ['ignore', 'pipe', 'pipe'],
       env: {
-        DROVER_KUBECONFIG: servers.kubeconfig,
+        DROVER_KUBECONFIG: apiServer ? await writeKubeconfigVia(apiServer, kubeconfig) : kubeconfig,
         DROVER_NAMESPACE: systemNamespace,
         DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
         DROVER_CONTROLLER_IDENTITY: 'true',
@@ -41,7 +47,8 @@ export async function startOwnComponents(env: Record<string, string>, host = '12
     const exited = once(child, 'close');
     onTestFinished(async () => void (child.kill('SIGKILL'), await exited));
     let log = '';
-    child.stdout.on('data', (chunk: Buffer) => (log += chunk.toString()));
+    for (const output of [child.stdout, child.stderr])
+      output.on('data', (chunk: Buffer) => (log += chunk.toString()));
     const url = `http://${inUrl}:${port}`;
     await pollFor(
       () => `${name} to be ready; its log: ${log}`,
@@ -57,19 +64,19 @@ export async function startOwnComponents(env: Record<string, string>, host = '12
   };
   const webhookPort = await freePort();
   const [bridge, worker] = await Promise.all([
-    start('crd-bridge', {
+    start('crd-bridge', 'bridge', {
       DROVER_WEBHOOK_HOST: host,
       DROVER_WEBHOOK_PORT: String(webhookPort),
       DROVER_WEBHOOK_URL: `https://${inUrl}:${webhookPort}`,
     }),
-    start('worker', { DROVER_EGRESS_ALLOW_LOOPBACK: 'true' }),
+    start('worker', 'worker', { DROVER_EGRESS_ALLOW_LOOPBACK: 'true' }),
   ]);
   return { bridge, worker };
 }
 
-/** Writes a copy of the administrator's kubeconfig that reaches the API server at another address. */
-export async function writeKubeconfigVia(authority: string): Promise<string> {
-  const document = readKubeconfigFiles([servers.kubeconfig]);
+/** Writes a copy of a kubeconfig that reaches the API server at another address. */
+export async function writeKubeconfigVia(authority: string, from = servers.kubeconfig): Promise<string> {
+  const document = readKubeconfigFiles([from]);
   Object.assign(document.clusters[0]!.cluster, {
     server: `https://${authority}`,
     'tls-server-name': 'localhost',

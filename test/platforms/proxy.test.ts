@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { Client } from 'undici';
+import { Client, request } from 'undici';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { HostResolver } from '../../activities/core/addresses.js';
 import { createEgressPolicy } from '../../activities/core/egress.js';
@@ -38,7 +38,12 @@ beforeAll(async () => {
   tinyproxy = spawn('tinyproxy', ['-d', '-c', config], { stdio: ['ignore', 'pipe', 'inherit'] });
   tinyproxy.stdout?.on('data', (chunk: Buffer) => (log += chunk.toString()));
   proxy = new URL(`http://drover:canary@127.0.0.1:${port}`);
-  await poll(() => fetch(proxy.origin).catch(() => undefined));
+  await poll(() =>
+    request(proxy.origin).then(
+      ({ body }) => body.dump().then(() => true),
+      () => false,
+    ),
+  );
   recorder = await startRecorder();
 });
 afterAll(async () => {
@@ -136,12 +141,14 @@ it('runs a plan with the API server, Temporal and the action all behind the prox
   const apiServer = `0.0.0.0:${portOf(servers.endpoints.kubernetes)}`;
   const temporal = `0.0.0.0:${portOf(servers.temporal)}`;
   const kubeconfig = await writeKubeconfigVia(apiServer);
-  await startOwnComponents({
-    HTTPS_PROXY: proxy.href,
-    DROVER_EGRESS_PROXY: proxy.href,
-    DROVER_KUBECONFIG: kubeconfig,
-    TEMPORAL_ADDRESS: temporal,
-  });
+  await startOwnComponents(
+    {
+      HTTPS_PROXY: proxy.href,
+      DROVER_EGRESS_PROXY: proxy.href,
+      TEMPORAL_ADDRESS: temporal,
+    },
+    { apiServer },
+  );
   await stack.simplePlan('p', [http('a', `${recorder.url}/proxied`)]);
   const execution = await stack.ended(await stack.execute('p'));
   expect(execution.status?.phase).toBe('Succeeded');

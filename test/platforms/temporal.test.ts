@@ -52,12 +52,13 @@ it('picks up a rotated client certificate without losing a run', async () => {
 
   expect((await stack.ended(during)).status?.phase).toBe('Succeeded');
   expect([recorder.of('/before').length, recorder.of('/after').length]).toEqual([1, 1]);
-  expect((await stack.ended(await stack.execute('p'))).status?.phase).toBe('Succeeded');
+  await stack.simplePlan('later', [http('a', recorder.url)]);
+  expect((await stack.ended(await stack.execute('later'))).status?.phase).toBe('Succeeded');
 });
 
 it('reads the API key from a file each time, and turns on TLS for it', async () => {
   const env = {
-    TEMPORAL_CONFIG_FILE: await write('profile', ''),
+    TEMPORAL_CONFIG_FILE: await write('profile', '[profile.default]'),
     TEMPORAL_API_KEY_PATH: await write('api-key', 'one\n'),
   };
   expect(readTemporalConfig(env).connectionOptions).toMatchObject({ apiKey: 'one', tls: expect.anything() });
@@ -76,9 +77,9 @@ it('stays ready and keeps admitting objects while Temporal is down [S5.54]', asy
   await poll(metrics, (text) => /^drover_bridge_temporal_reachable(\{.*\})? 0$/m.test(text));
   expect((await fetch(`${bridge.url}/readyz`)).status).toBe(200);
   await stack.workflow('valid', { actions: [http('a', recorder.url)] });
-  await expect(stack.workflow('invalid', { actions: [http('a', 'ftp://x/')] })).rejects.toThrow(
-    'denied the request',
-  );
+  await expect(
+    stack.workflow('invalid', { actions: [{ ...http('a', recorder.url), dependsOn: ['missing'] }] }),
+  ).rejects.toThrow('denied the request');
   expect(bridge.log()).toContain('Temporal is unreachable');
 });
 
