@@ -777,7 +777,7 @@ describe('a notification target', () => {
     await makeBotRun();
     respond = () => Promise.resolve({ status: 200, text: '{"code":11232,"msg":"too many"}' });
     const { message } = await expectFailure(deliver());
-    expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 200 .*11232.*; expected code 0/);
+    expect(message).toMatch(/^127\.0\.0\.1:\d+ returned HTTP 200 .*11232.*; Lark returns code 0/);
     respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
     await new Promise((resolve) => setTimeout(resolve, 1100));
     expect(await deliver(2)).toEqual({ status: 'success', responseStatusCode: 200 });

@@ -116,7 +116,9 @@ describe.concurrent('cancel', () => {
           ],
         }),
       },
-      { flaky: () => Promise.reject(new Error('not yet')) },
+      {
+        flaky: () => Promise.reject(ApplicationFailure.create({ message: 'not yet', nextRetryDelay: '1m' })),
+      },
     );
     await until(run, 'start flaky');
     const stage = run.handle.client.getHandle(`${run.handle.workflowId}/s0`);
