@@ -19,7 +19,7 @@ const CONTRACTS = WORKFLOW_FOLDERS.flatMap((folder) =>
 );
 
 /** These files define what a seal covers. Only processes that hold the seal keys import them. */
-const SEALS = ['workflows/core/sealed-entity.ts', 'workflows/plan/sealed.ts'];
+const SEALS = ['workflows/core/sealed-entity.ts', 'workflows/plan/sealed.ts', 'workflows/plan/adoption.ts'];
 
 const BASE = ['api', 'kube', 'runtime'];
 const TERRAFORM_SHARED = 'components/terraform/shared';

@@ -133,9 +133,7 @@ async function authenticateAs(
     headers: request.getHeaders(),
     tls: `${String(https.ca)}${String(https.cert)}`,
     createDispatcher: () =>
-      options.type === 'agent'
-        ? createDirectDispatcher(options.connect as AgentOptions)
-        : request.getDispatcher(),
+      options.type === 'agent' ? createDirectDispatcher(options.connect) : request.getDispatcher(),
   };
 }
 
