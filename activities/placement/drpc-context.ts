@@ -2,9 +2,11 @@
 import { vrgNamespaceOf } from '../../api/placement/control.js';
 import { isMetro } from '../../api/placement/policy.js';
 import { vrgInWork } from '../../api/placement/managed-objects.js';
-import { RAMEN_ANNOTATIONS, RAMEN_LABELS, vrgWorkName } from '../../api/placement/names.js';
+import { RAMEN_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
+import type { ApplicationDestination } from '../../api/placement/validate.js';
 import type { PlacementSite } from '../../workflows/placement/contract-activities.js';
+import { findApplicationDestination, type ApplicationSet } from './application-sets.js';
 import { drpcObjectNames, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 
@@ -57,11 +59,16 @@ export async function readDrpcContext(
   };
 }
 
-interface ApplicationSet {
-  spec?: {
-    generators?: { clusterDecisionResource?: { labelSelector?: { matchLabels?: Record<string, string> } } }[];
-    template?: { spec?: { destination?: { namespace?: string } } };
-  };
+/** Reads the destination of the ApplicationSets that use the Placement. Undefined if there are none. */
+export async function readApplicationDestination(
+  hub: PlacementHubClient,
+  { metadata, spec }: DRPlacementControl,
+): Promise<ApplicationDestination | undefined> {
+  const sets = await hub.list<ApplicationSet>(
+    { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' },
+    { namespace: metadata.namespace ?? '' },
+  );
+  return findApplicationDestination(sets, spec.placementRef.name ?? '');
 }
 
 /**
@@ -75,17 +82,9 @@ async function findNamespace(
   clusters: readonly string[],
 ): Promise<{ vrgNamespace: string; untrustedDestination?: string }> {
   const { namespace: own = '' } = drpc.metadata;
-  const placement = drpc.spec.placementRef.name ?? '';
-  const sets = await hub.list<ApplicationSet>(
-    { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' },
-    { namespace: own },
-  );
-  const destination = sets.find(({ spec }) =>
-    spec?.generators?.some(
-      ({ clusterDecisionResource }) =>
-        clusterDecisionResource?.labelSelector?.matchLabels?.[RAMEN_LABELS.placement] === placement,
-    ),
-  )?.spec?.template?.spec?.destination?.namespace;
+  const found = await readApplicationDestination(hub, drpc);
+  // Validation rejects a destination without a name, so nothing is deployed to the fallback.
+  const destination = found?.kind === 'named' ? found.namespace : undefined;
   const recorded = vrgNamespaceOf(drpc);
   const isTrusted = destination === undefined || destination === own || hub.gitopsNamespaces.includes(own);
   if (isTrusted && recorded === (destination ?? own)) return { vrgNamespace: recorded };

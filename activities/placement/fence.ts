@@ -69,7 +69,7 @@ export async function writeNetworkFence(
 ): Promise<WriteResult> {
   const cluster = drCluster.metadata.name;
   const fence = buildNetworkFenceSpec(drCluster, state);
-  if (!fence.ok) return { kind: 'Invalid', message: fence.message };
+  if (!fence.ok) return { kind: 'Rejected', message: fence.message };
   await ensureView(hub, {
     apiVersion: OCM_APIS.view,
     kind: 'ManagedClusterView',

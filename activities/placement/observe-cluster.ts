@@ -9,6 +9,7 @@ import {
   fenceViewName,
   fenceWorkName,
 } from '../../api/placement/names.js';
+import { isMetro } from '../../api/placement/policy.js';
 import type {
   DRCluster,
   DRPlacementControl,
@@ -44,12 +45,15 @@ export async function observeDrCluster(
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
   ]);
   const own = policies.filter(({ spec }) => spec.drClusters.includes(name));
-  const peers = [...new Set(own.flatMap(({ spec }) => spec.drClusters))]
-    .filter((each) => each !== name)
-    .sort();
+  const peersIn = (some: DRPolicy[]): string[] =>
+    [...new Set(some.flatMap(({ spec }) => spec.drClusters))].filter((each) => each !== name).sort();
+  const peers = peersIn(own.filter(isMetro));
   const work = await hub.work(name, DR_CLUSTER_WORK_NAME);
   const fenceable = drCluster === undefined ? undefined : buildNetworkFenceSpec(drCluster, 'Fenced');
-  const fence = await readFence(hub, name, peers);
+  const problem = await findClusterProblem(hub, name, work);
+  // A fence on any other peer protects nothing, but unfencing must still remove it.
+  const others = peersIn(own).filter((each) => !peers.includes(each));
+  const fence = (await readFence(hub, name, peers)) ?? markMisplaced(await readFence(hub, name, others));
   // Read the claims first. A plan is recorded before it makes a claim, so none of these claims can be mistaken for one
   // without a plan.
   const modes = await listMaintenanceWorks(hub, name);
@@ -66,6 +70,7 @@ export async function observeDrCluster(
     }),
     ...(listsStore && drCluster !== undefined && { store: await probeStore(stores, drCluster) }),
     ...(work !== undefined && { clusterWork: clusterWorkFacts(work) }),
+    ...(problem !== undefined && { problem }),
     fenceable:
       fenceable === undefined || fenceable.ok ? { ok: true } : { ok: false, message: fenceable.message },
     ...(fence !== undefined && { fence }),
@@ -73,6 +78,35 @@ export async function observeDrCluster(
     maintenanceModes: await readMaintenanceModes(hub, name, { works: modes, drpcs }),
   };
 }
+
+/**
+ * The work agent deletes what no ManifestWork contains. If Ramen's `ramen-dr-cluster` installed the operator, Drover's
+ * smaller one must therefore never take its place (P21.3).
+ */
+async function findClusterProblem(
+  hub: PlacementHubClient,
+  name: string,
+  work: ManifestWork | undefined,
+): Promise<DrClusterObservation['problem']> {
+  if ((await hub.managedCluster(name)) === undefined)
+    return {
+      reason: 'ManagedClusterNotFound',
+      message: `ManagedCluster ${name} does not exist; import the cluster into the hub, or delete this DRCluster`,
+    };
+  if (work !== undefined) return undefined;
+  const read = await readRamenSettings(hub);
+  const reason = 'DrClustersDeployFailed';
+  const missing = `ManifestWork ${name}/${DR_CLUSTER_WORK_NAME} is missing`;
+  if (read.kind === 'bad') return { reason, message: `${missing} and cannot be created: ${read.message}` };
+  if (!read.settings.installsOperator) return undefined;
+  return {
+    reason,
+    message: `${missing}, and Drover cannot rebuild the part that installs Ramen's operator; restore it from a backup before the work agent uninstalls the operator, or, if the operator is installed another way, set drClusterOperator.deploymentAutomationEnabled: false in Ramen's ConfigMap`,
+  };
+}
+
+const markMisplaced = (fence: DrClusterObservation['fence']): DrClusterObservation['fence'] =>
+  fence && { ...fence, isMisplaced: true };
 
 function clusterWorkFacts({
   metadata,

@@ -29,6 +29,7 @@ import { findClaimedModes, listMaintenanceWorks } from './claims.js';
 import { toClusterAnswer } from './cluster-answer.js';
 import { decisionFacts } from './decision.js';
 import type { PlacementHubClient } from './hub.js';
+import { isMissingNamespace } from './hub-errors.js';
 import { validateDrpcOnHub } from './validate.js';
 import { readDrpcContext, type DrpcContext } from './drpc-context.js';
 import { reconcileView, recreateView, buildVrgView } from './views.js';
@@ -52,7 +53,10 @@ export async function observeDrpc(
     Promise.all(
       queried.map(async (cluster): Promise<[string, ClusterAnswer]> => {
         const isNew = fresh.includes(cluster);
-        return [cluster, await queryCluster(hub, { scene, cluster, isNew, task, signal })];
+        return [
+          cluster,
+          await queryCluster(hub, { scene, cluster, isNew, task, signal }).catch(withoutNamespace),
+        ];
       }),
     ),
     Promise.all(
@@ -66,7 +70,7 @@ export async function observeDrpc(
   return {
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
-    hub: await readHubFacts(hub, scene, task, { answers: clusters, claims }),
+    hub: await readHubFacts(hub, scene, task, { answers: clusters, claims, signal }),
     clusters,
   };
 }
@@ -108,6 +112,12 @@ async function queryCluster(
   return toClusterAnswer(managed, await reconcileView(hub, view(isFast), found), notFresh);
 }
 
+/** A cluster without a namespace on the hub can have no view. It must not keep the other cluster from being read. */
+function withoutNamespace(error: unknown): ClusterAnswer {
+  if (!isMissingNamespace(error)) throw error;
+  return { kind: 'Unknown', reason: 'Failed', message: `its view cannot be created: ${error.message}` };
+}
+
 async function slowDownView(hub: PlacementHubClient, { names }: DrpcContext, cluster: string): Promise<void> {
   const found = await hub.view(cluster, names.view);
   if (found !== undefined) await reconcileView(hub, buildVrgView(cluster, names, 'slow'), found);
@@ -117,7 +127,11 @@ async function readHubFacts(
   hub: PlacementHubClient,
   scene: DrpcContext,
   { authority: { desired, retire }, judge: validation, isBrief }: ObserveTask,
-  { answers, claims }: { answers: Record<string, ClusterAnswer>; claims: string[][] },
+  {
+    answers,
+    claims,
+    signal,
+  }: { answers: Record<string, ClusterAnswer>; claims: string[][]; signal: AbortSignal },
 ): Promise<HubFacts> {
   const placementName = desired.spec.placement;
   const { drpc, policy, clusters, names } = scene;
@@ -146,7 +160,7 @@ async function readHubFacts(
   const judgement =
     validation === undefined
       ? undefined
-      : await validateDrpcOnHub(hub, validation, { scene, placement, decisions, works, answers });
+      : await validateDrpcOnHub({ hub, signal }, validation, { scene, placement, decisions, works, answers });
   return {
     leaseHeld: lease.isHeld,
     leaseRenewedAt: lease.renewedAt,

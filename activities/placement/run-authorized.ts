@@ -5,27 +5,24 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { DRPC } from '../../api/placement/names.js';
-import { KubeError } from '../../kube/error.js';
 import { withPeriodicHeartbeats } from '../../runtime/heartbeats.js';
 import { PLACEMENT_WORKFLOWS, type PlacementAuthority } from '../../workflows/placement/contract.js';
 import { checkCallerIsCurrent, checkPlacementSeals, type PlacementSealRejection } from './authority.js';
 import type { PlacementDeps } from './deps.js';
 import { createPlacementHubClient, type PlacementHubClient } from './hub.js';
+import { toHubRefusal } from './hub-errors.js';
 import type { S3StoreContext } from './store.js';
 
 interface AuthorizedTask {
   authority: PlacementAuthority<unknown>;
   mayRecall?: true;
 }
-type Rejection = PlacementSealRejection | { kind: 'Forbidden'; message: string };
-
-/** API server status codes that a retry cannot change. All other errors are retried. */
-const PERMANENT_ERROR_CODES: ReadonlySet<number> = new Set([400, 401, 403, 422]);
+type Rejection = PlacementSealRejection | { kind: 'Forbidden' | 'Rejected'; message: string };
 
 /**
  * Runs a read for a workflow that the bridge has sealed.
  *
- * @throws ApplicationFailure `NotSealed` or `Forbidden`, both non-retryable
+ * @throws ApplicationFailure `NotSealed`, `Forbidden` or `Rejected`, all non-retryable
  */
 export async function runPlacementRead<T>(
   deps: PlacementDeps,
@@ -78,9 +75,9 @@ function runAuthorized<T>(
         (await work({ hub: createPlacementHubClient(deps, signal, { mayRecall }), signal }))
       );
     } catch (error) {
-      if (error instanceof KubeError && PERMANENT_ERROR_CODES.has(error.code))
-        return { kind: 'Forbidden', message: error.message };
-      throw error;
+      const refusal = toHubRefusal(error);
+      if (refusal === undefined) throw error;
+      return refusal;
     }
   };
   return context.info.isLocal ? attempt() : withPeriodicHeartbeats(context, attempt);

@@ -33,7 +33,7 @@ export function parseRamenSettings(text: string): RamenSettingsResult {
   const read = readYaml(text);
   if (!read.ok) return { kind: 'bad', message: read.problem };
   if (!isObject(read.value)) return { kind: 'bad', message: 'is not a mapping' };
-  const { s3StoreProfiles = [], ramenOpsNamespace, multiNamespace, volSync } = read.value;
+  const { s3StoreProfiles = [], ramenOpsNamespace, multiNamespace, volSync, drClusterOperator } = read.value;
   if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is not a list' };
   const profiles: S3Profile[] = [];
   for (const [index, profile] of (s3StoreProfiles as unknown[]).entries()) {
@@ -49,6 +49,8 @@ export function parseRamenSettings(text: string): RamenSettingsResult {
       // Ramen capitalizes this key.
       multiNamespace: isObject(multiNamespace) && multiNamespace['FeatureEnabled'] === true,
       volSyncDisabled: isObject(volSync) && volSync['disabled'] === true,
+      installsOperator:
+        isObject(drClusterOperator) && drClusterOperator['deploymentAutomationEnabled'] === true,
     },
   };
 }

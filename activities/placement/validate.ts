@@ -14,8 +14,10 @@ import type {
   ObserveTask,
 } from '../../workflows/placement/contract-activities.js';
 import type { PlacementHubClient } from './hub.js';
-import type { DrpcContext } from './drpc-context.js';
+import { readApplicationDestination, type DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
+import type { S3StoreContext } from './store.js';
+import { readUnsupportedFeatures } from './unsupported-features.js';
 
 /** The hub objects that have already been read. */
 export interface DrpcValidationInput {
@@ -39,19 +41,22 @@ const FOREIGN_REASONS: ReadonlySet<string> = new Set([
  * order of P2.
  */
 export async function validateDrpcOnHub(
-  hub: PlacementHubClient,
+  stores: S3StoreContext,
   { deployed, home }: NonNullable<ObserveTask['judge']>,
   { scene, placement, decisions, works, answers }: DrpcValidationInput,
 ): Promise<PlacementValidation | undefined> {
+  const { hub } = stores;
   const { drpc, policy, drClusters, names, isMetro, untrustedDestination } = scene;
   if (drpc === undefined) return undefined;
-  const [hasPlacementRule, neighbors, opsNamespace] = await Promise.all([
+  const [hasPlacementRule, neighbors, opsNamespace, destination, unsupported] = await Promise.all([
     placement === undefined && isPlacementRule(hub, drpc),
     // Once the VRG is ours, its name can no longer conflict.
     deployed && drpc.spec.protectedNamespaces === undefined
       ? []
       : readNeighbors(hub, drpc, names.vrgNamespace),
     readOpsNamespace(hub),
+    readApplicationDestination(hub, drpc),
+    readUnsupportedFeatures(stores, { scene, works, answers }),
   ]);
   const findings = validateDrpcSpec(drpc, {
     isDeployed: deployed,
@@ -59,6 +64,7 @@ export async function validateDrpcOnHub(
     isMetro,
     drClusters,
     untrustedDestination,
+    destination,
     ...(home !== undefined && { home }),
     ...(policy !== undefined && { policy }),
     ...(placement !== undefined && { placement }),
@@ -67,7 +73,7 @@ export async function validateDrpcOnHub(
     neighbors,
     opsNamespace,
     works: works.filter((work) => work !== undefined),
-    unsupported: unsupportedByCluster(answers),
+    unsupported,
   });
   const { generation = 0 } = drpc.metadata;
   const foreign = findings.find((one) => one.kind === 'refused' && FOREIGN_REASONS.has(one.reason));
@@ -79,6 +85,7 @@ export async function validateDrpcOnHub(
       reason: refused.reason,
       message: refused.message,
       ...(foreign !== undefined && { isForeign: true }),
+      ...(refused.reason === 'NamespaceMismatch' && { isPolled: true }),
     };
   const awaited = findings.find(({ kind }) => kind === 'awaited');
   if (awaited !== undefined) return { kind: 'Awaited', generation, message: awaited.message };
@@ -137,15 +144,5 @@ async function readNeighbors(
   ]);
   return findDrpcNeighbors(self, controls.flat(), policies).map((other) =>
     hub.gitopsNamespaces.includes(other.namespace) ? other : { ...other, vrgNamespace: other.namespace },
-  );
-}
-
-function unsupportedByCluster(answers: Record<string, ClusterAnswer>): Record<string, string> {
-  return Object.fromEntries(
-    Object.entries(answers).flatMap(([cluster, answer]) =>
-      answer.kind === 'Found' && answer.vrg.unsupported !== undefined
-        ? [[cluster, answer.vrg.unsupported]]
-        : [],
-    ),
   );
 }

@@ -2,9 +2,10 @@
 import { objectsInList } from '../../api/placement/managed-objects.js';
 import { createHash } from 'node:crypto';
 import { canonicalJson } from '../../api/core/json.js';
-import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
+import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import { evaluateVrgProtection } from '../../api/placement/protected.js';
 import type { PeerClass, ProtectedPvc, VolumeReplicationGroup, VrgSpec } from '../../api/placement/types.js';
+import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
 import type { ReplicationId, VrgFacts } from '../../workflows/placement/contract-activities.js';
 
 const MAX_MESSAGE = 300;
@@ -47,6 +48,7 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     ),
     protected: evaluateVrgProtection(vrg, { isAsync }),
     failoverIds: failoverIdsOf(vrg),
+    ...(pvcsOf(vrg).length === 0 && { hasNoClaims: true }),
     storageClasses: [
       ...new Set(pvcsOf(vrg).flatMap(({ storageClassName }) => storageClassName ?? [])),
     ].sort(),
@@ -84,13 +86,6 @@ function holdingPvcsOf(vrg: VolumeReplicationGroup): string[] {
     )
     .flatMap(({ name }) => (name === undefined ? [] : [name]))
     .slice(0, MAX_PVCS);
-}
-
-function findUnsupportedFeature(vrg: VolumeReplicationGroup): string | undefined {
-  if (vrg.metadata.labels?.[RAMEN_LABELS.globalVgr] !== undefined)
-    return `label ${RAMEN_LABELS.globalVgr}: the VRG belongs to a group that spans applications`;
-  const pvc = pvcsOf(vrg).find(({ protectedByVolSync }) => protectedByVolSync === true);
-  return pvc === undefined ? undefined : `PVC ${pvc.name ?? ''} is protected by VolSync`;
 }
 
 /** Returns a VRG's peerClasses from `async` or `sync`, whichever is set. */

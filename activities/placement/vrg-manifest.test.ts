@@ -156,3 +156,12 @@ describe('a DRPolicy', () => {
     expect(isMetro(it)).toBe(metro);
   });
 });
+
+it.each(['rdSpec', 'rsSpec'])('a manifest with volSync.%s is never rewritten [P18.3]', (field) => {
+  const before = built(sources(), want({ replicationState: 'secondary' }));
+  before.spec.volSync = { [field]: [{ protectedPVC: { name: 'files' } }] };
+  expect(buildVrg(sources({ before }), want(), '1.2.4')).toMatchObject({
+    kind: 'invalid',
+    message: expect.stringContaining(`spec.volSync.${field}`),
+  });
+});

@@ -18,6 +18,7 @@ import type {
   VolumeReplicationGroup,
   VrgSpec,
 } from '../../api/placement/types.js';
+import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
 import { peerClassesOf } from './vrg-facts.js';
 
@@ -42,6 +43,13 @@ export type VrgBuildResult =
 
 export function buildVrg(sources: VrgManifestSources, want: VrgWant, token: string): VrgBuildResult {
   const { drpc, before, cluster, vrgNamespace } = sources;
+  // Without its rdSpec, a promoted VRG restores nothing and starts on a half-copied volume (P18.3).
+  const unsupported = before && findUnsupportedFeature(before);
+  if (unsupported !== undefined)
+    return {
+      kind: 'invalid',
+      message: `the manifest for ${cluster} is left unchanged, because it uses a feature that Drover does not support: ${unsupported}; manage this application with Ramen's hub operator`,
+    };
   const spec = buildSpec(sources, want);
   if (spec === undefined)
     return {

@@ -129,7 +129,7 @@ export async function writeVrgWork(
       want,
       token,
     );
-    if (built.kind === 'invalid') return { kind: 'Invalid', message: built.message };
+    if (built.kind === 'invalid') return { kind: 'Rejected', message: built.message };
     if (before !== undefined && isSameVrgManifest(built.vrg, before)) return { kind: 'Unchanged' };
     return putWork(hub, buildWork({ cluster, name: names.work, names, manifests: [built.vrg] }), found);
   });
@@ -179,7 +179,7 @@ export async function adoptVrg(
     if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, names.work);
     const other = findOtherWorkOwner(found, names.drpc);
     if (other !== undefined)
-      return { kind: 'Invalid', message: `ManifestWork ${cluster}/${names.work} belongs to ${other}` };
+      return { kind: 'Rejected', message: `ManifestWork ${cluster}/${names.work} belongs to ${other}` };
     const before = vrgInWork(found);
     const refused = checkFencingToken(before, token);
     if (refused !== undefined) return refused;

@@ -18,7 +18,7 @@ function vrg(
 ): VolumeReplicationGroup {
   const types = [...new Set([...GOOD, ...Object.keys(changed)])];
   return {
-    metadata: { name: 'app', generation: 2 },
+    metadata: { name: 'app', namespace: 'shop', generation: 2 },
     spec: { pvcSelector: {}, replicationState: 'primary', s3Profiles: [] },
     status: {
       state: 'Primary',
@@ -39,13 +39,7 @@ describe('the Protected condition', () => {
 
   it("reports the first failing check, in Ramen's order [P10.5]", () => {
     const bad = { status: 'False', reason: 'Progressing', message: 'not yet' } as const;
-    const order = [
-      'HooksReady',
-      'ClusterDataReady',
-      'DataReady',
-      'DestinationInfoAvailable',
-      'NoClusterDataConflict',
-    ];
+    const order = ['ClusterDataReady', 'DataReady', 'DestinationInfoAvailable', 'NoClusterDataConflict'];
     for (const [index, type] of order.entries()) {
       const broken = Object.fromEntries(order.slice(index).map((each) => [each, bad]));
       expect(evaluateVrgProtection(vrg(broken), REGIONAL).message).toBe(`${type}: not yet`);
@@ -53,6 +47,30 @@ describe('the Protected condition', () => {
     expect(evaluateVrgProtection(vrg({ ClusterDataProtected: bad }), REGIONAL).message).toBe(
       'ClusterDataProtected: not yet',
     );
+  });
+
+  it.each([
+    ['Unknown', 'Initializing', 1, true],
+    ['False', 'HookFailed', 1, true],
+    ['False', 'Progressing', 2, true],
+    ['False', 'HookFailed', 2, false],
+  ] as const)(
+    'with HooksReady=%s, reason %s, at generation %i is %s [P18.1]',
+    (status, reason, observedGeneration, ok) => {
+      const protection = evaluateVrgProtection(
+        vrg({ HooksReady: { status, reason, observedGeneration } }),
+        REGIONAL,
+      );
+      expect(protection).toMatchObject({ ok, reason: ok ? 'Protected' : 'Error' });
+    },
+  );
+
+  it.each([true, false])('is false without claims, and names pvcSelector (async: %s) [P18.2]', (isAsync) => {
+    const empty = vrg({ DataReady: { reason: 'Unused' } }, { protectedPVCs: undefined });
+    expect(evaluateVrgProtection(empty, { isAsync })).toMatchObject({
+      ok: false,
+      message: 'spec.pvcSelector selects no PersistentVolumeClaim in namespace shop',
+    });
   });
 
   it('does not trust a condition from an older generation [P10.5]', () => {

@@ -47,16 +47,14 @@ export function evaluateVrgProtection(
   };
   const isPrimary = status.state === 'Primary';
   return (
-    check('HooksReady', false) ??
+    checkHooks(vrg) ??
     check('ClusterDataReady') ??
     // A primary's data must be ready; a secondary's must be replicated.
     check(isPrimary ? 'DataReady' : 'DataProtected') ??
     check('DestinationInfoAvailable', false) ??
     check('NoClusterDataConflict', false) ??
     checkObservedState(vrg) ??
-    (spec.replicationState === 'primary' && isAsync && hasVolumes(vrg) && !status.lastGroupSyncTime
-      ? waiting('no volume group has been synchronized yet')
-      : undefined) ??
+    (spec.replicationState === 'primary' ? checkVolumes(vrg, isAsync) : undefined) ??
     (isPrimary ? check('ClusterDataProtected') : undefined) ?? {
       ok: true,
       reason: 'Protected',
@@ -82,5 +80,28 @@ function checkObservedState({ metadata, spec, status }: VolumeReplicationGroup):
     : waiting(`the VRG is ${status?.state ?? 'in no state yet'}, not ${expected}`);
 }
 
-const hasVolumes = ({ status }: VolumeReplicationGroup): boolean =>
-  Array.isArray(status?.protectedPVCs) && status.protectedPVCs.length > 0;
+/** Ramen leaves HooksReady Unknown, at the VRG's first generation, until a hook runs. Only a failure counts (P18.1). */
+function checkHooks({ metadata, status }: VolumeReplicationGroup): VrgProtection | undefined {
+  const hooks = objectsInList(status?.conditions).find(({ type }) => type === 'HooksReady');
+  const hasFailed =
+    hooks?.status === 'False' &&
+    hooks.reason === 'HookFailed' &&
+    hooks.observedGeneration === metadata.generation;
+  return hasFailed ? failing(hooks) : undefined;
+}
+
+/** A primary without claims reports all its conditions as True, although it protects nothing (P18.2). */
+function checkVolumes(
+  { metadata, spec, status }: VolumeReplicationGroup,
+  isAsync: boolean,
+): VrgProtection | undefined {
+  if (objectsInList(status?.protectedPVCs).length === 0) {
+    const namespaces = Array.isArray(spec.protectedNamespaces)
+      ? spec.protectedNamespaces
+      : [metadata.namespace];
+    return waiting(`spec.pvcSelector selects no PersistentVolumeClaim in namespace ${namespaces.join(', ')}`);
+  }
+  return isAsync && !status?.lastGroupSyncTime
+    ? waiting('no volume group has been synchronized yet')
+    : undefined;
+}

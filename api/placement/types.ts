@@ -263,4 +263,6 @@ export interface RamenSettings {
   opsNamespace?: string;
   multiNamespace: boolean;
   volSyncDisabled: boolean;
+  /** Whether Ramen's hub installs its operator on the managed clusters, through `ramen-dr-cluster`. */
+  installsOperator: boolean;
 }

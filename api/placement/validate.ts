@@ -29,6 +29,11 @@ export interface DrpcNeighbor {
   protectedNamespaces: readonly string[];
 }
 
+/** The namespace to which the ApplicationSets of a Placement deploy, or why it is unknown (P1.6). */
+export type ApplicationDestination =
+  | { kind: 'named'; namespace: string; /** The ApplicationSet's name. */ set: string }
+  | { kind: 'unset' | 'ambiguous'; message: string };
+
 /** The objects and state that a DRPlacementControl is validated against. */
 export interface DrpcValidationContext {
   /** Whether it has been deployed before. If so, the policy and clusters only need to exist (P2.2). */
@@ -39,6 +44,8 @@ export interface DrpcValidationContext {
   vrgNamespace: string;
   /** Set if the ApplicationSet deploys to a different namespace and is not trusted to do so. */
   untrustedDestination?: string;
+  /** Undefined if no ApplicationSet uses the Placement. */
+  destination?: ApplicationDestination;
   /** Undefined if it does not exist. */
   policy?: DRPolicy;
   isMetro: boolean;
@@ -63,6 +70,7 @@ export type DrpcRejectionReason =
   | 'PlacementConflict'
   | 'VrgConflict'
   | 'ForeignNamespace'
+  | 'NamespaceMismatch'
   | 'LeftBehind';
 
 /** A validation result. `message` gives the field path, the value and the allowed values. */
@@ -86,6 +94,7 @@ export function validateDrpcSpec(drpc: DRPlacementControl, context: DrpcValidati
     ...checkRequestedCluster(requested),
     ...checkFirstDeploy(drpc, context),
     ...checkForeignNamespace(drpc, context),
+    ...checkDestination(context),
     ...checkDryRun(drpc, context),
     ...checkProtectedNamespaces(drpc, context),
     ...checkUnsupported(drpc, context),
@@ -301,10 +310,23 @@ function checkForeignNamespace(drpc: DRPlacementControl, context: DrpcValidation
     ? []
     : [
         refused(
-          `annotation ${RAMEN_ANNOTATIONS.appNamespace} "${annotated}": only "${context.vrgNamespace}" is allowed; remove it, or on a restored hub restore its ApplicationSet`,
+          `annotation ${RAMEN_ANNOTATIONS.appNamespace} "${annotated}": only "${context.vrgNamespace}" is allowed; create the DRPlacementControl again without the annotation, or on a restored hub restore its ApplicationSet`,
           'ForeignNamespace',
         ),
       ];
+}
+
+/** P2.10: a move deletes the application from its namespace, so that namespace must be the protected one. */
+function checkDestination({ destination, vrgNamespace, isDeployed }: DrpcValidationContext): DrpcFinding[] {
+  if (destination === undefined || (destination.kind === 'unset' && isDeployed)) return [];
+  if (destination.kind !== 'named') return [refused(destination.message, 'NamespaceMismatch')];
+  if (destination.namespace === vrgNamespace) return [];
+  return [
+    refused(
+      `ApplicationSet "${destination.set}" deploys to namespace "${destination.namespace}", but the protected namespace is "${vrgNamespace}", so a move would delete unprotected volumes; restore the destination, or delete the DRPlacementControl and create it again without spec.action`,
+      'NamespaceMismatch',
+    ),
+  ];
 }
 
 /** P2.6. */

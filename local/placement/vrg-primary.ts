@@ -71,6 +71,12 @@ export async function reconcilePrimaryVrg(
   return {
     conditions: [
       { type: 'ClusterDataReady', status: 'True', reason: 'Restored', message: 'Restored PVs and PVCs' },
+      {
+        type: 'KubeObjectsReady',
+        status: 'True',
+        reason: 'KubeObjectsRestored',
+        message: 'No objects to restore',
+      },
       isReady
         ? {
             type: 'DataReady',
@@ -92,19 +98,7 @@ export async function reconcilePrimaryVrg(
             reason: 'Replicating',
             message: 'PVCs in the VolumeReplicationGroup are replicating',
           },
-      failures.length === 0
-        ? {
-            type: 'ClusterDataProtected',
-            status: 'True',
-            reason: 'Uploaded',
-            message: 'Cluster data of all PVs are protected',
-          }
-        : {
-            type: 'ClusterDataProtected',
-            status: 'False',
-            reason: 'UploadError',
-            message: failures.join('; '),
-          },
+      uploadCondition(vrg, failures),
       {
         type: 'NoClusterDataConflict',
         status: 'True',
@@ -115,7 +109,9 @@ export async function reconcilePrimaryVrg(
     status: {
       ...flags,
       state: isReady ? 'Primary' : 'Unknown',
-      protectedPVCs: selected.map((one) => buildProtectedPvc(context, vrg, one)),
+      ...(selected.length > 0 && {
+        protectedPVCs: selected.map((one) => buildProtectedPvc(context, vrg, one)),
+      }),
       ...(oldest !== undefined && { lastGroupSyncTime: oldest, lastGroupSyncDuration: '0s' }),
       ...(oldest !== undefined && {
         lastGroupSyncBytes: images.reduce((sum, image) => sum + (image?.lastSyncBytes ?? 0), 0),
@@ -124,6 +120,16 @@ export async function reconcilePrimaryVrg(
     requeueMs:
       isReady && failures.length === 0 && allFlagsDone(vrg, flags) ? context.settings.now.vrgAgain : BUSY_MS,
   };
+}
+
+/** A test copy uploads nothing, so its condition stays False for as long as the test runs. */
+function uploadCondition({ spec }: SimVrg, failures: string[]): VrgReconcileResult['conditions'][number] {
+  const type = 'ClusterDataProtected';
+  if (failures.length > 0)
+    return { type, status: 'False', reason: 'UploadError', message: failures.join('; ') };
+  return spec.dryRun === true
+    ? { type, status: 'False', reason: 'Uploading', message: 'A test copy is not uploaded' }
+    : { type, status: 'True', reason: 'Uploaded', message: 'Cluster data of all PVs are protected' };
 }
 
 const retainedStatus = ({ protectedPVCs, lastGroupSyncTime }: NonNullable<SimVrg['status']>) => ({

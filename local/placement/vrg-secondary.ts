@@ -30,6 +30,7 @@ export async function reconcileSecondaryVrg(
   return {
     conditions: [
       { type: 'ClusterDataReady', status: 'True', reason: 'Unused', message: 'Not needed as secondary' },
+      { type: 'KubeObjectsReady', status: 'True', reason: 'Unused', message: 'Not needed as secondary' },
       { type: 'ClusterDataProtected', status: 'True', reason: 'Unused', message: 'Not needed as secondary' },
       {
         type: 'NoClusterDataConflict',

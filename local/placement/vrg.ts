@@ -14,6 +14,19 @@ import { reconcilePrimaryVrg } from './vrg-primary.js';
 import { reconcileSecondaryVrg } from './vrg-secondary.js';
 
 const FINALIZER = 'volumereplicationgroups.ramendr.openshift.io/vrg-protection';
+/** Ramen sets this condition once. It keeps its first generation until a hook runs, and no hooks are simulated. */
+const NO_HOOK_HAS_RUN = {
+  type: 'HooksReady',
+  status: 'Unknown',
+  reason: 'Initializing',
+  message: 'No hook has run',
+} as const;
+const NO_AUTO_CLEANUP = {
+  type: 'AutoCleanup',
+  status: 'False',
+  reason: 'Unused',
+  message: 'Only virtual machines are cleaned up automatically',
+} as const;
 
 /** Creates the agent. `enqueueVrgs` enqueues the VRGs that may own an image, or all VRGs if no image is given. */
 export function createVrgAgent(
@@ -73,9 +86,9 @@ async function reconcile(
     ...(settings.now.stateIs !== '' && { state: settings.now.stateIs }),
     observedGeneration: generation,
     kubeObjectProtection: {},
-    conditions: conditions.reduce<SimCondition[]>(
+    conditions: [...conditions, NO_AUTO_CLEANUP].reduce<SimCondition[]>(
       (all, condition) => setSimCondition(all, { ...condition, observedGeneration: generation }),
-      vrg.status?.conditions ?? [],
+      vrg.status?.conditions ?? setSimCondition([], { ...NO_HOOK_HAS_RUN, observedGeneration: generation }),
     ),
   };
   const { lastUpdateTime: _, ...before } = vrg.status ?? {};

@@ -27,7 +27,7 @@ const GATES: Partial<Record<PlacementSequenceName, string>> = {
   failover:
     '| F1 | unchanged | – | in a fresh view, `{target}` is verified Secondary or is already primary; Metro: it is not fenced. If it has no VRG, a secondary is created',
   relocate:
-    '| R1 | unchanged | – | in fresh views, there is one primary, `{target}` is verified Secondary, and `{home}` is DataReady and ClusterDataProtected; Metro: `{target}` is not fenced',
+    '| R1 | unchanged | – | in fresh views, there is one primary, `{target}` is verified Secondary, and `{home}` is DataReady and ClusterDataProtected and protects at least one claim; Metro: `{target}` is not fenced',
   test: '| F1 | unchanged | – | as for a failover; also, `{home}` is primary, is protected, and was synced at most three intervals ago',
 };
 

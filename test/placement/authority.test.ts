@@ -6,39 +6,20 @@ import { createPlacementHubClient } from '../../activities/placement/hub.js';
 import { readDrpcContext } from '../../activities/placement/drpc-context.js';
 import { writeVrgWork } from '../../activities/placement/works.js';
 import { findRamenCondition } from '../../api/placement/control.js';
-import { DRPC, RAMEN_ANNOTATIONS, RAMEN_LABELS } from '../../api/placement/names.js';
+import { DRPC, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { applyObject } from '../../local/apply.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { sampleProtection } from '../../local/placement/sample.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
+import { buildApplicationSet, installApplicationSetCrd } from './support/application-sets.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
-
-const APPLICATION_SET = { apiVersion: 'argoproj.io/v1alpha1', kind: 'ApplicationSet' };
 
 let env: PlacementTestEnv;
 beforeAll(async () => {
   env = await startPlacementTestEnv();
-  await env.hub.create({
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-    metadata: { name: 'applicationsets.argoproj.io' },
-    spec: {
-      group: 'argoproj.io',
-      scope: 'Namespaced',
-      names: { kind: APPLICATION_SET.kind, plural: 'applicationsets' },
-      versions: [
-        {
-          name: 'v1alpha1',
-          served: true,
-          storage: true,
-          schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
-        },
-      ],
-    },
-  });
-  await poll(() => env.hub.list(APPLICATION_SET).then(Boolean, () => false), Boolean);
+  await installApplicationSetCrd(env.hub);
 });
 afterAll(() => env.close());
 
@@ -47,15 +28,7 @@ const createNamespace = (name: string) =>
 
 async function deployTo(destination: string, metadata: { namespace: string; name: string }): Promise<void> {
   await createNamespace(metadata.namespace);
-  const labelSelector = { matchLabels: { [RAMEN_LABELS.placement]: metadata.name } };
-  await env.hub.create({
-    ...APPLICATION_SET,
-    metadata,
-    spec: {
-      generators: [{ clusterDecisionResource: { labelSelector } }],
-      template: { spec: { destination: { namespace: destination } } },
-    },
-  });
+  await env.hub.create(buildApplicationSet(metadata, destination));
 }
 
 /** @returns a function that waits until the Available condition has a given reason, and returns its message */

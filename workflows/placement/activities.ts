@@ -6,6 +6,7 @@ import {
   proxyActivities,
   proxyLocalActivities,
 } from '@temporalio/workflow';
+import { RetryState } from '@temporalio/common';
 import { taskQueues } from '../core/contract.js';
 import { truncateSummary } from '../core/text.js';
 import type {
@@ -18,12 +19,56 @@ import type {
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 
-/** Returns a proxy for one call of a placement activity. */
-export function placementActivity<Name extends keyof PlacementActivities>(
+/** The first error is reported after 15 s. Later rounds grow to a day, which keeps the history short. */
+const ATTEMPTS_PER_ROUND = { first: 5, growth: 4, max: 8640 };
+const MAX_ERROR_LENGTH = 1000;
+
+/** Receives the last error of an activity that keeps failing, and undefined once that activity has ended. */
+export type FailureListener = (failure: string | undefined) => void;
+
+export interface PlacementCall {
+  summary: string;
+  onFailing: FailureListener;
+}
+
+type TaskOf<Name extends keyof PlacementActivities> = Parameters<PlacementActivities[Name]>[0];
+type ResultOf<Name extends keyof PlacementActivities> = Awaited<ReturnType<PlacementActivities[Name]>>;
+
+/**
+ * Runs an activity until it ends. A workflow cannot see the errors that Temporal retries, so the attempts are split
+ * into rounds, and the last error of each round is reported (P11.5).
+ */
+export async function runPlacementActivity<
+  Name extends Exclude<keyof PlacementActivities, 'placement.vouchResolve'>,
+>(name: Name, task: TaskOf<Name>, { summary, onFailing }: PlacementCall): Promise<ResultOf<Name>> {
+  const { first, growth, max } = ATTEMPTS_PER_ROUND;
+  let attempts = first;
+  try {
+    for (; ; attempts = Math.min(attempts * growth, max)) {
+      const activity = placementActivity(task.authority.entity, name, summary, attempts);
+      try {
+        return await (activity as (task: TaskOf<Name>) => Promise<ResultOf<Name>>)(task);
+      } catch (error) {
+        if (!isOutOfAttempts(error)) throw error;
+        const cause = (error.cause ?? error).message.slice(0, MAX_ERROR_LENGTH);
+        onFailing(`"${summary}" keeps failing: ${cause} (as of ${new Date().toISOString()})`);
+      }
+    }
+  } finally {
+    if (attempts > first) onFailing(undefined);
+  }
+}
+
+const isOutOfAttempts = (error: unknown): error is ActivityFailure =>
+  error instanceof ActivityFailure &&
+  error.retryState === RetryState.MAXIMUM_ATTEMPTS_REACHED &&
+  !(error.cause instanceof ApplicationFailure && error.cause.nonRetryable === true);
+
+function placementActivity<Name extends keyof PlacementActivities>(
   { cluster }: { cluster: string },
   name: Name,
   summary: string,
-  limit?: { maximumAttempts: number },
+  maximumAttempts: number,
 ): PlacementActivities[Name] {
   const activities = proxyActivities<PlacementActivities>({
     taskQueue: taskQueues(cluster).worker,
@@ -32,7 +77,7 @@ export function placementActivity<Name extends keyof PlacementActivities>(
     startToCloseTimeout: '1m',
     heartbeatTimeout: '5s',
     cancellationType: ActivityCancellationType.WAIT_CANCELLATION_COMPLETED,
-    retry: { ...RETRY, ...limit },
+    retry: { ...RETRY, maximumAttempts },
     summary: truncateSummary(summary),
   });
   return activities[name];
@@ -46,11 +91,11 @@ export function placementActivity<Name extends keyof PlacementActivities>(
  */
 export async function observeHub(
   task: ObserveTask,
-  { summary, onSlow }: { summary: string; onSlow: () => void },
+  { summary, onSlow, onFailing }: PlacementCall & { onSlow: () => void },
 ): Promise<PlacementObservation> {
   const observeOnTaskQueue = (): Promise<PlacementObservation> => {
     onSlow();
-    return placementActivity(task.authority.entity, 'placement.observe', summary)(task);
+    return runPlacementActivity('placement.observe', task, { summary, onFailing });
   };
   if (task.fresh === 'both' || task.fresh.length > 0) return observeOnTaskQueue();
   return singleAttemptLocalActivities(summary)['placement.observe'](task).catch(observeOnTaskQueue);
@@ -64,16 +109,16 @@ export async function observeHub(
  */
 export function writeOnHub(
   task: WriteTask,
-  { summary, onSlow }: { summary: string; onSlow: () => void },
+  { summary, onSlow, onFailing }: PlacementCall & { onSlow: () => void },
 ): Promise<WriteResult> {
   const { entity } = task.authority;
   const once =
     task.mutation.kind === 'namespace'
       ? singleAttemptLocalActivities(summary)['placement.write']
-      : placementActivity(entity, 'placement.write', summary, { maximumAttempts: 1 });
+      : placementActivity(entity, 'placement.write', summary, 1);
   return once(task).catch(async (): Promise<WriteResult> => {
     onSlow();
-    const result = await placementActivity(entity, 'placement.write', summary)(task);
+    const result = await runPlacementActivity('placement.write', task, { summary, onFailing });
     // A hub that was unavailable may have been restored from a backup. Drop its response to force a new read.
     return result.kind === 'Written' ? { kind: 'Written' } : result;
   });
@@ -95,10 +140,11 @@ export const manualRequestActivities = (): Pick<PlacementActivities, 'placement.
     retry: { initialInterval: '200ms', backoffCoefficient: 2, maximumInterval: '10s' },
   });
 
-/** Returns the hub's error message if an activity failed because it lacks permission to read. */
-export const forbiddenMessageOf = (error: unknown): string | undefined =>
-  error instanceof ActivityFailure &&
-  error.cause instanceof ApplicationFailure &&
-  error.cause.type === 'Forbidden'
-    ? error.cause.message
-    : undefined;
+/** Returns the hub's error if an activity failed because the hub refused a read. */
+export function hubRefusalOf(
+  error: unknown,
+): { reason: 'Forbidden' | 'Rejected'; message: string } | undefined {
+  if (!(error instanceof ActivityFailure && error.cause instanceof ApplicationFailure)) return undefined;
+  const { type, message } = error.cause;
+  return type === 'Forbidden' || type === 'Rejected' ? { reason: type, message } : undefined;
+}

@@ -26,6 +26,8 @@ import { adoptAtCluster, adoptEndedPlan, adoptRunningPlan } from './resuming.js'
 import type { PlacementState, RunningPlan } from './state.js';
 import { pollAfter } from './waits.js';
 
+const PAUSE_HAS_REMEDY = 'placement-pause-has-remedy';
+
 /** Adopts the placement and returns true. If it cannot be adopted yet, waits and returns false. */
 export async function adoptPlacement(placement: PlacementContext): Promise<boolean> {
   const { effects, state } = placement;
@@ -315,11 +317,12 @@ async function applyAdoption(
     case 'Stop': {
       discardOwnPlans(placement);
       state.plan = Math.max(state.plan, recorded?.plan ?? 0);
-      const { kind, message, reason } = adoption;
+      const { kind, message, reason, remedy } = adoption;
       state.paused = {
         answer: kind,
         message,
         ...(reason !== undefined && { reason }),
+        ...(remedy !== undefined && effects.isPatched(PAUSE_HAS_REMEDY) && { remedy }),
         generation: state.paused?.generation ?? effects.desired().generation,
         word: state.paused?.word ?? false,
         since: state.paused?.since ?? effects.now(),

@@ -43,7 +43,10 @@ export type Adoption =
   /** A known plan resumes or has ended. */
   | { kind: 'plan'; plan: RecordedPlan; isOver: boolean; home: string | undefined }
   | { kind: 'Continue'; row: AdoptionRow; home: string | undefined }
-  | { kind: 'AllowFailover' | 'Stop'; row: AdoptionRow; message: string; reason?: PlacementPause['reason'] };
+  | ({ kind: 'AllowFailover' | 'Stop'; row: AdoptionRow } & Pick<
+      PlacementPause,
+      'message' | 'reason' | 'remedy'
+    >);
 
 /** The highest fence in the plan, on the hub or on any cluster (P13.3). */
 export function highestFence({ obs, clusters, plan }: AdoptionContext): number {
@@ -294,13 +297,18 @@ export const ADOPTION_RULES: Record<
   },
   '2/0': {
     description:
-      '`action` is empty and `R/last-app-deployment-cluster` is absent or names the destination: Continue (deploy). Otherwise AllowFailover',
+      '`action` is empty and `R/last-app-deployment-cluster` is absent or names the destination: Continue (deploy). Otherwise paused until the spec requests that deploy',
     decide: ({ desired, obs, dst }) => {
       const { lastCluster } = obs.hub.drpc ?? {};
       const isNew = desired.spec.action === undefined && (lastCluster === undefined || lastCluster === dst);
-      return isNew
-        ? proceed('2/0', undefined)
-        : allowFailover('2/0', 'neither cluster has a VolumeReplicationGroup');
+      if (isNew) return proceed('2/0', undefined);
+      const cluster = lastCluster ?? obs.hub.decision.current ?? dst ?? 'one of the clusters';
+      return {
+        kind: 'AllowFailover',
+        row: '2/0',
+        message: 'neither cluster has a VolumeReplicationGroup',
+        remedy: `There is nothing to move yet. To protect the application, remove spec.action and set spec.preferredCluster to ${cluster}`,
+      };
     },
   },
   '1/0': {

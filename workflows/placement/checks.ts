@@ -18,6 +18,7 @@ import {
   describeClusterAnswer,
   describeDeletingWork,
   describeDecisions,
+  describeNoClaims,
   vrgWorkOf,
 } from './facts.js';
 import type { PlacementState, RunningPlan } from './state.js';
@@ -224,6 +225,20 @@ function notSecondary(
   return failedCheck(context, role, reason);
 }
 
+/**
+ * If the target protects no claim, nothing was restored there, and releasing the old primary would delete the only copy
+ * of its volumes (P18.2).
+ */
+function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckResult {
+  const { plan, obs } = context;
+  const { target } = plan.record;
+  const old = clusterForRole(plan, 'old');
+  const isAtRisk =
+    foundVrgOf(obs, target)?.vrg.hasNoClaims === true && obs.hub.decision.retained.includes(old);
+  if (!isAtRisk || isSkipped(context, 'F9')) return OK;
+  return { ok: false, reason: 'NoClaimsProtected', cluster: old, seen: describeNoClaims(obs, target) };
+}
+
 export const GATES = {
   identifiersKnown: {
     description: 'the storage of the volumes on {home} is known',
@@ -258,7 +273,7 @@ export const GATES = {
         return failedCheck(context, 'old', 'WorkNotApplied');
       const target = clusterAnswerOf(context.obs, context.plan.record.target);
       return isVrgReady(target) && isVrgPrimary(target)
-        ? OK
+        ? checkTargetHasClaims(context)
         : failedCheck(context, 'target', 'RestorePending');
     },
   },

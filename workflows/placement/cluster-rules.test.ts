@@ -85,6 +85,33 @@ describe('a DRCluster', () => {
     });
   });
 
+  it('is fenced only by a Metro peer, even if another peer already has a fence [P23.1]', () => {
+    const fence = {
+      peer: 'central',
+      uid: 'f',
+      deleting: false,
+      state: 'Fenced',
+      result: 'Succeeded',
+      isMisplaced: true,
+    } as const;
+    expect(evaluate('Fenced', { fence })).toMatchObject({
+      writes: [{ kind: 'fence', state: 'Fenced', peer: 'west' }],
+      update: { conditions: { Fenced: { status: 'False' } } },
+    });
+    expect(evaluate('Unfenced', { fence })).toMatchObject({
+      writes: [{ kind: 'fence', state: 'Unfenced', peer: 'central' }],
+      update: { conditions: { Fenced: { status: 'False' } } },
+    });
+    expect(evaluate('Fenced', { peers: [] })).toMatchObject({
+      writes: [],
+      update: {
+        conditions: {
+          Fenced: { reason: 'FenceError', message: expect.stringContaining('no Metro DRPolicy') },
+        },
+      },
+    });
+  });
+
   it('is fenced and unfenced immediately by ManuallyFenced and ManuallyUnfenced [P14.2]', () => {
     expect(evaluate('ManuallyFenced').update.conditions.Fenced?.status).toBe('True');
     expect(evaluate('ManuallyUnfenced').update.conditions).toMatchObject({

@@ -48,7 +48,7 @@ export function decideDrClusterActions(
   const fencing = decideFencing(obs, spec, memory, generation);
   const stale = [...new Set(obs.maintenanceModes.flatMap(({ staleClaims }) => staleClaims))];
   const writes: PlacementMutation[] = [
-    ...(obs.clusterWork === undefined ? [{ kind: 'drCluster' as const }] : []),
+    ...(obs.clusterWork === undefined && obs.problem === undefined ? [{ kind: 'drCluster' as const }] : []),
     ...(stale.length > 0 ? [{ kind: 'sweepClaims' as const, uids: stale }] : []),
     ...fencing.writes,
   ];
@@ -88,9 +88,21 @@ export function decideDrClusterActions(
   };
 }
 
-/** The result when reading the hub is forbidden: only that error is reported. */
-export const forbiddenDrClusterActions = (
-  message: string,
+/** Returns a status update whose Validated condition reports a failed request to the hub (P11.5). */
+export const withHubError = (
+  update: DrClusterUpdate,
+  error: { reason: string; message: string },
+): DrClusterUpdate => ({
+  ...update,
+  conditions: {
+    ...update.conditions,
+    Validated: { status: 'False', ...error, observedGeneration: update.observedGeneration },
+  },
+});
+
+/** The result when the hub refuses a read: only that error is reported. */
+export const refusedDrClusterActions = (
+  { reason, message }: { reason: string; message: string },
   observedGeneration: number,
   memory: ClusterMemory,
 ): DrClusterActions => ({
@@ -101,7 +113,7 @@ export const forbiddenDrClusterActions = (
   canRelease: false,
   update: {
     observedGeneration,
-    conditions: { Validated: { status: 'False', reason: 'Forbidden', message, observedGeneration } },
+    conditions: { Validated: { status: 'False', reason, message, observedGeneration } },
     maintenanceModes: [],
   },
 });
@@ -147,6 +159,7 @@ function validatedCondition(
     message,
     observedGeneration,
   });
+  if (obs.problem !== undefined) return no(obs.problem.reason, obs.problem.message);
   if (obs.clusterWork?.notApplied !== undefined)
     return no('DrClustersDeployFailed', obs.clusterWork.notApplied);
   switch (store?.kind) {
@@ -193,8 +206,12 @@ function decideFencing(
     case 'Fenced':
       return fencing(obs, condition);
     case 'Unfenced':
-    case undefined:
-      return unfencing(obs, condition, wasFenced || clusterFence === 'Unfenced');
+    case undefined: {
+      const result = unfencing(obs, condition, wasFenced || clusterFence === 'Unfenced');
+      return obs.fence?.isMisplaced === true
+        ? { ...result, fenced: condition('False', 'Unfenced', 'not fenced') }
+        : result;
+    }
   }
 }
 
@@ -210,8 +227,13 @@ function fencing(obs: DrClusterObservation, condition: ConditionBuilder): Fencin
     fenced: condition('False', 'FenceError', message),
   });
   if (!obs.fenceable.ok) return fail(obs.fenceable.message);
-  if (peer === undefined) return fail('no DRPolicy names a peer that can fence this cluster');
-  const at = obs.fence;
+  if (peer === undefined)
+    return fail(
+      obs.policies.length === 0
+        ? 'no DRPolicy names a peer that can fence this cluster'
+        : 'no Metro DRPolicy names this cluster, and only a peer that shares its storage can fence it; remove spec.clusterFence',
+    );
+  const at = obs.fence?.isMisplaced === true ? undefined : obs.fence;
   if (at?.state === 'Fenced' && at.result === 'Succeeded')
     return {
       phase: 'Fenced',

@@ -1,17 +1,24 @@
-import { ApplicationFailure, CancellationScope } from '@temporalio/workflow';
+import { ApplicationFailure, CancellationScope, patched } from '@temporalio/workflow';
 import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
-import { forbiddenMessageOf, placementActivity } from './activities.js';
-import { decideDrClusterActions, forbiddenDrClusterActions } from './cluster-rules.js';
+import { hubRefusalOf, runPlacementActivity, type FailureListener } from './activities.js';
+import { decideDrClusterActions, refusedDrClusterActions, withHubError } from './cluster-rules.js';
 import type { ClusterMemory, DrClusterActions } from './cluster-rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from './contract.js';
+import type { RemoveResult, WriteResult } from './contract-activities.js';
 import { upgradeDrClusterMessages } from './upgrade-messages.js';
 import { pollAfter, withDefaultTimes } from './waits.js';
 
 /** Interval between checks of the S3 store (P14.2). */
 const STORE_MS = 600_000;
 const MIRROR = { debounceMs: 20, intervalMs: 200 };
+const REPORTS_REFUSED_WRITES = 'drcluster-reports-refused-writes';
+
+interface HubError {
+  reason: string;
+  message: string;
+}
 
 type ClusterEntity = Entity<DrClusterDesired, ClusterMemory, DrClusterUpdate>;
 
@@ -32,19 +39,31 @@ export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemo
       input.carried?.state ?? { wasFenced: false, told: [] },
     );
     let inProgressSince: number | undefined;
+    let refusal: HubError | undefined;
+    const show = (update: DrClusterUpdate, error: HubError | undefined): void => {
+      shown.update = error === undefined ? update : withHubError(update, error);
+      entity.touch();
+    };
+    // The next reconcile replaces this status once the activity has ended.
+    const onFailing: FailureListener = (message) => {
+      const empty = { observedGeneration: entity.desired().generation, conditions: {}, maintenanceModes: [] };
+      if (message !== undefined)
+        show({ ...(shown.update ?? empty), events: undefined }, { reason: 'ActivityFailing', message });
+    };
     for (;;) {
       const times = withDefaultTimes(entity.desired().spec.times);
-      const actions = await reconcileOnce(entity, memory, STORE_MS * times.pollScale);
+      const actions = await reconcileOnce(entity, memory, STORE_MS * times.pollScale, onFailing);
       memory = actions.memory;
-      shown.update = actions.update;
-      entity.touch();
+      show(actions.update, actions.writes.length + actions.removes.length > 0 ? refusal : undefined);
       if (actions.canRelease) {
         await entity.release();
         return { kind: 'retired' };
       }
-      await applyActions(entity, actions);
+      refusal = await applyActions(entity, actions, onFailing);
+      if (refusal !== undefined && !patched(REPORTS_REFUSED_WRITES)) refusal = undefined;
       if (entity.isHistoryLong()) await entity.continueAsNew(memory);
-      inProgressSince = actions.isInProgress ? (inProgressSince ?? Date.now()) : undefined;
+      inProgressSince =
+        actions.isInProgress || refusal !== undefined ? (inProgressSince ?? Date.now()) : undefined;
       const poll =
         inProgressSince === undefined
           ? STORE_MS * times.pollScale
@@ -63,22 +82,22 @@ async function reconcileOnce(
   entity: ClusterEntity,
   memory: ClusterMemory,
   storeMs: number,
+  onFailing: FailureListener,
 ): Promise<DrClusterActions> {
   const isHealthy = memory.store?.kind === 'Listed' || memory.store?.kind === 'NoS3';
   const isDue =
     memory.storeAt === undefined || Date.now() - memory.storeAt >= (isHealthy ? storeMs : storeMs / 20);
-  const observe = placementActivity(
-    entity.identity,
-    'placement.observeCluster',
-    isDue ? 'observe, and list the S3 store' : 'observe',
-  );
   const desired = entity.desired();
-  const obs = await observe({ authority: authorityOf(entity), store: isDue }).catch((error: unknown) => {
-    const message = forbiddenMessageOf(error);
-    if (message === undefined) throw error;
-    return message;
+  const obs = await runPlacementActivity(
+    'placement.observeCluster',
+    { authority: authorityOf(entity), store: isDue },
+    { summary: isDue ? 'observe, and list the S3 store' : 'observe', onFailing },
+  ).catch((error: unknown) => {
+    const refusal = hubRefusalOf(error);
+    if (refusal === undefined) throw error;
+    return refusal;
   });
-  if (typeof obs === 'string') return forbiddenDrClusterActions(obs, desired.generation, memory);
+  if ('reason' in obs) return refusedDrClusterActions(obs, desired.generation, memory);
   if ((obs.generation ?? Infinity) < desired.generation)
     throw ApplicationFailure.nonRetryable('the hub was rolled back to an earlier generation', 'HubPutBack');
   // A force-deleted object no longer exists.
@@ -91,23 +110,29 @@ async function reconcileOnce(
   return obs.leaseHeld ? { ...actions, writes: [], removes: [], canRelease: false } : actions;
 }
 
-async function applyActions(entity: ClusterEntity, { writes, removes }: DrClusterActions): Promise<void> {
-  for (const mutation of writes) {
-    const result = await placementActivity(
-      entity.identity,
-      'placement.write',
-      `write ${mutation.kind}`,
-    )({ authority: authorityOf(entity), site: {}, mutation });
+/** Returns the last write or removal that the hub refused. The next reconcile repeats it. */
+async function applyActions(
+  entity: ClusterEntity,
+  { writes, removes }: DrClusterActions,
+  onFailing: FailureListener,
+): Promise<HubError | undefined> {
+  let refusal: HubError | undefined;
+  const check = (summary: string, result: WriteResult | RemoveResult): void => {
     throwIfUnsealed(result);
+    if (result.kind === 'Forbidden' || result.kind === 'Rejected' || result.kind === 'Conflict')
+      refusal = { reason: result.kind, message: `"${summary}" failed: ${result.message}` };
+  };
+  for (const mutation of writes) {
+    const summary = `write ${mutation.kind}`;
+    const task = { authority: authorityOf(entity), site: {}, mutation };
+    check(summary, await runPlacementActivity('placement.write', task, { summary, onFailing }));
   }
   for (const target of removes) {
-    const result = await placementActivity(
-      entity.identity,
-      'placement.remove',
-      `remove ${target.kind}`,
-    )({ authority: authorityOf(entity), site: {}, target });
-    throwIfUnsealed(result);
+    const summary = `remove ${target.kind}`;
+    const task = { authority: authorityOf(entity), site: {}, target };
+    check(summary, await runPlacementActivity('placement.remove', task, { summary, onFailing }));
   }
+  return refusal;
 }
 
 function throwIfUnsealed(result: { kind: string; message?: string }): void {

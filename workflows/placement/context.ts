@@ -31,6 +31,7 @@ import type { PlacementState } from './state.js';
 import { buildPlacementUpdate } from './status.js';
 import type { StuckReason } from './terms.js';
 import {
+  STUCK_REASONS,
   stuckAdviceFor,
   boundMs,
   slowPollAfter,
@@ -66,6 +67,8 @@ export interface PlacementEffects {
   retiring: () => Retirement | undefined;
   /** Returns the manual requests received since the last call. */
   takeManualRequests: () => PlacementResolveRequest[];
+  /** False only while a history that predates this change of behavior is replayed. */
+  isPatched: (id: string) => boolean;
 }
 
 /** The in-memory context of one placement. It is mutated in place. */
@@ -103,6 +106,8 @@ export interface PlacementContext {
   repairAt?: number;
   /** Descriptions of the drift that is waiting for repair. */
   unrepairedDrift?: string[];
+  /** Describes the activity that keeps failing. It replaces Stuck until the activity ends (P11.5). */
+  failing?: string;
   /** The next reconcile must run adoption. */
   mustAdopt: boolean;
   events: PlacementEvent[];
@@ -167,7 +172,7 @@ function progressingOf({
     return {
       status: 'False',
       reason: 'Paused',
-      message: `${paused.message}. ${pauseAdviceFor({ ...object, plan: state.plan })}`,
+      message: `${paused.message}. ${paused.remedy ?? pauseAdviceFor({ ...object, plan: state.plan })}`,
     };
   if (waiting !== undefined) return { status: 'True', reason: waiting.step, message: waiting.message };
   if (effects.retiring() !== undefined) return { status: 'True', reason: 'Deleting', message: '' };
@@ -178,7 +183,7 @@ function progressingOf({
 
 /** Builds the current status update, and drains the queued Events and ended steps into it. */
 function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isNew: boolean } {
-  const lasting = buildPlacementUpdate(placement.state, progressingOf(placement));
+  const lasting = buildPlacementUpdate(placement.state, progressingOf(placement), placement.failing);
   const text = JSON.stringify(lasting);
   const isNew = text !== placement.sent || placement.events.length > 0 || placement.ended.length > 0;
   placement.sent = text;
@@ -192,6 +197,14 @@ function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isN
 export function mirrorPlacementStatus(placement: PlacementContext): void {
   const { update, isNew } = takeUpdate(placement);
   if (isNew) placement.effects.mirror(update);
+}
+
+/** Reports the last error of an activity that keeps failing or, with undefined, that it has ended (P11.5). */
+export function reportFailingActivity(placement: PlacementContext, failure: string | undefined): void {
+  placement.failing = failure && `${failure}. To fix: ${STUCK_REASONS.ActivityFailing.todo}`;
+  if (placement.failing !== undefined)
+    queuePlacementEvent(placement, 'Warning', 'DRPCStuck', placement.failing);
+  mirrorPlacementStatus(placement);
 }
 
 /** Writes annotations together with the status, and waits until they are stored. */
@@ -244,6 +257,8 @@ export async function writePlacementObject(
     case 'Forbidden':
     case 'Invalid':
       return { kind: 'failed', reason: 'Forbidden', message: result.message };
+    case 'Rejected':
+      return { kind: 'failed', reason: 'Rejected', message: result.message };
     case 'LeaseHeld':
       return { kind: 'failed', reason: 'Superseded', message: result.message };
     case 'NotSealed':
@@ -353,7 +368,10 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   placement.waiting = { reason: waitReason, step, message };
   const bound = boundMs(waiting.bound, times);
   const isOver =
-    waiting.isFinal === true || (bound !== undefined && age >= bound && waiting.endless !== true);
+    waiting.isFinal === true ||
+    // Time does not fix a selector, and the user needs the advice at once.
+    reason === 'NoClaimsProtected' ||
+    (bound !== undefined && age >= bound && waiting.endless !== true);
   if (!isOver) {
     delete state.stuck;
     return;

@@ -1,6 +1,6 @@
 /**
  * The placement activities that run on workers (P16). Expected outcomes are returned as values. Thrown errors are
- * retried indefinitely (after 1 s, doubling up to 10 s). API server responses 403, 409 and 422 are values; 5xx,
+ * retried indefinitely (after 1 s, doubling up to 10 s) and shown in status. API server responses 403, 409 and 422 are values; 5xx,
  * timeouts and lost connections are thrown.
  *
  * The bridge's activities are the same for every entity: `mirror` and `record` with a `PlacementUpdate` (or
@@ -118,6 +118,8 @@ export interface VrgFacts {
   protected: { ok: boolean; message: string };
   /** Distinct replicationIDs among protectedPVCs whose storage has mode Failover. */
   failoverIds: ReplicationId[];
+  /** It protects no PVC (P18.2). */
+  hasNoClaims?: true;
   /** Storage classes that its volumes use. */
   storageClasses?: string[];
   /** Up to ten PVCs that prevent it from becoming Secondary because they are in use or not deleted. */
@@ -125,7 +127,7 @@ export interface VrgFacts {
   lastGroupSyncTime?: string;
   /** Digest of spec.async/sync.peerClasses. Absent if there are none. */
   peerClassesDigest?: string;
-  /** Set if the VRG has `protectedByVolSync` PVCs or the label `global-vgr` (P2.8). */
+  /** Set if the VRG uses VolSync or has the label `global-vgr` (P2.8). */
   unsupported?: string;
 }
 
@@ -252,6 +254,8 @@ export type PlacementValidation =
       message: string;
       /** The resources on the clusters must not be adopted. */
       isForeign?: true;
+      /** The fix is in an object that the bridge does not watch, so no refresh signal will announce it. */
+      isPolled?: true;
     };
 
 /* ------------------------------------------------------------------ write */
@@ -323,9 +327,11 @@ export type WriteResult =
   | { kind: 'OtherOwner'; uid: string }
   | { kind: 'Forbidden'; message: string }
   /**
-   * A 422 response, or content that cannot be built (for example, the DRPolicy is gone and there is no earlier
-   * manifest).
+   * A 400 or 422 response, a missing namespace, or content that cannot be built (for example, the DRPolicy is gone and
+   * there is no earlier manifest).
    */
+  | { kind: 'Rejected'; message: string }
+  /** Only in recorded histories, where it is reported like `Forbidden`. */
   | { kind: 'Invalid'; message: string }
   /** The parent is missing: the Placement or the cluster's namespace. */
   | { kind: 'Missing'; message: string }
@@ -352,7 +358,7 @@ export type RemoveResult =
   | { kind: 'Requested' }
   /** The object was not found or has a different UID. */
   | { kind: 'Gone' }
-  | { kind: 'Forbidden'; message: string }
+  | { kind: 'Forbidden' | 'Rejected'; message: string }
   | { kind: 'LeaseHeld'; message: string }
   | { kind: 'NotSealed'; message: string };
 
@@ -399,9 +405,11 @@ export interface DrClusterObservation {
   store?: { kind: 'Listed' } | { kind: 'NoS3' } | { kind: 'UnknownProfile' | 'Failed'; message: string };
   /** The ManifestWork `ramen-dr-cluster`. Undefined if not found. */
   clusterWork?: { uid: string; deleting: boolean; notApplied?: string };
+  /** Why the cluster is not usable. While this is set, `ramen-dr-cluster` is not created (P14.2, P21.3). */
+  problem?: { reason: string; message: string };
   /** Names of the DRPolicies that reference this cluster. */
   policies: string[];
-  /** The other clusters in those policies. The first by name performs the fencing. */
+  /** The other clusters in the Metro policies among them. The first by name performs the fencing (P23.1). */
   peers: string[];
   /** Whether `cidrs` and the storage annotations are set. If not, the result is `FenceError`. */
   fenceable: { ok: true } | { ok: false; message: string };
@@ -413,6 +421,8 @@ export interface DrClusterObservation {
     state: string;
     /** The view's result, if fresh. */ result?: string;
     message?: string;
+    /** `peer` is not a Metro peer, so this fence does not cut the cluster off from its storage. */
+    isMisplaced?: true;
   };
   /**
    * A failover away from this cluster that blocks unfencing: it has not made the write of F9, and the other cluster is

@@ -73,6 +73,10 @@ export function describeClusterAnswer(answer: ClusterAnswer): string {
   }
 }
 
+/** Describes a primary that protects no claim. */
+export const describeNoClaims = ({ hub }: PlacementObservation, cluster: string): string =>
+  `spec.pvcSelector selects no PersistentVolumeClaim for the VolumeReplicationGroup in namespace ${hub.vrgNamespace} on ${cluster}`;
+
 /** Describes the decisions for a status message. */
 export const describeDecisions = ({
   current,

@@ -64,6 +64,9 @@ export function validatePlacementManualRequest(
     if (paused === undefined || plan !== state.plan) return `plan ${plan} is not paused`;
     return verb === 'skip' ? 'a pause cannot be skipped: use retry' : undefined;
   }
+  const { stuck } = state;
+  if (verb === 'skip' && stuck?.reason === 'NoClaimsProtected' && stuck.step === step && stuck.plan === plan)
+    return undefined;
   if (running === undefined || name === undefined || running.record.plan !== plan || name !== step)
     return `plan ${plan} is not at step ${step}; ${running === undefined ? 'no plan is running' : `plan ${running.record.plan} is at ${name ?? 'its end'}`}`;
   return verb === 'retry' || placementStepOf(name).skippable === true
@@ -100,6 +103,8 @@ function retryOrSkip(
     placement.mustAdopt = true;
     return;
   }
+  // R1 is the gate of a request, so there is no plan yet.
+  if (step === 'R1') state.relocatesWithoutClaims = state.observed;
   if (running === undefined) return;
   const now = effects.now();
   if (verb === 'skip') state.running = { ...running, skipped: [...running.skipped, step], since: now };
@@ -119,8 +124,9 @@ async function abandon(placement: PlacementContext, what: string): Promise<void>
     return;
   }
   if (effects.retiring() !== undefined && !state.abandoned.includes(what)) state.abandoned.push(what);
-  if (isCleaningUp(state, what))
-    await abandonPlan(placement, `${what} was abandoned; it will be cleaned up if it reconnects`);
+  if (!isCleaningUp(state, what)) return;
+  state.abandonedInCleanup = { plan: state.plan, cluster: what };
+  await abandonPlan(placement, `${what} was abandoned; it will be cleaned up if it reconnects`);
 }
 
 async function abandonPlan(placement: PlacementContext, message: string): Promise<void> {

@@ -17,12 +17,12 @@ import type { PlacementIntent } from './state.js';
 export function reportPaused(placement: PlacementContext): void {
   const { state, effects } = placement;
   if (state.paused === undefined) return;
-  const { answer, message, reason, since } = state.paused;
+  const { answer, message, reason, remedy, since } = state.paused;
   const observedGeneration = effects.desired().generation;
   state.observed = Math.max(state.observed, observedGeneration);
   delete state.trouble;
   const isAllowed = answer === 'AllowFailover';
-  const status = isAllowed ? 'True' : 'False';
+  const status = isAllowed && remedy === undefined ? 'True' : 'False';
   state.shown = {
     ...state.shown,
     ...(isAllowed && { phase: 'WaitForUser' }),

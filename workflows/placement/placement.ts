@@ -4,6 +4,7 @@ import {
   defineQuery,
   defineSignal,
   defineUpdate,
+  patched,
   setHandler,
   upsertSearchAttributes,
   workflowInfo,
@@ -15,9 +16,9 @@ import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
 import {
-  forbiddenMessageOf,
+  hubRefusalOf,
   observeHub,
-  placementActivity,
+  runPlacementActivity,
   manualRequestActivities,
   writeOnHub,
 } from './activities.js';
@@ -37,6 +38,7 @@ import {
   mirrorPlacementStatus,
   queuePlacementEvent,
   reportAndWait,
+  reportFailingActivity,
 } from './context.js';
 import type { PlacementEffects, PlacementContext } from './context.js';
 import { reconcilePlacement } from './reconcile.js';
@@ -107,7 +109,7 @@ export async function drPlacement(
 }
 
 /**
- * Runs one reconcile, and returns true once the placement has been deleted. A forbidden read is reported in status and
+ * Runs one reconcile, and returns true once the placement has been deleted. A refused read is reported in status and
  * retried.
  */
 async function reconcileOnce(placement: PlacementContext): Promise<boolean> {
@@ -115,15 +117,15 @@ async function reconcileOnce(placement: PlacementContext): Promise<boolean> {
     return await reconcilePlacement(placement);
   } catch (error) {
     if (error instanceof EpochOver) throw ApplicationFailure.nonRetryable(error.message, error.reason);
-    const seen = forbiddenMessageOf(error);
-    if (seen === undefined) throw error;
+    const refusal = hubRefusalOf(error);
+    if (refusal === undefined) throw error;
     const { plan, stuck } = placement.state;
     const since = stuck?.step === 'Observe' ? Date.parse(stuck.since) : Date.now();
     await reportAndWait(placement, {
-      reason: 'Forbidden',
+      reason: refusal.reason,
       step: 'Observe',
       awaited: 'the hub can be read',
-      seen,
+      seen: refusal.message,
       plan,
       since,
       bound: 'answer',
@@ -198,6 +200,11 @@ function createEffects(
   const { identity } = entity;
   const reporter = startPlacementReporter(entity, createSearchAttributeUpdater(entity, getPlacement));
   const flush = (): void => void reporter.flush();
+  const onFailing = (failure: string | undefined): void => {
+    const placement = getPlacement();
+    if (placement !== undefined) reportFailingActivity(placement, failure);
+    flush();
+  };
   let isWaiting = false;
   const authority = (): PlacementAuthority => {
     const retire = entity.retiring();
@@ -220,7 +227,7 @@ function createEffects(
     observe(task, summary) {
       entity.clearRefreshSignals();
       const onSlow = (): void => (reporter.hasNewLine() ? flush() : undefined);
-      return observeHub({ ...taskBase(), ...task }, { summary, onSlow });
+      return observeHub({ ...taskBase(), ...task }, { summary, onSlow, onFailing });
     },
     write(mutation, token, summary) {
       const task: WriteTask = {
@@ -230,15 +237,15 @@ function createEffects(
         ...(getPlacement()?.state.running !== undefined && { mayRecall: true }),
       };
       // If a write is delayed, status must show which step it belongs to.
-      return writeOnHub(task, { summary, onSlow: flush });
+      return writeOnHub(task, { summary, onSlow: flush, onFailing });
     },
     remove(target, summary) {
       flush();
-      return placementActivity(identity, 'placement.remove', summary)({ ...taskBase(), target });
+      return runPlacementActivity('placement.remove', { ...taskBase(), target }, { summary, onFailing });
     },
     store(summary) {
       flush();
-      return placementActivity(identity, 'placement.store', summary)(taskBase());
+      return runPlacementActivity('placement.store', taskBase(), { summary, onFailing });
     },
     record: reporter.record,
     mirror(update) {
@@ -263,6 +270,7 @@ function createEffects(
     desired: entity.desired,
     retiring: entity.retiring,
     takeManualRequests: () => manualRequests.splice(0),
+    isPatched: patched,
   };
 }
 

@@ -45,7 +45,7 @@ import type { PlacementRequestDecision } from './requests.js';
 import { deletePlacement } from './retire.js';
 import type { PlacementState } from './state.js';
 import { recordIdleProblem } from './problems.js';
-import { pollAfter } from './waits.js';
+import { pollAfter, slowPollAfter } from './waits.js';
 import { handlePlacementManualRequest } from './manual-requests.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
@@ -374,7 +374,14 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
   await effects.checkpoint(state, false);
   const isAwaiting = effects.desired().generation > state.handled && state.refused === undefined;
   const soon = pollAfter(0, placementTimesFor(placement));
-  const due = [placement.repairAt, slowDownAt(placement), problemChangesAt].filter((at) => at !== undefined);
+  const { judgement } = obs.hub;
+  const revalidateAt =
+    judgement?.kind === 'Refused' && judgement.isPolled === true
+      ? effects.now() + slowPollAfter(0, placementTimesFor(placement))
+      : undefined;
+  const due = [placement.repairAt, slowDownAt(placement), problemChangesAt, revalidateAt].filter(
+    (at) => at !== undefined,
+  );
   if (isAwaiting) await effects.wait(soon);
   else await effects.wait(due.length === 0 ? undefined : Math.max(soon, Math.min(...due) - effects.now()));
 }

@@ -13,6 +13,7 @@ import {
   otherClusterOf,
   describeClusterAnswer,
   describeDeletingWork,
+  describeNoClaims,
   vrgWorkOf,
 } from './facts.js';
 import { clustersWithWorkload, stepNameOf } from './plan.js';
@@ -187,7 +188,7 @@ export function checkRequestGate(
       return target.ok && intent.dryRun ? testGate(context, home) : target;
     }
     case 'Relocate':
-      return relocateGate(context, home, intent.to);
+      return relocateGate(context, home, intent);
   }
 }
 
@@ -226,7 +227,11 @@ function failoverGate({ state, obs }: PlacementRequestContext, target: string): 
 /**
  * R1: fresh reads show both clusters, a single primary, a confirmed Secondary on the target, and a protected source.
  */
-function relocateGate({ obs }: PlacementRequestContext, home: string, target: string): RequestGateResult {
+function relocateGate(
+  { state, obs }: PlacementRequestContext,
+  home: string,
+  { to: target, generation }: PlacementIntent,
+): RequestGateResult {
   const targetAnswer = clusterAnswerOf(obs, target);
   const sourceAnswer = clusterAnswerOf(obs, home);
   const refuse = (reason: StuckReason, cluster: string, seen: string): RequestGateResult => ({
@@ -262,6 +267,9 @@ function relocateGate({ obs }: PlacementRequestContext, home: string, target: st
     );
   if (obs.hub.policy?.isMetro === true && obs.hub.clusters[target]?.drCluster?.fenced === true)
     return refuse('TargetNotSecondary', target, `DRCluster ${target} is fenced`);
+  // R3 deletes the claims that are not protected together with their only copy (P18.2).
+  if (sourceAnswer.vrg.hasNoClaims === true && state.relocatesWithoutClaims !== generation)
+    return refuse('NoClaimsProtected', home, describeNoClaims(obs, home));
   return { ok: true };
 }
 

@@ -30,6 +30,8 @@ export const DELETE_STEPS = {
   },
 } as const;
 
+const DROPS_ABANDONED_DECISION = 'placement-drops-abandoned-decision';
+
 /** Runs the deletion steps and removes the finalizer. */
 export async function deletePlacement(placement: PlacementContext): Promise<void> {
   const { state, effects } = placement;
@@ -139,6 +141,7 @@ async function remove(
     case 'Gone':
       return undefined;
     case 'Forbidden':
+    case 'Rejected':
     case 'LeaseHeld':
       return result.message;
     case 'NotSealed':
@@ -161,6 +164,8 @@ async function cleanUp(placement: PlacementContext, clusters: [string, string] |
       );
       if (result.kind === 'failed') refusals.push(result.message);
     }
+    const decisionRefusal = await dropAbandonedDecision(placement, obs);
+    if (decisionRefusal !== undefined) refusals.push(decisionRefusal);
     const own = (clusters ?? []).filter((cluster) => !isForeign(placement, obs.hub.clusters[cluster]?.work));
     for (const target of leftovers(obs, own)) {
       const refused = await remove(placement, target, `X3 remove ${target.kind}`);
@@ -178,6 +183,36 @@ async function cleanUp(placement: PlacementContext, clusters: [string, string] |
       seen: refusals.join('; '),
     });
   }
+}
+
+/**
+ * Drops the decision that a failover retained for a cluster that the user has abandoned. No controller would drop it
+ * later, and the application would run on both clusters once that cluster returns (P12.3).
+ *
+ * @returns why the hub rejected the write, if it did
+ */
+async function dropAbandonedDecision(
+  placement: PlacementContext,
+  obs: PlacementObservation,
+): Promise<string | undefined> {
+  const { state, effects } = placement;
+  const { current, retained } = obs.hub.decision;
+  const isAbandoned = (cluster: string): boolean =>
+    state.abandoned.includes(cluster) ||
+    (state.abandonedInCleanup?.cluster === cluster && state.abandonedInCleanup.plan === state.plan);
+  // Otherwise the retained cluster may have the only usable copy.
+  if (current === undefined || current !== state.home || isAbandoned(current)) return undefined;
+  if (obs.hub.drpc === undefined || obs.hub.placement === undefined) return undefined;
+  if (!retained.some(isAbandoned) || !effects.isPatched(DROPS_ABANDONED_DECISION)) return undefined;
+  const decision = { current, retained: retained.filter((cluster) => !isAbandoned(cluster)) };
+  const result = await writePlacementObject(
+    placement,
+    { kind: 'decision', ...decision },
+    'X3 drop the retained decision',
+  );
+  if (result.kind === 'done')
+    placement.obs = { ...obs, hub: { ...obs.hub, decision: { ...decision, stray: false } } };
+  return result.kind === 'failed' ? result.message : undefined;
 }
 
 function leftovers(obs: PlacementObservation, clusters: readonly string[]): RemoveTask['target'][] {

@@ -126,7 +126,7 @@ const waitForHub = (
     step: stepNameOf(plan) ?? '',
     plan: plan.record.plan,
     bound: 'answer',
-    isFinal: reason === 'Forbidden',
+    isFinal: reason === 'Forbidden' || reason === 'Rejected',
   });
 
 /**

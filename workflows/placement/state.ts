@@ -59,6 +59,8 @@ export interface PlacementPause {
   answer: 'Stop' | 'AllowFailover';
   message: string;
   reason?: 'TwoPrimaries' | 'StoreUnknown' | 'ClusterUnreachable' | 'Superseded';
+  /** Set if no failover is possible. It replaces the usual advice. */
+  remedy?: string;
   /** When the pause began, in milliseconds. */
   since: number;
   /** The latest generation when the pause began. A Failover needs a later generation or a manual retry. */
@@ -120,12 +122,16 @@ export interface PlacementState {
   past: PlanView[];
   /** Clusters that the user has abandoned (P12.3). */
   abandoned: string[];
+  /** The old primary that the user abandoned during the cleanup of this plan (P12.3). */
+  abandonedInCleanup?: { plan: number; cluster: string };
   /** IDs of the most recently received manual requests, used to ignore duplicates. */
   heard?: string[];
   /** When Ramen had last renewed its Lease, as of the adoption. */
   leaseRenewedAt?: string;
   /** A problem found while idle (P3.10): when it began, in milliseconds, and why the peer cannot take over. */
   trouble?: { since: number; ofPeer?: string };
+  /** The generation whose relocation the user has allowed although no claim is protected (P18.2). */
+  relocatesWithoutClaims?: number;
   /** When each object was last repaired, in milliseconds. */
   mendedAt?: Record<string, number>;
   /** When a higher fence was last detected, in milliseconds. */

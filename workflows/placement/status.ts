@@ -88,12 +88,18 @@ function applyProof(
   }
 }
 
-/** Builds the complete status update. */
+/**
+ * Builds the complete status update.
+ *
+ * @param failing describes an activity that keeps failing
+ */
 export function buildPlacementUpdate(
   state: PlacementState,
   progressing: Omit<PlacementCondition, 'observedGeneration'>,
+  failing?: string,
 ): PlacementUpdate {
-  const { shown, observed, handled, running, stuck, trouble: problem } = state;
+  const { shown, observed, handled, running, trouble: problem } = state;
+  const stuck = failing === undefined ? state.stuck : { reason: 'ActivityFailing', message: failing };
   const { phase, progression, preferredDecision, actionStartTime, actionDuration } = shown;
   const peerReady =
     problem?.ofPeer === undefined || shown.peerReady === undefined

@@ -15,9 +15,12 @@ export type StuckReason =
   | 'FinalSyncPending'
   | 'VolumesInUse'
   | 'DataNotProtected'
+  | 'NoClaimsProtected'
   | 'RestorePending'
   | 'StoreUnknown'
   | 'Forbidden'
+  | 'Rejected'
+  | 'ActivityFailing'
   | 'Superseded'
   | 'TwoPrimaries';
 

@@ -86,6 +86,11 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     means: 'the last writes of the old primary have not been replicated to its peer',
     todo: 'check the storage replication between the clusters; if the peer is permanently lost, see "Manual recovery" in the Drover manual',
   },
+  NoClaimsProtected: {
+    means:
+      'no PersistentVolumeClaim is protected, and the next step would delete the only copy of any unprotected one',
+    todo: 'if the application has volumes, label their claims to match spec.pvcSelector (at F9, copy their data from {cluster} instead); `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` continues and deletes the unprotected volumes on {cluster}',
+  },
   RestorePending: {
     means: 'the target has not restored the objects or the volumes yet',
     todo: 'check the DataReady and ClusterDataReady conditions of the VolumeReplicationGroup on {cluster}, and its S3 stores',
@@ -95,8 +100,17 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     todo: 'make one of the S3 stores reachable',
   },
   Forbidden: {
-    means: 'the hub rejects a write',
+    means: 'the service account lacks a permission on the hub',
     todo: 'grant the missing permission to the service account in --placement-service-account; nothing is lost in the meantime',
+  },
+  Rejected: {
+    means: 'the hub rejects a request as invalid, or an object that the request needs is missing',
+    todo: 'correct the cause that the error names, and the operation resumes automatically',
+  },
+  ActivityFailing: {
+    means:
+      'a request of the worker keeps failing, for example because an admission webhook of the hub is down',
+    todo: 'correct the cause that the error names; the request is retried every 10 s',
   },
   Superseded: {
     means:

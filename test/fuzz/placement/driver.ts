@@ -163,6 +163,7 @@ export function createPlacementDriver(
     desired,
     retiring: () => (world.deleting ? { reason: 'deleted', seal: '' } : undefined),
     takeManualRequests: () => driver.words.splice(0),
+    isPatched: () => true,
   };
   const open = (): PlacementContext =>
     createPlacementContext(

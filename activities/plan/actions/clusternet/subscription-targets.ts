@@ -3,7 +3,7 @@ import type { Refusal } from '../../../../api/core/refusal.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { bindingOf, isReachable } from './clusternet.js';
 import type { ManagedCluster } from './clusternet.js';
-import { evaluateSelector } from '../../objects/label-selector.js';
+import { evaluateSelector } from '../../../core/label-selector.js';
 
 /** The clusters that the subscribers select, or why the subscribers are rejected. */
 export type SubscriberTargets =

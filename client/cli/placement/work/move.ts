@@ -1,5 +1,5 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
-import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../../../api/placement/managed-objects.js';
 import {
   requestsMove,
@@ -128,11 +128,17 @@ async function buildIntent(
       ...drpcConfirmationFacts(loaded),
       ...availability,
       ['last sync', synced === undefined ? 'unknown' : `${synced} (${age(synced, context.now())} ago)`],
+      ['protected claims', describeProtectedClaims(control)],
       ['data loss', describeDataLoss(verb, control, cluster)],
     ],
     warnings: [
       ...(isLeaving && availability.get(home) === AVAILABLE
         ? [`the hub still considers ${home} available; if it is healthy, a relocate would lose no data`]
+        : []),
+      ...(protectedClaimsOf(control)?.length === 0 && (isLeaving || (verb === 'relocate' && cluster !== home))
+        ? [
+            `check spec.pvcSelector: the move will wait for your confirmation before it removes the application from ${home}`,
+          ]
         : []),
       ...(isLeaving && synced === undefined
         ? [`unless both clusters share storage, the copy on ${cluster} may be stale or incomplete`]
@@ -155,14 +161,27 @@ const QUESTIONS: Record<MoveVerb, (name: string, cluster: string) => string> = {
   'revert-test': (name) => `End the test of ${name}?`,
 };
 
+/** Undefined if the primary cluster has not reported its claims. */
+const protectedClaimsOf = ({ status }: DRPlacementControl): string[] | undefined =>
+  status?.resourceConditions?.resourceMeta && (status.resourceConditions.resourceMeta.protectedpvcs ?? []);
+
+function describeProtectedClaims(control: DRPlacementControl): string {
+  const claims = protectedClaimsOf(control);
+  if (claims === undefined) return 'unknown';
+  const namespaces = control.spec.protectedNamespaces ?? [vrgNamespaceOf(control)];
+  return oneLine(`${claims.join(', ') || 'none'} in namespace ${namespaces.join(', ')}`);
+}
+
 function describeDataLoss(verb: MoveVerb, control: DRPlacementControl, cluster: string): string {
   const plan = recordedPlanOf(control);
   const other = plan?.clusters.find((name) => name !== cluster) ?? 'the other cluster';
+  if ((verb === 'failover' || verb === 'relocate') && protectedClaimsOf(control)?.length === 0)
+    return `every volume of the application on ${other}, because no claim is protected`;
   switch (verb) {
     case 'failover':
-      return `data written on ${other} since the last sync`;
+      return `data written on ${other} since the last sync, and any claim that is not protected`;
     case 'relocate':
-      return 'none; the application is stopped while it moves';
+      return 'only claims that are not protected; the application is stopped while it moves';
     case 'test':
       return 'none, but replication is paused while the test runs';
     case 'promote':

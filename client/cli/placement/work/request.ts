@@ -71,7 +71,7 @@ function warningsOf(parsed: Exclude<ParsedPlacementRequest, { verb: 'malformed' 
       return [
         parsed.what === 'plan'
           ? 'the plan ends in its current state: the application may run on neither cluster, or on both'
-          : `if ${parsed.what} returns, the application may still run there`,
+          : `if ${parsed.what} returns, the application may run there until it is cleaned up; after a failover, its volumes there are then deleted`,
       ];
   }
 }
