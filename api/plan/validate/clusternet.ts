@@ -5,7 +5,8 @@ import { renderDocuments } from '../template/render.js';
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { isTemplated, tryRenderSample } from './sample.js';
 
-const OVERRIDE_TYPES = ['JSONPatch', 'MergePatch', 'Helm'];
+/** Only later Clusternet releases support the two field types. */
+const OVERRIDE_TYPES = ['JSONPatch', 'MergePatch', 'Helm', 'FieldJSONPatch', 'FieldMergePatch'];
 const SELECTOR_OPERATORS = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
 
 /** Rejects flat fields next to a nested `spec`, because it would be ambiguous which one applies. */
@@ -58,9 +59,7 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
   const { type, value } = override;
   const problems: Problem[] = [];
   const isTemplatedType = typeof type === 'string' && isTemplated(type);
-  // Later Clusternet releases also support the two field types.
-  const known = [...OVERRIDE_TYPES, 'FieldJSONPatch', 'FieldMergePatch'];
-  if (typeof type !== 'string' || (!isTemplatedType && !known.includes(type))) {
+  if (typeof type !== 'string' || (!isTemplatedType && !OVERRIDE_TYPES.includes(type))) {
     problems.push(
       error(
         `${path}.type`,
@@ -87,7 +86,7 @@ function checkOverride(override: Record<string, unknown>, path: string): Problem
   const [content, ...more] = sample.value;
   const wantsList = type === 'JSONPatch' || type === 'FieldJSONPatch';
   const fits = wantsList ? Array.isArray(content) : isObject(content);
-  if (typeof type === 'string' && known.includes(type)) {
+  if (typeof type === 'string' && OVERRIDE_TYPES.includes(type)) {
     if (!fits || more.length > 0) {
       const wanted = wantsList ? 'a list of operations' : 'a map';
       problems.push(

@@ -9,11 +9,9 @@ import type { Action } from '../types.js';
 import { error } from '../../core/fields.js';
 import { collectStrings } from './sample.js';
 
-/** Maps each type-specific output to the action type that has it. */
-const OWNERS: ReadonlyMap<string, string> = new Map(
-  Object.entries<ActionDescriptor>(ACTIONS).flatMap(([type, { outputs = {} }]) =>
-    Object.keys(outputs).map((name): [string, string] => [name, type]),
-  ),
+/** The outputs that only some action types have. Several types can declare the same one. */
+const TYPE_SPECIFIC: ReadonlySet<string> = new Set(
+  Object.values<ActionDescriptor>(ACTIONS).flatMap(({ outputs = {} }) => Object.keys(outputs)),
 );
 
 /**
@@ -46,7 +44,8 @@ export function checkOutputFields(actions: readonly Action[], path: string): Pro
 function findOutputPathProblem(path: readonly string[], type: string): string | undefined {
   const [first = '', ...rest] = path;
   if (first === 'phase') return rest.length === 0 ? undefined : 'phase is a string and has no fields';
-  const isAvailable = (name: string): boolean => (OWNERS.get(name) ?? type) === type;
+  const own = findDescriptor(type)?.outputs ?? {};
+  const isAvailable = (name: string): boolean => !TYPE_SPECIFIC.has(name) || Object.hasOwn(own, name);
   const known = Object.keys(actionOutputsSchema.shape).filter(isAvailable);
   if (!Object.hasOwn(actionOutputsSchema.shape, first) || !isAvailable(first)) {
     return `an action of type ${type} has no output "${first}"; it has ${['phase', ...known].join(', ')}`;
