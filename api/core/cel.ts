@@ -3,7 +3,7 @@ import vm from 'node:vm';
 import { Environment, EvaluationError, ParseError, TypeError as CelTypeError } from '@marcbachmann/cel-js';
 import type { ASTNode } from '@marcbachmann/cel-js';
 import { errorMessage } from './errors.js';
-import { nodesOf } from './when-ast.js';
+import { MACROS, nodesOf } from './when-ast.js';
 
 /** Maximum length of a condition, in characters. */
 export const MAX_CONDITION_LENGTH = 4096;
@@ -11,12 +11,20 @@ export const MAX_CONDITION_LENGTH = 4096;
 const TIMEOUT_MS = 1000;
 /** Concatenation would let a short condition build a huge string. */
 const MAX_ADDITIONS = 32;
-const MACROS = new Set(['all', 'exists', 'exists_one', 'filter']);
 
-/** Creates a CEL environment with size limits and no variables. */
-export const createCelEnvironment = (): Environment =>
+/**
+ * Creates a CEL environment with size limits and no variables.
+ *
+ * @param growth the factor by which a rewrite may have enlarged a condition that was within the limits
+ */
+export const createCelEnvironment = (growth = 1): Environment =>
   new Environment({
-    limits: { maxAstNodes: 1000, maxDepth: 50, maxListElements: 500, maxMapEntries: 100 },
+    limits: {
+      maxAstNodes: 1000 * growth,
+      maxDepth: growth === 1 ? 50 : 1000 * growth,
+      maxListElements: 500,
+      maxMapEntries: 100,
+    },
   });
 
 /** Runs a function under a V8 timeout, which also interrupts loops in the CEL library and its regular expressions. */

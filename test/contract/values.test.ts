@@ -271,6 +271,42 @@ describe('parameters', () => {
     });
   });
 
+  it('without a type equal both their text and what it spells, in stages and actions [S2.15]', async () => {
+    const conditions = [
+      'params.promote == true',
+      'params.promote == "true"',
+      'params.count > 9 && params.count in [10]',
+      'params.label == true',
+    ];
+    await stack.workflow('untyped', {
+      parameters: [
+        { name: 'promote', default: true },
+        { name: 'count', default: 1 },
+        { name: 'label', type: 'string', default: true },
+      ],
+      actions: conditions.map((when, n) => http(`a${n}`, `${recorder.url}/untyped`, { when })),
+    });
+    await stack.plan('untyped', {
+      globalParams: [{ name: 'go', value: true }],
+      stages: [
+        {
+          name: 'only',
+          when: 'params.go == true && params.go == "true"',
+          workflows: [{ workflowRef: { name: 'untyped' } }],
+        },
+      ],
+    });
+    const ended = await stack.ended(
+      await stack.execute('untyped', { params: [{ name: 'count', value: '10' }] }),
+    );
+    expect(conditions.map((_, n) => actionAt(ended, 0, 0, n)?.phase)).toEqual([
+      'Succeeded',
+      'Succeeded',
+      'Succeeded',
+      'Skipped',
+    ]);
+  });
+
   it('that are required are not satisfied by an empty string [S2.2]', async () => {
     await stack.simplePlan('empty', [http('a', `${recorder.url}/empty`)], {
       workflow: { parameters: [{ name: 'site', required: true }] },

@@ -198,6 +198,8 @@ export interface EvaluateTask {
   expression: string;
   /** Absent if they are too large to send, in which case they are read from the snapshot. */
   params?: Record<string, Scalar>;
+  /** The `params` that the condition also reads as a boolean or number (S2.15). */
+  untyped?: string[];
   /** The stage phases that the condition refers to, by name. */
   phases: Record<string, string>;
   /** Phases of all stages, by position, as {@link ActionTask.packedPhases}. */

@@ -27,6 +27,7 @@ export async function checkCondition(
         stage: input.stage.index,
         expression: when,
         ...(input.stage.whenParams !== undefined && { params: input.stage.whenParams }),
+        ...(input.stage.whenUntyped !== undefined && { untyped: input.stage.whenUntyped }),
         phases: input.phases,
         ...(input.packedPhases !== undefined && { packedPhases: input.packedPhases }),
       }),

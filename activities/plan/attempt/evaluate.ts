@@ -1,5 +1,6 @@
 import { unpackPhases } from '../../../api/plan/snapshot/packed-phases.js';
 import { mergeStageParameters } from '../../../api/plan/snapshot/snapshot.js';
+import { collectWhenReferences, listUntypedParameters } from '../../../api/plan/template/references.js';
 import { evaluateWhen } from '../../../api/plan/when/when.js';
 import type { WhenScope } from '../../../api/plan/when/when.js';
 import type { AttemptDeps } from './prepare.js';
@@ -20,11 +21,9 @@ export async function evaluateStage(
   const { run, stage } = task;
   try {
     await verifier.run(run, stage ?? 0);
-    const { params, phases } = await loadWhenInputs(task, snapshots);
     return evaluateWhen(task.expression, {
-      params,
+      ...(await loadWhenInputs(task, snapshots)),
       outputs: {},
-      phases,
       ...(run.mode !== undefined && { mode: run.mode }),
       runMode: run.runMode,
       operation: run.operation,
@@ -38,14 +37,16 @@ export async function evaluateStage(
 
 /** The condition's inputs. Values that are not in the task are read from the snapshot. */
 async function loadWhenInputs(
-  { run, params, phases, packedPhases }: EvaluateTask,
+  { run, expression, params, untyped, phases, packedPhases }: EvaluateTask,
   snapshots: SnapshotStore,
-): Promise<Pick<WhenScope, 'params' | 'phases'>> {
-  if (params !== undefined && packedPhases === undefined) return { params, phases };
+): Promise<Pick<WhenScope, 'params' | 'untyped' | 'phases'>> {
+  if (params !== undefined && packedPhases === undefined) return { params, untyped, phases };
   const snapshot = await snapshots.read(run.snapshot);
   const names = snapshot.plan.spec.stages.map(({ name }) => name);
+  const merged = mergeStageParameters(snapshot);
   return {
-    params: params ?? mergeStageParameters(snapshot).values,
+    params: params ?? merged.values,
+    untyped: listUntypedParameters([collectWhenReferences(expression, '')], merged),
     phases: packedPhases === undefined ? phases : unpackPhases(packedPhases, names),
   };
 }

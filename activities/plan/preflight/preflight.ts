@@ -136,7 +136,7 @@ function warnOfLiterals({ params }: ActionBody): PreflightFinding[] {
 function buildPreflightAttempt(
   run: RunIdentity,
   at: ActionTask['at'],
-  { action, params, manager = '' }: ActionBody,
+  { action, params, untyped, manager = '' }: ActionBody,
   { kube, identity, policy, signal }: PreflightOptions,
 ): Attempt {
   return {
@@ -155,6 +155,7 @@ function buildPreflightAttempt(
     action,
     scope: {
       params,
+      ...(untyped !== undefined && { untyped }),
       planName: run.plan.name,
       executionName: run.name,
       operation: run.operation,
@@ -263,6 +264,7 @@ function isSkipped({ action, scope, task }: Attempt): boolean {
   if (action.when === undefined) return false;
   const result = evaluateWhen(action.when, {
     params: scope.params,
+    untyped: scope.untyped,
     outputs: {},
     phases: {},
     ...(scope.mode !== undefined && { mode: scope.mode }),

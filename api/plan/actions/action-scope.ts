@@ -35,10 +35,11 @@ export function resolveActionScope(view: ActionView, body: ActionBody): ActionIn
   const rollback = direction === 'undo' ? rollbackOf(body.action) : undefined;
   const inverse = direction === 'undo' && rollback === undefined;
   const mode = modeOf(view, inverse);
-  const { params } = body;
+  const { params, untyped } = body;
   const scope: RenderScope = {
     // The execution's mode is also a parameter. A custom rollback sees it as Rollback.
     params: rollback !== undefined && isModeGiven(view) ? { ...params, mode: modeText('Rollback') } : params,
+    ...(untyped !== undefined && { untyped }),
     planName: run.plan.name,
     // Objects being undone were named after the execution that created them, not the one that undoes them.
     executionName: direction === 'undo' ? (run.target?.name ?? run.name) : run.name,
@@ -72,6 +73,7 @@ export function evaluateActionWhen(
   | undefined {
   const result = evaluateWhen(expression, {
     params: scope.params,
+    untyped: scope.untyped,
     outputs,
     phases,
     ...(run.mode !== undefined && { mode: run.mode }),

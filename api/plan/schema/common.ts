@@ -50,7 +50,9 @@ export const parameterSchema = z
     type: z
       .enum(['string', 'number', 'boolean'])
       .optional()
-      .describe('Type of the value: string (default), number or boolean.'),
+      .describe(
+        'Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells.',
+      ),
     required: z
       .boolean()
       .optional()
@@ -104,3 +106,4 @@ export const parameterSchema = z
   );
 /** A parameter declaration or value (bcs-drplan-controller: Parameter; `value` is from its later releases). */
 export type Parameter = z.infer<typeof parameterSchema>;
+export type ParameterType = NonNullable<Parameter['type']>;

@@ -23,6 +23,7 @@ import {
   checkOutputs,
   collectActionReferences,
   listLegacyUses,
+  listUntypedParameters,
   computeActionReads,
   rollbackTypeOf,
   pickUsedParameters,
@@ -100,27 +101,21 @@ function compileWhen(
   when: string,
   path: string,
   problems: Problem[],
-): Pick<StageInput, 'when' | 'whenParams' | 'whenReads'> {
+): Pick<StageInput, 'when' | 'whenParams' | 'whenUntyped' | 'whenReads'> {
   const mention = collectWhenReferences(when, path);
   const { phases, dynamic } = mention;
+  const merged = mergeStageParameters(snapshot);
+  problems.push(...merged.problems, ...checkParamsDefined(mention, merged, new Set()));
+  const whenUntyped = listUntypedParameters([mention], merged);
   return {
     when,
-    whenParams: whenParams(snapshot, mention, problems),
+    whenParams: pickUsedParameters([mention], merged.values),
+    ...(whenUntyped.length > 0 && { whenUntyped }),
     whenReads: {
       ...(phases.size > 0 && { phases: [...phases] }),
       ...(dynamic.has('phases') && { every: [] }),
     },
   };
-}
-
-function whenParams(
-  snapshot: Snapshot,
-  mention: FieldReferences,
-  problems: Problem[],
-): Record<string, Scalar> {
-  const merged = mergeStageParameters(snapshot);
-  problems.push(...merged.problems, ...checkParamsDefined(mention, merged, new Set()));
-  return pickUsedParameters([mention], merged.values);
 }
 
 function compileUse(
@@ -174,7 +169,7 @@ function compileUse(
         const reads = computeActionReads(own, action);
         const uses = listLegacyUses(reads, action, actions);
         const used = { ...(uses !== undefined && { uses }), ...reads };
-        const body = buildActionBody(snapshot, { stage, workflow }, action, merged.values, own);
+        const body = buildActionBody(snapshot, { stage, workflow }, action, merged, own);
         const compiled = compileAction(action, action.type, used, body);
         const skip = skips[index];
         return [{ ...compiled, ...(skip !== undefined && { skip }) }];

@@ -19,7 +19,7 @@ export function limitBodies(stages: StageInput[], limit: number): StageInput[] {
     size += sizeOf(body);
     return action;
   };
-  const lean = used > limit ? stages.map(({ whenParams: _, ...stage }) => stage) : stages;
+  const lean = used > limit ? stages.map(({ whenParams: _, whenUntyped: __, ...stage }) => stage) : stages;
   const withBodies = mapActions(lean, keep);
   return size <= limit ? withBodies : mapActions(lean, ({ body: _, ...rest }) => rest);
 }

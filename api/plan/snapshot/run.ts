@@ -45,6 +45,8 @@ export interface ActionBody {
   action: Action;
   /** The merged parameters that the action uses. */
   params: Record<string, Scalar>;
+  /** The `params` that `when` also reads as a boolean or number (S2.15). Absent if there are none. */
+  untyped?: string[];
   /**
    * The suffix of the action's field manager; see `managerDigest`. Absent if the action writes no objects, and in runs
    * started by earlier releases.
@@ -155,6 +157,8 @@ export interface StageInput {
    * snapshot.
    */
   whenParams?: Record<string, Scalar>;
+  /** The `whenParams` that `when` also reads as a boolean or number (S2.15). Absent if there are none. */
+  whenUntyped?: string[];
   /** The stages whose phases `when` reads. Absent in runs started by earlier releases, which pass all phases. */
   whenReads?: Pick<Reads, 'phases' | 'every'>;
   /** The stage's own policy, or else the plan's. */

@@ -13,7 +13,11 @@ import { managerDigest } from '../naming.js';
 import { mergeParameters } from '../template/parameters.js';
 import type { MergedParameters } from '../template/parameters.js';
 import type { Problem } from '../../core/problem.js';
-import { collectActionReferences, pickUsedParameters } from '../template/references.js';
+import {
+  collectActionReferences,
+  listUntypedParameters,
+  pickUsedParameters,
+} from '../template/references.js';
 import type { FieldReferences } from '../template/references.js';
 import type { ActionAddress, ActionBody } from './run.js';
 import type {
@@ -249,12 +253,14 @@ export function buildActionBody(
   snapshot: Snapshot,
   at: { stage: number; workflow: number },
   action: Action,
-  values: Readonly<Record<string, Scalar>>,
+  merged: MergedParameters,
   mentions: readonly FieldReferences[] = collectActionReferences(action, ''),
 ): ActionBody {
+  const untyped = listUntypedParameters(mentions, merged);
   return {
     action,
-    params: pickUsedParameters(mentions, values),
+    params: pickUsedParameters(mentions, merged.values),
+    ...(untyped.length > 0 && { untyped }),
     ...(managesFields(action) && { manager: managerAt(snapshot, at, action.name) }),
   };
 }
@@ -303,5 +309,5 @@ export function resolveBody(snapshot: Snapshot, at: ActionAddress): ActionBody {
       `snapshot of plan "${snapshot.plan.name}" has no action at ${at.stage}/${at.workflow}/${at.action}`,
     );
   }
-  return buildActionBody(snapshot, at, action, parametersAt(snapshot, at).values);
+  return buildActionBody(snapshot, at, action, parametersAt(snapshot, at));
 }

@@ -1,6 +1,6 @@
 import { findPlaceholders } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
-import type { Parameter, Scalar } from '../schema/common.js';
+import type { Parameter, ParameterType, Scalar } from '../schema/common.js';
 import { checkValueFrom, hasValueFrom } from './value-from.js';
 
 /** The parameter lists that apply to one use of a workflow, lowest precedence first. */
@@ -31,6 +31,8 @@ export interface MergedParameters {
    * value are absent.
    */
   values: Record<string, Scalar>;
+  /** The types of the parameters that have one. */
+  types: ReadonlyMap<string, ParameterType>;
   /** Names whose value is looked up when a run starts. */
   pending: ReadonlySet<string>;
   problems: Problem[];
@@ -59,7 +61,7 @@ interface Candidate {
  * execution. Each level contributes `value ?? default`, and an entry with neither overrides nothing (S2.1).
  *
  * The type is the one that the workflow declares. Without a declaration, it comes from the highest entry that sets one,
- * and defaults to string. An empty string is a value but does not satisfy `required`.
+ * and without any the value is a string. An empty string is a value but does not satisfy `required`.
  *
  * Never throws. `problems` contains the errors `MissingParameter`, `InvalidParameter`, `UnsupportedField` and those of
  * `checkValueFrom`, and the warnings `UnknownParameter` (a stage sets a parameter that the workflow does not declare)
@@ -98,8 +100,10 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
 
   const values: Record<string, Scalar> = Object.create(null) as Record<string, Scalar>;
   const pending = new Set<string>();
+  const types = new Map<string, ParameterType>();
   for (const [name, candidate] of candidates) {
-    const { value } = candidate;
+    const { value, type } = candidate;
+    if (type !== undefined) types.set(name, type);
     if (candidate.pending === true) {
       pending.add(name);
       continue;
@@ -108,14 +112,14 @@ export function mergeParameters(levels: ParameterLevels, options: MergeOptions):
       problems.push(missingParameterProblem(name, candidate, options.at));
     }
     if (value === undefined) continue;
-    const typed = candidate.required && value === '' ? value : coerce(value, candidate.type);
+    const typed = candidate.required && value === '' ? value : coerce(value, type);
     if (typed === undefined) {
       problems.push(invalidParameterProblem(name, value, candidate));
     } else {
       values[name] = typed;
     }
   }
-  return { values, pending, problems };
+  return { values, types, pending, problems };
 }
 
 /**

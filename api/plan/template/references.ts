@@ -9,6 +9,8 @@ import type { ActionInput, Reads } from '../snapshot/run.js';
 import type { Action, ActionType, Scalar } from '../types.js';
 import { whenReferences } from '../when/when.js';
 import type { OutputReads } from '../when/when-outputs.js';
+import { hasTwoForms } from '../when/when-untyped.js';
+import type { MergedParameters } from './parameters.js';
 
 /** The parameters, outputs and phases that one field refers to. */
 export interface FieldReferences {
@@ -59,12 +61,9 @@ function collectBlockReferences(action: Action, path: string, isRollback: boolea
 
 /** Collects the references in the `when` of an action or stage. An expression that does not parse has none. */
 export function collectWhenReferences(expression: string, path: string): FieldReferences {
-  const found = whenReferences(expression);
-  const guarded = new Set([...expression.matchAll(/\bhas\(\s*params\.(\w+)\s*\)/g)].map((match) => match[1]));
   return {
     path,
-    ...found,
-    requiredParams: new Set([...found.params].filter((name) => !guarded.has(name))),
+    ...whenReferences(expression),
     problems: [],
     isRollback: false,
     isCondition: true,
@@ -85,6 +84,16 @@ export function pickUsedParameters(
     if (value !== undefined) used[name] = value;
   }
   return used;
+}
+
+/** Lists the parameters that a condition reads both as text and as a boolean or number (S2.15). */
+export function listUntypedParameters(
+  mentions: readonly FieldReferences[],
+  { values, types }: Pick<MergedParameters, 'values' | 'types'>,
+): string[] {
+  const conditions = mentions.filter(({ isCondition }) => isCondition);
+  const names = Object.keys(pickUsedParameters(conditions, values));
+  return names.filter((name) => !types.has(name) && hasTwoForms(values[name]));
 }
 
 /**

@@ -29,6 +29,8 @@ export class RenderError extends Error {
 export interface RenderScope {
   /** Merged parameters. */
   params: Record<string, Scalar>;
+  /** The `params` that a condition also reads as a boolean or number (S2.15). */
+  untyped?: readonly string[];
   planName: string;
   executionName: string;
   /** `Execute` or `Revert`. */

@@ -18,6 +18,7 @@ import {
 import type { FieldReferences } from '../template/references.js';
 import { planSpecSchema } from '../schema/plan.js';
 import type { Action, DRPlanSpec, DRWorkflow, DRWorkflowSpec, Parameter, Scalar, Stage } from '../types.js';
+import { warnAboutTypeMismatches } from '../when/when.js';
 import { checkCondition } from './action.js';
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkDependencies } from './graph.js';
@@ -30,7 +31,7 @@ import { checkReachable } from './reachable.js';
 import { validateSpecLeniently } from './lenient-spec.js';
 import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkRenderedNames } from './rendered-names.js';
-import { validateWorkflow } from './workflow.js';
+import { checkComparisons, validateWorkflow } from './workflow.js';
 
 export type WorkflowLookup = (namespace: string, name: string) => DRWorkflow | undefined;
 
@@ -166,6 +167,7 @@ class PlanCheck {
       { workflow: [], plan: this.#spec.globalParams ?? [] },
       { at: 'plan', paths: { plan: 'spec.globalParams' } },
     );
+    this.#problems.push(...warnAboutTypeMismatches(stage.when, merged.types, where));
     for (const name of findUndefinedParams(mention, merged)) {
       const message = `uses parameter "${name}", which globalParams does not set, so an execution must; add it, or correct the name`;
       this.#problems.push(warning(where, 'MissingParameter', message));
@@ -205,7 +207,12 @@ class PlanCheck {
         paths: { workflow: `${inside}.spec.parameters`, plan: 'spec.globalParams', stage: `${path}.params` },
       },
     );
-    this.#problems.push(...merged.problems);
+    // The workflow's own validation covers the types that it declares.
+    const typedByPlan = new Map([...merged.types].filter(([name]) => !declared.has(name)));
+    this.#problems.push(
+      ...merged.problems,
+      ...checkComparisons(actions, typedByPlan, `${inside}.spec.actions`),
+    );
     const missing = new Set(
       parameters.filter((parameter) => parameter.required === true).map((parameter) => parameter.name),
     );

@@ -938,3 +938,43 @@ describe('any JSON value', () => {
     );
   });
 });
+
+describe('conditions and outputs', () => {
+  const check = (actions: Loose[], parameters: Loose[] = []): Problem[] =>
+    validateWorkflow({ spec: { parameters, actions } }, { supplied: new Set() });
+
+  it.each([
+    ['boolean', 'params.x == "true"', 1],
+    ['string', 'true != params.x', 1],
+    ['string', 'params.x > -1', 1],
+    ['number', '{{ .params.x in ["1", "2"] }}', 2],
+    ['number', 'params.x in [1, 2] || params.x < 0.5', 0],
+    [undefined, 'params.x == true || params.x == "true"', 0],
+  ])('with a parameter of type %s, %s draws %i warnings [S2.16]', (type, when, count) => {
+    expect(check([http('a', { when })], [{ name: 'x', type }])).toMatchObject(
+      Array.from({ length: count }, () => ({
+        severity: 'warning',
+        reason: 'TypeMismatch',
+        path: 'spec.actions[0].when',
+      })),
+    );
+  });
+
+  it('needs no value for a parameter that is guarded with "in"', () => {
+    expect(check([http('a', { when: '"x-y" in params && params["x-y"] == "a"' })])).toEqual([]);
+  });
+
+  it.each(['Failover', 'Relocate'])('accepts the placement output of a %s action', (type) => {
+    const move = { name: 'move', type, placement: { name: 'shop', cluster: 'west' } };
+    const report = http('report', { http: { url: 'https://a.example/{{ .outputs.move.placement.phase }}' } });
+    expect(errorsOf(check([move, report]))).toEqual([]);
+    expect(errorsOf(check([http('move'), report]))).toMatchObject([{ reason: 'UndefinedOutput' }]);
+  });
+
+  it('lists every override type', () => {
+    const overrides = [{ name: 'o', type: 'Merge', value: '{}' }];
+    expect(check([globalization({ spec: { feed, overrides } })]).map(({ message }) => message)).toContain(
+      'is "Merge"; must be one of JSONPatch, MergePatch, Helm, FieldJSONPatch, FieldMergePatch',
+    );
+  });
+});

@@ -2,12 +2,14 @@ import { blockOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
 import { hookOf, hookRankOf } from '../order/hooks.js';
 import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/parameters.js';
+import type { MergedParameters } from '../template/parameters.js';
 import { dedupeProblems } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import { checkOutputs, collectActionReferences } from '../template/references.js';
 import type { FieldReferences } from '../template/references.js';
 import { workflowSpecSchema } from '../schema/workflow.js';
 import type { Action, DRWorkflowSpec, Parameter } from '../types.js';
+import { warnAboutTypeMismatches } from '../when/when.js';
 import { checkAction } from './action.js';
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkDependencies } from './graph.js';
@@ -58,9 +60,20 @@ function checkWorkflowSpec(spec: DRWorkflowSpec, { supplied }: WorkflowCheckOpti
     ...checkOutputs(actions, mentions),
     ...checkOutputFields(actions, path),
     ...checkUndeclared(mentions.flat(), parameters, supplied),
+    ...checkComparisons(actions, mergeParameters({ workflow: parameters }, { at: 'plan' }).types, path),
     ...checkUnused(parameters, actions, mentions.flat()),
   ]);
 }
+
+/** Warns about conditions that compare a typed parameter with a value of another type. `path` is that of the list. */
+export const checkComparisons = (
+  actions: readonly Action[],
+  types: MergedParameters['types'],
+  path: string,
+): Problem[] =>
+  actions.flatMap(({ when }, index) =>
+    when === undefined ? [] : warnAboutTypeMismatches(when, types, `${path}[${index}].when`),
+  );
 
 /** Reason for a parameter that is used and not declared. */
 export const UNDECLARED = 'UndeclaredParameter';

@@ -1,6 +1,6 @@
 /** Finds the action outputs that a condition reads, so that a task includes only those. */
 import type { ASTNode } from '@marcbachmann/cel-js';
-import { childrenOf } from '../../core/when-ast.js';
+import { childrenOf, MACROS } from '../../core/when-ast.js';
 
 /**
  * Paths under `outputs.<action>`, such as `httpResponse.statusCode` or `resourceRefs.0.name`. `''` means everything.
@@ -77,14 +77,12 @@ function findPresenceTest(node: ASTNode): string | undefined {
   return steps?.length === 1 ? steps[0] : undefined;
 }
 
-const KEY_MACROS = new Set(['all', 'exists', 'exists_one', 'filter']);
-
 /** Returns the `outputs` operand if the node reads only its keys, which are the action names. */
 function findKeysOnlyOperand(node: ASTNode): ASTNode | undefined {
   let operand: ASTNode | undefined;
   if (node.op === 'in') operand = node.args[1];
   // With two variables, a macro also iterates over the values.
-  else if (node.op === 'rcall' && KEY_MACROS.has(node.args[0]) && node.args[2].length <= 2)
+  else if (node.op === 'rcall' && MACROS.has(node.args[0]) && node.args[2].length <= 2)
     operand = node.args[1];
   else if (node.op === 'rcall' && node.args[0] === 'size') operand = node.args[1];
   else if (node.op === 'call' && node.args[0] === 'size') operand = node.args[1][0];

@@ -97,6 +97,45 @@ describe('evaluateWhen', () => {
   });
 });
 
+describe('a parameter without a type', () => {
+  const params = { yes: 'true', no: 'false', nine: '9', ten: '10', half: '0.5', zip: '007', text: '9', n: 9 };
+  const untyped = ['yes', 'no', 'nine', 'ten', 'half', 'zip'];
+
+  test.each([
+    'params.yes == true && params.yes == "true" && true == params["yes"] && "true" == params.yes',
+    'params.no != true && params.no != "true" && !(params.no != false) && !(params.no != "false")',
+    'params.yes && !params.no && (params.no ? false : true)',
+    'params.yes',
+    '{{ .params.nine == 9 }} && params.nine == "9" && params.nine == 9.0 && params.nine != true',
+    'params.nine in [8, 9] && params.nine in ["9"] && !(params.nine in [1]) && params.yes in [true]',
+    '9 in [params.nine, params.zip] && "10" in [params.ten] && params.nine in {"9": 1}',
+    'params.ten > 9 && params.ten < "9" && params.half <= 0.5 && params.half > 0 && params.nine < params.ten',
+    'params.nine + 1 == 10 && params.ten - params.nine == 1 && -params.nine == -9 && params.ten % 2 == 0',
+    'params.nine + "s" == "9s" && params.nine + params.ten == 19 && params.nine + params.ten == "910"',
+    'params.ten.startsWith("1") && size(params.ten) == 2 && int(params.ten) == 10 && bool(params.yes)',
+    'params.nine == params.n && params.nine == params.text && params.nine < outputs.step1.httpResponse.statusCode',
+    '[params.yes, params.no].exists(v, v) && params.exists(k, params[k] == 10) && [params.nine] == [9]',
+    '(params.yes ? params.nine : params.ten) == 9 && {"9": "a"}[params.nine] == "a"',
+    'has(params.yes) && !has(params.nope) && "no" in params && (params.nope == 1 || params.yes)',
+    'params.zip == "007" && params.zip != 7 && params.text != 9',
+    'mode == "INSTALL" && params.yes == true && outputs["step-2"].phase == "Skipped" && has(outputs.step1.phase)',
+    `${'params.nine == 1 || '.repeat(150)}params.yes`,
+  ])('acts as its text and as what it spells: %s [S2.15]', (expression) => {
+    expect(evaluate(expression, { params, untyped, mode: 'Install' })).toEqual({ value: true });
+  });
+
+  test.each([
+    ['params.nine', 'must be true or false'],
+    ['params.yes > 3', 'no such overload'],
+    ['params.nope == 1', 'No such key: nope'],
+    ['params.nine.text == "9"', 'text'],
+  ])('%s evaluates to an error', (expression, message) => {
+    expect(evaluate(expression, { params, untyped })).toEqual({
+      error: expect.stringContaining(message) as string,
+    });
+  });
+});
+
 describe('checkWhen', () => {
   test.each([
     ['', 'it is empty'],

@@ -11,16 +11,20 @@ import {
 } from '../../core/cel.js';
 import type { Problem } from '../../core/problem.js';
 import type { OutputViews } from '../snapshot/run.js';
-import type { Scalar } from '../schema/common.js';
+import type { ParameterType, Scalar } from '../schema/common.js';
 import { adaptMode, normalizeMode, nodesOf, usesMode } from '../../core/when-ast.js';
 import { findOutputReads } from './when-outputs.js';
 import type { OutputReads } from './when-outputs.js';
 import { normalizeWhen } from './when-syntax.js';
+import { findTypeMismatches } from './when-types.js';
+import { adaptUntyped, registerUntyped, toCelParams } from './when-untyped.js';
 
 /** The variables available to a condition. */
 export interface WhenScope {
   /** Merged parameters. */
   params: Record<string, Scalar>;
+  /** The parameters that also act as the boolean or number that they spell (S2.15). */
+  untyped?: readonly string[] | undefined;
   /** Outputs of the finished actions in the same workflow instance. Empty for a stage. */
   outputs: OutputViews;
   /** Absent if the execution sets no mode. Every comparison on `mode` is then true (S1.18). */
@@ -74,8 +78,9 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
   const compiled = compile(expression);
   if ('error' in compiled) return compiled;
   const mode = scope.mode === undefined || scope.mode === '' ? undefined : scope.mode;
+  const { untyped = [] } = scope;
   const context = {
-    params: toCel(scope.params),
+    params: toCelParams(scope.params, untyped),
     outputs: toCel(scope.outputs),
     phases: toCel(scope.phases),
     mode: normalizeMode(mode ?? ''),
@@ -84,7 +89,7 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
   };
   try {
     const adapted = usesMode(compiled.ast) ? adaptMode(compiled.ast, mode === undefined) : compiled.text;
-    const evaluate = environment().parse(adapted);
+    const evaluate = untyped.length === 0 ? environment().parse(adapted) : parseWithUntyped(adapted);
     const value = runWithCelTimeout(() => evaluate(context) as unknown);
     if (typeof value === 'boolean') return { value };
     return {
@@ -97,11 +102,31 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
   }
 }
 
-/** A parameter that is not declared as a number is a string, and CEL cannot compare a string with a number. */
+/** The rewrite adds at most three nodes for each node of the condition. */
+const REWRITE_GROWTH = 4;
+
+function parseWithUntyped(text: string): ReturnType<Environment['parse']> {
+  const extended = registerUntyped(environment(REWRITE_GROWTH));
+  return extended.parse(adaptUntyped(extended.parse(text).ast));
+}
+
+/** Warns about comparisons of a typed parameter with a value of another type (S2.16). */
+export function warnAboutTypeMismatches(
+  expression: string,
+  types: ReadonlyMap<string, ParameterType>,
+  path: string,
+): Problem[] {
+  if (types.size === 0) return [];
+  const compiled = compile(expression);
+  const messages = 'ast' in compiled ? findTypeMismatches(compiled.ast, types) : [];
+  return messages.map((message) => ({ severity: 'warning', path, reason: 'TypeMismatch', message }));
+}
+
+/** CEL cannot order a string and a number. */
 function typeHint(expression: string, error: unknown): string {
   const isMismatch = describeCelError(error).startsWith('no such overload') && /\bparams\b/.test(expression);
   return isMismatch
-    ? '; a parameter is a string unless the workflow declares it with type number or boolean: declare the type, or compare with a string'
+    ? '; a parameter is a string unless the workflow declares it with type number or boolean, or it has no type and its value is one: correct the value or the type, or compare with a string'
     : '';
 }
 
@@ -160,8 +185,8 @@ function compile(expression: string): Compiled {
   }
 }
 
-function environment(): Environment {
-  return createCelEnvironment()
+function environment(growth?: number): Environment {
+  return createCelEnvironment(growth)
     .registerVariable('params', 'map<string, dyn>')
     .registerVariable('outputs', 'map<string, dyn>')
     .registerVariable('phases', 'map<string, string>')
