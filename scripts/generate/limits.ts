@@ -1,7 +1,14 @@
 /** Generates `docs/reference/limits.md`. The figures are imported from the code that enforces them. */
 import { STOP_WAIT_MS } from '../../activities/plan/actions/job/job-pods.js';
 import { MAX_BODY_BYTES } from '../../activities/core/http-body.js';
-import { MAX_KEPT_BODY_CHARACTERS, MAX_REDIRECTS } from '../../activities/plan/actions/http/http.js';
+import { MAX_REDIRECTS } from '../../activities/plan/actions/http/http.js';
+import { MAX_EXCERPT_CHARACTERS } from '../../api/plan/snapshot/body-excerpt.js';
+import {
+  MAX_STAGE_BODY_BYTES,
+  MAX_STORED_BODY_BYTES,
+  MAX_TASK_BODY_BYTES,
+  MAX_WHOLE_BODY_BYTES,
+} from '../../api/plan/snapshot/kept-bodies.js';
 import { MAX_CLUSTERS } from '../../activities/plan/actions/clusternet/subscription-clusters.js';
 import { TEXT_CHARACTERS } from '../../activities/plan/actions/notify/notify-message.js';
 import { MAX_OBJECTS } from '../../activities/plan/actions/objects/documents.js';
@@ -107,9 +114,14 @@ const ACTION: readonly Row[] = [
     'the action fails with `PriorStateTooLarge` before it changes anything',
   ],
   [
-    'HTTP response body: read; stored',
-    `${formatBytes(MAX_BODY_BYTES)}; ${number(MAX_KEPT_BODY_CHARACTERS)} characters`,
-    'the rest is not read; the rest is not stored',
+    'HTTP response body: read; shown in status; passed to later steps',
+    `${formatBytes(MAX_BODY_BYTES)}; ${number(MAX_EXCERPT_CHARACTERS)} characters; ${formatBytes(MAX_WHOLE_BODY_BYTES)}`,
+    'the rest is not read; it is marked `truncated`; the step that reads it fails with `OutputTruncated`',
+  ],
+  [
+    'HTTP response bodies in total: read by one action; by the actions of a stage; by the undos of a run',
+    [MAX_TASK_BODY_BYTES, MAX_STAGE_BODY_BYTES, MAX_STORED_BODY_BYTES].map(formatBytes).join('; '),
+    'each body gets an equal share as its limit',
   ],
   ['redirects', number(MAX_REDIRECTS), 'the action fails with `TooManyRedirects`'],
   ['message text', `${number(TEXT_CHARACTERS)} characters`, 'truncated'],

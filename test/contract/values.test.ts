@@ -496,3 +496,64 @@ describe('placeholders', () => {
     expect(recorder.of('/late')).toHaveLength(0);
   });
 });
+
+describe('a long response body', () => {
+  const BODY = '{{ .outputs.read.httpResponse.body }}';
+  const read = (length: number) => http('read', `${recorder.url}/long?length=${length}`);
+  const send = (path: string) => ({ url: `${recorder.url}${path}`, method: 'POST', body: BODY });
+
+  it('reaches conditions, headers and bodies whole, while status has an excerpt [S3.61]', async () => {
+    const headers = { Authorization: 'Bearer {{ .outputs.login.httpResponse.body }}' };
+    await stack.simplePlan('whole', [
+      read(16_384),
+      http('login', `${recorder.url}/login?body=${'t'.repeat(1393)}lagging`),
+      http('promote', `${recorder.url}/promote`, {
+        when: '!outputs.login.httpResponse.body.contains("lagging")',
+      }),
+      http('send', '', { http: { ...send('/whole'), headers } }),
+    ]);
+    const ended = await stack.ended(await stack.execute('whole'));
+    expect(actionAt(ended, 0, 0, 2)).toMatchObject({ phase: 'Skipped', reason: 'WhenFalse' });
+    expect(recorder.of('/whole')).toMatchObject([
+      { body: 'x'.repeat(16_384), headers: { authorization: `Bearer ${'t'.repeat(1393)}lagging` } },
+    ]);
+    expect(actionAt(ended, 0, 0, 0)?.outputs?.httpResponse).toEqual({
+      statusCode: 200,
+      body: 'x'.repeat(1000),
+      truncated: true,
+    });
+  });
+
+  it('reaches a rollback whole [S3.61]', async () => {
+    const rollback = { type: 'HTTP', http: send('/restore') } as const;
+    await stack.simplePlan('restore', [read(16_384), http('change', `${recorder.url}/change`, { rollback })]);
+    const ended = await stack.ended(await stack.execute('restore'));
+    expect((await stack.ended(await stack.revert(ended))).status?.phase).toBe('Succeeded');
+    expect(recorder.of('/restore')).toMatchObject([{ body: 'x'.repeat(16_384) }]);
+  });
+
+  it('above 16 KiB fails the steps that read it, except a notification [S3.61]', async () => {
+    const notify = { type: 'Webhook', url: `${recorder.url}/excerpt`, template: BODY } as const;
+    await stack.simplePlan(
+      'cut',
+      [
+        read(16_385),
+        http('if', `${recorder.url}/cut`, {
+          dependsOn: ['read'],
+          when: 'outputs.read.httpResponse.body != ""',
+        }),
+        http('send', '', { dependsOn: ['read'], http: send('/cut') }),
+        { name: 'notify', type: 'Notify', dependsOn: ['read'], notify },
+      ],
+      { workflow: { failurePolicy: 'Continue' } },
+    );
+    const ended = await stack.ended(await stack.execute('cut'));
+    for (const index of [1, 2]) {
+      expect(actionAt(ended, 0, 0, index)).toMatchObject({ reason: 'OutputTruncated', effect: 'None' });
+    }
+    expect(recorder.of('/cut')).toEqual([]);
+    expect(JSON.parse(recorder.of('/excerpt')[0]?.body ?? '')).toMatchObject({
+      text: `${'x'.repeat(1000)}…`,
+    });
+  });
+});

@@ -1,4 +1,5 @@
-import type { StageStatus } from '../../api/plan/types.js';
+import { withBodyExcerpt } from '../../api/plan/snapshot/body-excerpt.js';
+import type { ActionStatus, StageStatus } from '../../api/plan/types.js';
 import type { StageChanges } from './changes.js';
 import type { StageResult } from './contract.js';
 import type { RunMirror } from './run-mirror.js';
@@ -15,27 +16,32 @@ export async function buildStageResult(
   changes: StageChanges,
   mirror: RunMirror | undefined,
 ): Promise<Pick<StageResult, 'status' | 'told' | 'pace'>> {
-  const isSmall = JSON.stringify(status).length <= MAX_RESULT_CHARACTERS;
+  // Whole bodies do not count: a rollback needs them, and they have their own limit (S3.61).
+  const isSmall = JSON.stringify(mapActions(status, withExcerpt)).length <= MAX_RESULT_CHARACTERS;
   if (!isSmall) await mirror?.flush({ stages: [changes.take()] });
   const pace = mirror?.options().pace;
   return {
-    status: isSmall ? status : withoutBulk(status),
+    status: isSmall ? status : mapActions(status, withoutBulk),
     ...(!isSmall && mirror !== undefined && { told: true }),
     ...(pace !== undefined && { pace }),
   };
 }
 
-/** Keeps only what a rollback needs, dropping response bodies and messages. */
-function withoutBulk(status: StageStatus): StageStatus {
-  return {
-    ...status,
-    workflowExecutions: status.workflowExecutions?.map((workflow) => ({
-      ...workflow,
-      actionStatuses: workflow.actionStatuses?.map(({ message: _, outputs, ...action }) => {
-        if (outputs === undefined) return action;
-        const { httpResponse: __, ...refs } = outputs;
-        return { ...action, outputs: refs };
-      }),
-    })),
-  };
+/** Keeps only what a rollback needs. It drops messages, and response bodies except those stored for a rollback. */
+function withoutBulk({ message: _, ...action }: ActionStatus): ActionStatus {
+  const { outputs } = action;
+  if (outputs?.httpResponse === undefined || withBodyExcerpt(outputs) !== outputs) return action;
+  const { statusCode } = outputs.httpResponse;
+  return { ...action, outputs: { ...outputs, httpResponse: { statusCode, truncated: true } } };
 }
+
+const withExcerpt = (action: ActionStatus): ActionStatus =>
+  action.outputs === undefined ? action : { ...action, outputs: withBodyExcerpt(action.outputs) };
+
+const mapActions = (status: StageStatus, change: (action: ActionStatus) => ActionStatus): StageStatus => ({
+  ...status,
+  workflowExecutions: status.workflowExecutions?.map((workflow) => ({
+    ...workflow,
+    actionStatuses: workflow.actionStatuses?.map(change),
+  })),
+});

@@ -12,6 +12,7 @@ import type { RunMirror } from './run-mirror.js';
 import { RUN_CANCELLED } from './stage-outcome.js';
 import type { SealStore } from './seal-store.js';
 import { runActions } from './workflow-runner.js';
+import type { WorkflowRunner } from './workflow-runner.js';
 
 const SIBLING_FAILED: Cause = {
   reason: 'StageFailed',
@@ -55,6 +56,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
     mirror.touch();
     return;
   }
+  const wholeOutputs: WorkflowRunner['wholeOutputs'] = new Map();
   for (;;) {
     await forward.run(() =>
       runActions({
@@ -63,6 +65,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
         index,
         input: definition,
         status: workflow,
+        wholeOutputs,
         bounds: input.bounds,
         approvals: stage.approvals,
         refreshes: stage.refreshes,

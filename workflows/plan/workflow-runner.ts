@@ -2,9 +2,10 @@ import { CancellationScope } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
 import { hookRankOf, resolveActionDependencies } from '../../api/plan/order/hooks.js';
 import { progressOf } from '../../api/plan/progress.js';
+import { withBodyExcerpt } from '../../api/plan/snapshot/body-excerpt.js';
 import type { ActionInput, WorkflowInput } from '../../api/plan/snapshot/run.js';
 import { readsAnyAction, buildForwardViews } from '../../api/plan/snapshot/views.js';
-import type { ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
+import type { ActionOutputs, ActionStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import { runWhenReady } from '../core/concurrency.js';
 import type { RefreshSignals } from '../core/refresh-signals.js';
 import { now, markSkipped } from '../core/outcome.js';
@@ -25,6 +26,8 @@ export interface WorkflowRunner {
   input: WorkflowInput;
   /** Mutated in place. Call `changed` after every change. */
   status: WorkflowExecutionStatus;
+  /** By position, the outputs of the actions whose status has only an excerpt of the response body (S3.61). */
+  wholeOutputs: Map<number, ActionOutputs>;
   bounds: RunBounds;
   /** Marks the workflow as changed, and optionally one of its actions. */
   changed: (action?: number) => void;
@@ -183,6 +186,7 @@ function beginAction(
   own.phase = 'Running';
   own.startTime = now();
   delete own.completionTime;
+  runner.wholeOutputs.delete(index);
   status.currentAction = action.name;
   runner.changed(index);
   return { action, own, task: buildTask(runner, index, action, own) };
@@ -198,12 +202,31 @@ function finishAction(
   const own = status.actionStatuses?.[index];
   if (own === undefined) throw new Error(`no action ${index}`);
   applyOutcome(own, outcome);
+  keepBodyOutOfStatus(runner, index, own);
   if (own.phase === 'Failed' && own.reason === 'Cancelled') own.reason = interruption().reason;
   if (outcome.phase !== 'Skipped') own.order = runner.nextOrder();
   status.progress = progressOf(status.actionStatuses ?? []);
   status.currentAction = status.actionStatuses?.find((other) => other.phase === 'Running')?.name;
   runner.changed(index);
 }
+
+/** Status updates and stage results stay small, because only later actions of this workflow need a long body. */
+function keepBodyOutOfStatus(
+  { input, wholeOutputs }: WorkflowRunner,
+  index: number,
+  own: ActionStatus,
+): void {
+  const { outputs } = own;
+  if (outputs === undefined || input.actions[index]?.storesBody === true) return;
+  own.outputs = withBodyExcerpt(outputs);
+  if (own.outputs !== outputs) wholeOutputs.set(index, outputs);
+}
+
+const withWholeBodies = ({ status, wholeOutputs }: WorkflowRunner): ActionStatus[] =>
+  (status.actionStatuses ?? []).map((own, index) => {
+    const outputs = own.outputs === undefined ? undefined : wholeOutputs.get(index);
+    return outputs === undefined ? own : { ...own, outputs };
+  });
 
 function buildTask(
   runner: WorkflowRunner,
@@ -218,7 +241,7 @@ function buildTask(
     // A manual retry follows a definite failure, so it starts a new round (S3.8).
     round: own.round === undefined ? 0 : own.round + 1,
     ...actionTaskFields(action),
-    ...buildForwardViews(action, runner.status.actionStatuses ?? [], index),
+    ...buildForwardViews(action, withWholeBodies(runner), index),
     lean: true,
   };
 }

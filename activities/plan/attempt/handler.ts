@@ -24,6 +24,8 @@ export interface Attempt {
   member?: { subscription: string; cluster: string; clusterId: string };
   /** The action's field manager, which owns the fields that it writes. */
   manager: string;
+  /** The size up to which a response body is kept whole. Absent if no step reads it. */
+  bodyBytes?: number | undefined;
   /** The idempotency key of this round. It stays the same across lost or ambiguous attempts. */
   key: string;
   round: number;

@@ -79,7 +79,10 @@ export async function prepareAttempt(
   inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
-  const { task, action, scope, custom, manager } = await readAction(await deps.verifier.task(given), deps);
+  const { task, action, scope, custom, manager, bodyBytes } = await readAction(
+    await deps.verifier.task(given),
+    deps,
+  );
   const { run } = task;
   const conditional = method !== 'settle' && (task.direction === 'forward' || custom);
   if (conditional && action.when !== undefined) {
@@ -115,6 +118,8 @@ export async function prepareAttempt(
     custom,
     scope,
     manager,
+    // No step reads the response to a rollback.
+    bodyBytes: task.direction === 'forward' ? bodyBytes : undefined,
     key: idempotencyKey({
       uid: task.direction === 'undo' ? undoneUid(run) : run.uid,
       at: task.at,
@@ -181,7 +186,7 @@ const policyRefused = (message: string): Final => ({
 export async function readAction(
   given: ActionTask,
   { snapshots, verifier }: Pick<AttemptDeps, 'snapshots' | 'verifier'>,
-): Promise<ActionInScope & { task: ActionTask; manager: string }> {
+): Promise<ActionInScope & { task: ActionTask; manager: string; bodyBytes: number | undefined }> {
   const task =
     given.packedPhases === undefined
       ? given
@@ -192,6 +197,7 @@ export async function readAction(
     task,
     ...resolveActionScope(task, body),
     manager: await resolveFieldManager(body, task, snapshots),
+    bodyBytes: body.bodyBytes,
   };
 }
 

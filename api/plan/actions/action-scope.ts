@@ -80,7 +80,8 @@ export function evaluateActionWhen(
     runMode: run.runMode,
     operation: run.operation,
   });
-  if ('error' in result) return { kind: 'failed', reason: 'InvalidExpression', message: result.error };
+  if ('error' in result)
+    return { kind: 'failed', reason: result.reason ?? 'InvalidExpression', message: result.error };
   if (result.value) return undefined;
   return { kind: 'skipped', reason: 'WhenFalse', message: `when is false: ${expression.slice(0, 200)}` };
 }

@@ -111,7 +111,7 @@ export interface ActionDescriptor<Block = unknown> {
    * duplicates `created`.
    */
   readonly reference?: string;
-  /** The output field that is dropped first when a status must be shrunk. */
+  /** The output field that is dropped first when a status must be shrunk. The output then gets `truncated: true`. */
   readonly bulk?: readonly [output: string, field: string];
   /** Maximum size of the action's outputs in a status, in bytes. Default: 700. */
   readonly outputBytes?: number;

@@ -60,7 +60,11 @@ export type HTTPAction = z.infer<typeof httpActionSchema>;
 const httpResponseSchema = z
   .object({
     statusCode: z.int().describe('Status code of the response.'),
-    body: z.string().optional().describe('First 1000 characters of the body.'),
+    body: z
+      .string()
+      .optional()
+      .describe('First 1000 characters of the body, or the whole body up to 16 KiB if an undo reads it.'),
+    truncated: z.boolean().optional().describe('True if `body` is not the whole body. Absent otherwise.'),
   })
   .describe('Summary of an HTTP response.');
 
@@ -75,7 +79,7 @@ export const http = {
   traits: { noInverse: 'an HTTP action' },
   outputs: { httpResponse: httpResponseSchema.optional() },
   bulk: ['httpResponse', 'body'],
-  // The first 1,000 characters of the response are stored (S3.19).
+  // The excerpt of the response (S3.19). Whole bodies have a limit for the run instead (S3.61).
   outputBytes: 4 * 1024,
   check: checkHttp,
   // A templated method may render to one with side effects.

@@ -32,7 +32,14 @@ import {
 import type { FieldReferences } from '../template/references.js';
 import { RenderError, renderString } from '../template/render.js';
 import type { ActionBody, ActionInput, StageInput, WorkflowInput } from './run.js';
-import { buildActionBody, parametersAt, mergeStageParameters, workflowAt, workflowKey } from './snapshot.js';
+import {
+  buildActionBody,
+  keptBodyAt,
+  parametersAt,
+  mergeStageParameters,
+  workflowAt,
+  workflowKey,
+} from './snapshot.js';
 import type { Snapshot } from './snapshot.js';
 import type { Action, ActionType, Scalar, Stage } from '../types.js';
 
@@ -172,7 +179,8 @@ function compileUse(
         const body = buildActionBody(snapshot, { stage, workflow }, action, merged, own);
         const compiled = compileAction(action, action.type, used, body);
         const skip = skips[index];
-        return [{ ...compiled, ...(skip !== undefined && { skip }) }];
+        const storesBody = keptBodyAt(snapshot, { stage, workflow }, action)?.stored;
+        return [{ ...compiled, ...(skip !== undefined && { skip }), ...(storesBody && { storesBody }) }];
       }),
     },
   ];

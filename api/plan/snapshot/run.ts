@@ -40,6 +40,14 @@ export interface Retry {
   rerunJob?: boolean;
 }
 
+/** How an HTTP action keeps a response body that other steps read (S3.61). */
+export interface KeptBody {
+  /** A larger body is cut to an excerpt. */
+  bytes: number;
+  /** An undo reads the body, so it is stored in status. Otherwise only the running workflow has it. */
+  stored?: true;
+}
+
 /** An action's definition and the parameters needed to run it. */
 export interface ActionBody {
   action: Action;
@@ -52,6 +60,8 @@ export interface ActionBody {
    * started by earlier releases.
    */
   manager?: string;
+  /** The size up to which the response body is kept whole. Absent if no step reads it. */
+  bodyBytes?: number;
 }
 
 /** The fields of a custom rollback that workflow code needs. */
@@ -135,6 +145,8 @@ export interface ActionInput {
   skip?: { reason: string; message: string };
   /** The action changes nothing (an HTTP read, a wait, a notification), so there is nothing to undo. */
   harmless?: true;
+  /** The whole response body is stored in status, because an undo reads it. */
+  storesBody?: true;
 }
 
 /** A use of a workflow. */

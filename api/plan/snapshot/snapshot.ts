@@ -19,7 +19,8 @@ import {
   pickUsedParameters,
 } from '../template/references.js';
 import type { FieldReferences } from '../template/references.js';
-import type { ActionAddress, ActionBody } from './run.js';
+import { planKeptBodies } from './kept-bodies.js';
+import type { ActionAddress, ActionBody, KeptBody } from './run.js';
 import type {
   Action,
   DRPlan,
@@ -256,14 +257,40 @@ export function buildActionBody(
   merged: MergedParameters,
   mentions: readonly FieldReferences[] = collectActionReferences(action, ''),
 ): ActionBody {
+  const kept = keptBodyAt(snapshot, at, action);
   const untyped = listUntypedParameters(mentions, merged);
   return {
     action,
     params: pickUsedParameters(mentions, merged.values),
     ...(untyped.length > 0 && { untyped }),
     ...(managesFields(action) && { manager: managerAt(snapshot, at, action.name) }),
+    ...(kept !== undefined && { bodyBytes: kept.bytes }),
   };
 }
+
+/** The limits depend on the whole plan, so they are computed once for each snapshot. */
+const keptBodies = new WeakMap<Snapshot, ReturnType<typeof planKeptBodies>>();
+
+/** How an action keeps its response body. Undefined if no step reads it. */
+export function keptBodyAt(
+  snapshot: Snapshot,
+  at: { stage: number; workflow: number },
+  action: Action,
+): KeptBody | undefined {
+  if (action.type !== 'HTTP') return undefined;
+  const kept = keptBodies.get(snapshot) ?? planKeptBodies(listActions(snapshot));
+  keptBodies.set(snapshot, kept);
+  return kept[at.stage]?.[at.workflow]?.get(action.name);
+}
+
+/** The actions of each workflow of each stage. */
+const listActions = (snapshot: Snapshot): Action[][][] =>
+  snapshot.plan.spec.stages.map(({ workflows }, stage) =>
+    workflows.map((_, workflow) => {
+      const ref = workflowAt(snapshot, { stage, workflow });
+      return (ref && snapshot.workflows[workflowKey(ref)]?.spec.actions) ?? [];
+    }),
+  );
 
 /** Merges the parameters available to stage conditions: the plan's and the execution's. */
 export const mergeStageParameters = (snapshot: Snapshot): MergedParameters =>

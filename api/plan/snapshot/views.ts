@@ -1,4 +1,5 @@
 /** Builds a task's view of the other actions, which contains only the data that the task reads. */
+import { hasTruncatedBody } from './body-excerpt.js';
 import { shouldPackPhases, packPhases } from './packed-phases.js';
 import type { ActionInput, OutputViews, Reads, StageInput } from './run.js';
 import type { ActionStatus, StageStatus } from '../types.js';
@@ -122,6 +123,10 @@ function buildActionView(
   const view: Record<string, unknown> = { phase };
   const missing: string[] = [];
   for (const path of paths) if (!copyPath(outputs, view, path.split('.'))) missing.push(path);
+  // A reader of the body must learn that it is incomplete.
+  if (hasTruncatedBody(outputs) && paths.includes('httpResponse.body')) {
+    copyPath(outputs, view, ['httpResponse', 'truncated']);
+  }
   // For a missing path, include the keys that do exist, so that the error message can list them.
   for (const path of missing) addSiblingKeys(outputs, view, path.split('.'));
   return view as OutputViews[string];

@@ -1,12 +1,14 @@
 import { findPlaceholders, positionOf } from './placeholders.js';
 import type { Placeholder } from './placeholders.js';
 import type { Scalar } from '../schema/common.js';
+import { describeTruncatedBody, hasTruncatedBody } from '../snapshot/body-excerpt.js';
 
 /** The reasons why a template cannot be rendered. None of them is retryable. */
 export type RenderReason =
   | 'InvalidPlaceholder'
   | 'UndefinedParameter'
   | 'UndefinedOutput'
+  | 'OutputTruncated'
   | 'UndefinedName'
   | 'InvalidManifest'
   | 'InvalidBody'
@@ -39,6 +41,8 @@ export interface RenderScope {
   mode?: string;
   /** Outputs of the finished actions in the same workflow instance, each with its `phase`. */
   outputs: Readonly<Record<string, object>>;
+  /** A truncated response body renders as its excerpt instead of failing. Only for text that people read. */
+  allowsExcerpts?: true;
 }
 
 /** A string split at its placeholders. `texts` has one more element than `placeholders`. */
@@ -65,7 +69,7 @@ export function parseTemplate(source: string): Template {
 
 /**
  * Returns the value of a placeholder. `| default` applies if the value is missing or empty. Throws
- * `UndefinedParameter`, `UndefinedOutput` or `UndefinedName`.
+ * `UndefinedParameter`, `UndefinedOutput`, `OutputTruncated` or `UndefinedName`.
  */
 export function resolvePlaceholder(template: Template, placeholder: Placeholder, scope: RenderScope): Scalar {
   const { reference, fallback } = placeholder;
@@ -75,8 +79,7 @@ export function resolvePlaceholder(template: Template, placeholder: Placeholder,
       value = getOwn(scope.params, reference.name);
       break;
     case 'output':
-      value = getOwn(scope.outputs, reference.action);
-      for (const segment of reference.path) value = getOwn(value, segment);
+      value = readOutput(reference, placeholder.text, scope);
       break;
     case 'builtIn':
       value = scope[reference.name];
@@ -85,6 +88,18 @@ export function resolvePlaceholder(template: Template, placeholder: Placeholder,
   if ((value === undefined || value === null || value === '') && fallback !== undefined) return fallback;
   if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean') return value;
   return throwUndefinedValue(template, placeholder, value, scope);
+}
+
+function readOutput(
+  { action, path }: { action: string; path: readonly string[] },
+  placeholder: string,
+  scope: RenderScope,
+): unknown {
+  const outputs = getOwn(scope.outputs, action) as object | undefined;
+  const value = path.reduce<unknown>(getOwn, outputs);
+  if (path.join('.') !== 'httpResponse.body' || !hasTruncatedBody(outputs)) return value;
+  if (scope.allowsExcerpts === true) return `${typeof value === 'string' ? value : ''}…`;
+  throw new RenderError('OutputTruncated', `${placeholder}: ${describeTruncatedBody(action)}`);
 }
 
 /**

@@ -136,6 +136,25 @@ describe('a parameter without a type', () => {
   });
 });
 
+describe('a truncated response body', () => {
+  const outputs = { a: { phase: 'Failed', httpResponse: { body: 'x', statusCode: 500, truncated: true } } };
+
+  test.each([
+    '!outputs.a.httpResponse.body.contains("lagging")',
+    'has(outputs.a.httpResponse.body) && outputs["a"].httpResponse["body"] == "x"',
+    'outputs.exists(name, outputs[name].httpResponse.body == "y") || false',
+  ])('fails %s [S3.61]', (expression) => {
+    expect(evaluate(expression, { outputs })).toMatchObject({ reason: 'OutputTruncated' });
+  });
+
+  test.each([
+    'outputs.a.httpResponse.statusCode == 200 && outputs.a.httpResponse.body == "x"',
+    '!has(outputs.a.httpResponse.truncated) && outputs.a.httpResponse.body == "x"',
+  ])('is not needed for %s', (expression) => {
+    expect(evaluate(expression, { outputs })).toEqual({ value: false });
+  });
+});
+
 describe('checkWhen', () => {
   test.each([
     ['', 'it is empty'],

@@ -10,6 +10,7 @@ import {
   toCel,
 } from '../../core/cel.js';
 import type { Problem } from '../../core/problem.js';
+import { describeTruncatedBody, hasTruncatedBody } from '../snapshot/body-excerpt.js';
 import type { OutputViews } from '../snapshot/run.js';
 import type { ParameterType, Scalar } from '../schema/common.js';
 import { adaptMode, normalizeMode, nodesOf, usesMode } from '../../core/when-ast.js';
@@ -37,7 +38,7 @@ export interface WhenScope {
   phases: Record<string, string>;
 }
 
-export type WhenResult = { value: boolean } | { error: string };
+export type WhenResult = { value: boolean } | { error: string; reason?: 'OutputTruncated' };
 
 /** Names that a condition uses. */
 export interface WhenReferences {
@@ -81,7 +82,7 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
   const { untyped = [] } = scope;
   const context = {
     params: toCelParams(scope.params, untyped),
-    outputs: toCel(scope.outputs),
+    outputs: toCelOutputs(scope.outputs),
     phases: toCel(scope.phases),
     mode: normalizeMode(mode ?? ''),
     runMode: scope.runMode,
@@ -98,8 +99,28 @@ export function evaluateWhen(expression: string, scope: WhenScope): WhenResult {
   } catch (error) {
     return {
       error: `${quoteCondition(expression)}: ${describeCelError(error)}${typeHint(expression, error)}`,
+      ...(error instanceof TruncatedBodyError && { reason: 'OutputTruncated' }),
     };
   }
+}
+
+class TruncatedBodyError extends Error {}
+
+/** A truncated body throws when it is read, so a condition that is decided without it still has a result. */
+function toCelOutputs(outputs: OutputViews): unknown {
+  const convert = (name: string, view: OutputViews[string]): unknown => {
+    if (!hasTruncatedBody(view)) return toCel(view);
+    const httpResponse = {
+      // The CEL library reads a map's first value to find its type, so the body must not come first.
+      truncated: true,
+      statusCode: toCel(view.httpResponse?.statusCode),
+      get body(): never {
+        throw new TruncatedBodyError(describeTruncatedBody(name));
+      },
+    };
+    return { ...(toCel(view) as object), httpResponse };
+  };
+  return Object.fromEntries(Object.entries(outputs).map(([name, view]) => [name, convert(name, view)]));
 }
 
 /** The rewrite adds at most three nodes for each node of the condition. */

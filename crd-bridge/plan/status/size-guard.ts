@@ -173,7 +173,10 @@ function withoutBulk(action: ActionStatus): ActionStatus {
     return isObject(output) && output[field] !== undefined;
   });
   if (found.length === 0) return action;
-  for (const [name, field] of found) outputs[name] = without(field)(outputs[name] as object);
+  // The mark makes a rollback that reads the field fail, even if its placeholder has a default.
+  for (const [name, field] of found) {
+    outputs[name] = { ...without(field)(outputs[name] as object), truncated: true };
+  }
   return { ...action, outputs };
 }
 

@@ -1,5 +1,6 @@
 import type { Redactor } from '../../../../api/core/redact.js';
 import type { Policy } from '../../../../api/plan/policy.js';
+import { withBodyExcerpt } from '../../../../api/plan/snapshot/body-excerpt.js';
 import { untraced } from '../../../../api/core/trace-context.js';
 import type { TraceRequest } from '../../../../api/core/trace-context.js';
 import { withoutUserInfo } from '../../../../api/plan/template/render.js';
@@ -19,8 +20,6 @@ import { cutText, printable, withoutControls } from '../../../../api/core/text.j
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
 
 export const MAX_REDIRECTS = 5;
-/** Number of response body characters kept in the outputs (S3.19). */
-export const MAX_KEPT_BODY_CHARACTERS = 1000;
 /** Number of response body characters quoted in a message. */
 const QUOTED_CHARACTERS = 120;
 const SHOWN_URL_CHARACTERS = 200;
@@ -101,7 +100,7 @@ export interface HttpSendPlan {
  */
 export async function sendWithRedirects(
   { request: first, redact, isSuccess }: HttpSendPlan,
-  attempt: Pick<Attempt, 'beforeEffect' | 'policy' | 'signal'>,
+  attempt: Pick<Attempt, 'beforeEffect' | 'policy' | 'signal' | 'bodyBytes'>,
   outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
   let request = first;
@@ -116,19 +115,19 @@ export async function sendWithRedirects(
 
     const location = firstHeaderValue(response.headers.location);
     const follows = REDIRECTS.has(response.status) && !isSuccess(response.status) && location !== undefined;
-    if (!follows) return evaluateResponse(response, { shown, redact, redirected, isSuccess });
+    const outputs = outputsOf(response, redact, attempt.bodyBytes);
+    if (!follows) return evaluateResponse(response, { shown, outputs, redirected, isSuccess });
     if (redirects === MAX_REDIRECTS) {
       return permanentFailure(
         'TooManyRedirects',
         `${shown} was redirected more than ${MAX_REDIRECTS} times`,
-        response,
-        redact,
+        outputs,
       );
     }
     const next = followRedirect(request, response.status, location);
     if ('reason' in next) {
       const message = `${shown} returned ${response.status}, but the redirect was not followed: ${redact(next.why)}`;
-      return permanentFailure(next.reason, message, response, redact);
+      return permanentFailure(next.reason, message, outputs);
     }
     request = next;
   }
@@ -151,7 +150,7 @@ export function checkRequestAllowed(
 
 interface ResponseContext {
   shown: string;
-  redact: Redactor;
+  outputs: ActionOutputs;
   redirected: boolean;
   isSuccess: (status: number) => boolean;
 }
@@ -160,9 +159,8 @@ type Responded = Extract<HttpExchange, { kind: 'answered' }>;
 
 function evaluateResponse(
   response: Responded,
-  { shown, redact, redirected, isSuccess }: ResponseContext,
+  { shown, outputs, redirected, isSuccess }: ResponseContext,
 ): AttemptResult {
-  const outputs = outputsOf(response, redact);
   const body = outputs.httpResponse?.body ?? '';
   const quoted = cutText(printable(body), QUOTED_CHARACTERS, '…');
   const message = `${shown} returned ${response.status}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`;
@@ -183,13 +181,8 @@ function evaluateResponse(
   return { kind: 'failed', reason: 'HTTPStatus', message, outputs, effect };
 }
 
-function permanentFailure(
-  reason: string,
-  message: string,
-  response: Responded,
-  redact: Redactor,
-): AttemptResult {
-  return { kind: 'failed', reason, message, outputs: outputsOf(response, redact), effect: 'Unknown' };
+function permanentFailure(reason: string, message: string, outputs: ActionOutputs): AttemptResult {
+  return { kind: 'failed', reason, message, outputs, effect: 'Unknown' };
 }
 
 function egressFailure(shown: string, why: string, redirected: boolean): Failed {
@@ -308,9 +301,10 @@ function followRedirect(request: HttpRequest, status: number, location: string):
   return { ...request, url };
 }
 
-function outputsOf(response: Responded, redact: Redactor): ActionOutputs {
-  const body = cutText(withoutControls(redact(response.text)), MAX_KEPT_BODY_CHARACTERS);
-  return { httpResponse: { statusCode: response.status, body } };
+function outputsOf(response: Responded, redact: Redactor, wholeBytes = 0): ActionOutputs {
+  const body = withoutControls(redact(response.text));
+  const outputs = { httpResponse: { statusCode: response.status, body } };
+  return Buffer.byteLength(body) <= wholeBytes ? outputs : withBodyExcerpt(outputs);
 }
 
 /** Formats a request for messages, always without a user name or password. */

@@ -30,9 +30,10 @@ const DEFAULT_SUBJECT = '{{ .operation }} of {{ .planName }}: {{ .executionName 
  */
 export function renderNotifyMessage(
   notify: NotifyAction,
-  scope: RenderScope,
+  given: RenderScope,
   run: RunIdentity,
 ): Pick<NotifyMessage, 'subject' | 'text'> {
+  const scope: RenderScope = { ...given, allowsExcerpts: true };
   const escape = ESCAPES[notify.type];
   const values = escape === undefined ? scope : mapScopeValues(scope, escape);
   const subject = renderString(notify.subject || DEFAULT_SUBJECT, scope);

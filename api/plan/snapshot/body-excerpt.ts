@@ -1,0 +1,24 @@
+/** The excerpt that stands in for a long HTTP response body (S3.19). Workflow code imports this module. */
+import { cutText } from '../../core/text.js';
+import type { ActionOutputs } from '../types.js';
+
+/** Length of an excerpt, in characters. A body of at most this length is always whole. */
+export const MAX_EXCERPT_CHARACTERS = 1000;
+
+/** Replaces a long body with its excerpt, and marks it. Returns the same object if there is nothing to cut. */
+export function withBodyExcerpt(outputs: ActionOutputs): ActionOutputs {
+  const { httpResponse } = outputs;
+  if (httpResponse?.body === undefined) return outputs;
+  const body = cutText(httpResponse.body, MAX_EXCERPT_CHARACTERS);
+  return body === httpResponse.body
+    ? outputs
+    : { ...outputs, httpResponse: { ...httpResponse, body, truncated: true } };
+}
+
+/** Whether an action's outputs have only a part of the response body, or none of it. */
+export const hasTruncatedBody = (outputs: Pick<ActionOutputs, 'httpResponse'> | undefined): boolean =>
+  outputs?.httpResponse?.truncated === true;
+
+/** The message for a step that reads a truncated body. */
+export const describeTruncatedBody = (action: string): string =>
+  `the response body of action "${action}" was too large to keep whole, so it cannot be used; request a smaller response. Up to 16 KiB is kept, and less if the plan reads very many bodies`;
