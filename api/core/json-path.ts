@@ -5,14 +5,14 @@
  */
 import { isObject } from './json.js';
 
-type Step =
+export type JsonPathStep =
   | { kind: 'field'; name: string }
   | { kind: 'index'; at: number }
   | { kind: 'all' }
   | { kind: 'filter'; path: string[]; equal: boolean; value: string };
 
 /** A parsed path, or the parse error. */
-export type JsonPath = { ok: true; steps: Step[] } | { ok: false; problem: string };
+export type JsonPath = { ok: true; steps: JsonPathStep[] } | { ok: false; problem: string };
 
 const STEP =
   /\.([A-Za-z0-9_-]+)|\[\s*(?:'([^']*)'|"([^"]*)")\s*\]|\[\s*(-?\d+)\s*\]|\.\*|\[\s*\*\s*\]|\[\?\(\s*@((?:\.[A-Za-z0-9_-]+)+)\s*(==|!=)\s*(?:'([^']*)'|"([^"]*)"|([A-Za-z0-9_.-]+))\s*\)\]/y;
@@ -23,7 +23,7 @@ export function readJsonPath(text: string): JsonPath {
   if (path.startsWith('{') && path.endsWith('}')) path = path.slice(1, -1).trim();
   if (path.startsWith('$')) path = path.slice(1);
   if (path !== '' && !path.startsWith('.') && !path.startsWith('[')) path = `.${path}`;
-  const steps: Step[] = [];
+  const steps: JsonPathStep[] = [];
   let at = 0;
   while (at < path.length) {
     STEP.lastIndex = at;
@@ -40,7 +40,7 @@ export function readJsonPath(text: string): JsonPath {
   return steps.length === 0 ? { ok: false, problem: 'does not select a field' } : { ok: true, steps };
 }
 
-function parseStep(match: RegExpExecArray): Step {
+function parseStep(match: RegExpExecArray): JsonPathStep {
   const [all, field, single, double, index, filterPath, operator, ...values] = match;
   const name = field ?? single ?? double;
   if (name !== undefined) return { kind: 'field', name };
@@ -55,11 +55,11 @@ function parseStep(match: RegExpExecArray): Step {
 }
 
 /** Returns all values that a path selects, in order. */
-export function findByPath(steps: readonly Step[], value: unknown): unknown[] {
+export function findByPath(steps: readonly JsonPathStep[], value: unknown): unknown[] {
   return steps.reduce<unknown[]>((found, step) => found.flatMap((item) => applyStep(step, item)), [value]);
 }
 
-function applyStep(step: Step, value: unknown): unknown[] {
+function applyStep(step: JsonPathStep, value: unknown): unknown[] {
   switch (step.kind) {
     case 'field':
       return isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [];

@@ -1,10 +1,13 @@
+import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { createWaitHandler } from '../../activities/plan/actions/wait/wait.js';
 import { createWatchPool } from '../../activities/plan/objects/watch-pool.js';
 import type { WaitAction } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { openActionTestEnvironment, createActionDriver } from '../support/attempts.js';
 import type { ActionTestEnvironment } from '../support/attempts.js';
+import { poll } from '../support/poll.js';
 import { servers } from '../support/servers.js';
 
 const waitHandler = createWaitHandler(createWatchPool());
@@ -88,4 +91,62 @@ describe('a wait for an object', () => {
     expect(await running).toMatchObject({ kind: 'interrupted', effect: 'None' });
     expect(Date.now() - cancelledAt).toBeLessThan(10_000);
   });
+});
+
+describe("the manual's wait for a rollout", () => {
+  const web = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
+  const change = (spec: object) =>
+    testEnv.kube.patch({ ...web, namespace: testEnv.namespace }, { spec }, { kind: 'merge' });
+
+  it('holds after a rollout and at zero replicas, but not while new pods cannot start [S3.62]', async () => {
+    const manual = await readFile(new URL('../../docs/plans/actions.md', import.meta.url), 'utf8');
+    const [, example] = parse(/## Wait\n+```yaml\n([^`]+)/.exec(manual)?.[1] ?? '') as { wait: WaitAction }[];
+    const rollout = (timeoutMs: number) => wait('web', { ...example?.wait, for: web }, timeoutMs).run();
+    const labels = { app: 'web' };
+    const template = {
+      metadata: { labels },
+      spec: { containers: [{ name: 'main', image: 'example/none' }] },
+    };
+    await testEnv.kube.create({
+      apiVersion: web.apiVersion,
+      kind: web.kind,
+      metadata: { name: web.name, namespace: testEnv.namespace },
+      spec: { replicas: 2, selector: { matchLabels: labels }, template },
+    });
+    expect(await rollout(60_000)).toMatchObject({ kind: 'succeeded' });
+    await change({ template: { spec: { nodeSelector: { site: 'nowhere' } } } });
+    expect(await rollout(2000)).toMatchObject({ kind: 'failed', reason: 'Timeout' });
+    await change({ replicas: 0 });
+    expect(await rollout(60_000)).toMatchObject({ kind: 'succeeded' });
+  });
+});
+
+it('a wait reports a stale status, and succeeds once the controller catches up [S3.62]', async () => {
+  // The local control plane runs no controller for this kind.
+  const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', name: 'db' };
+  const { namespace } = testEnv;
+  const observe = (observedGeneration: number) =>
+    testEnv.kube.patch(
+      { ...budget, namespace },
+      { status: { observedGeneration, currentHealthy: 2 } },
+      { kind: 'merge', subresource: 'status' },
+    );
+  await testEnv.kube.create({
+    apiVersion: budget.apiVersion,
+    kind: budget.kind,
+    metadata: { name: 'db', namespace },
+    spec: { minAvailable: 1 },
+  });
+  await observe(1);
+  await testEnv.kube.patch({ ...budget, namespace }, { spec: { minAvailable: 2 } }, { kind: 'merge' });
+  const reports: string[] = [];
+  const driver = wait('db', { for: budget, jsonPath: '{.status.currentHealthy}', value: '2' });
+  const waiting = waitHandler.run(driver.attempt({ reportProgress: (message) => reports.push(message) }));
+  await poll(
+    () => Promise.resolve(reports),
+    ({ length }) => length > 0,
+  );
+  expect(reports[0]).toContain('its status is stale: observedGeneration is 1, but metadata.generation is 2');
+  await observe(2);
+  expect(await waiting).toMatchObject({ kind: 'succeeded' });
 });

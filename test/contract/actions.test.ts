@@ -147,17 +147,26 @@ describe('HTTP requests', () => {
       {
         name: 'kept-on-a-boundary',
         action: get(`boundary?length=1200&of=${encodeURIComponent('🙂')}`),
-        status: { ...succeeded, outputs: { httpResponse: { statusCode: 200, body: '🙂'.repeat(1000) } } },
+        status: {
+          ...succeeded,
+          outputs: { httpResponse: { statusCode: 200, body: '🙂'.repeat(1000), truncated: true } },
+        },
       },
       {
         name: 'large',
         action: get('large?length=3000000'),
-        status: { ...succeeded, outputs: { httpResponse: { statusCode: 200, body: 'x'.repeat(1000) } } },
+        status: {
+          ...succeeded,
+          outputs: { httpResponse: { statusCode: 200, body: 'x'.repeat(1000), truncated: true } },
+        },
       },
       {
         name: 'large-failure',
         action: get('large-failure?status=400&length=3000000'),
-        status: { ...failed, outputs: { httpResponse: { statusCode: 400, body: 'x'.repeat(1000) } } },
+        status: {
+          ...failed,
+          outputs: { httpResponse: { statusCode: 400, body: 'x'.repeat(1000), truncated: true } },
+        },
       },
       {
         name: 'five-redirects',

@@ -43,7 +43,7 @@ const waitActionSchema = z
       .max(4096)
       .optional()
       .describe(
-        'CEL condition on `object` (null while it does not exist), such as object.status.readyReplicas >= 2.',
+        'CEL condition on `object` (null while it does not exist), such as object.status.phase == "Bound".',
       ),
     jsonPath: z
       .string()
@@ -64,6 +64,16 @@ const waitActionSchema = z
       .max(1024)
       .optional()
       .describe('Value that jsonPath must match (default any). May contain placeholders.'),
+    match: z
+      .enum(['All', 'Any'])
+      .optional()
+      .describe(
+        "Whether all entries that jsonPath selects must match, or any one. Default: Any for a path that ends in a list's type or name, otherwise All.",
+      ),
+    ignoreGeneration: z
+      .boolean()
+      .optional()
+      .describe('Accepts a status whose observedGeneration is behind metadata.generation (default false).'),
   })
   .describe('Waits for a duration or until an object meets a condition. Changes nothing.');
 /** Wait action (not in bcs-drplan-controller). */
@@ -111,7 +121,7 @@ function checkTimer(block: WaitAction, step: StepFields, path: string): Problem[
     const message = `is ${formatFieldValue(duration)}; must be a duration above 0 and at most 720h, such as 30s, 5m or 1h30m`;
     problems.push(error(`${path}.duration`, 'InvalidField', message));
   }
-  for (const field of ['condition', 'jsonPath', 'value', 'failWhen'] as const) {
+  for (const field of ['condition', 'jsonPath', 'value', 'match', 'failWhen', 'ignoreGeneration'] as const) {
     if (block[field] === undefined) continue;
     problems.push(
       error(
@@ -151,6 +161,10 @@ function checkObject(block: WaitAction, path: string): Problem[] {
       ? 'contains a placeholder, but a condition can only refer to object; use jsonPath and value instead'
       : checkObjectCondition(written);
     if (fault !== undefined) problems.push(error(`${path}.${field}`, 'InvalidCondition', fault));
+  }
+  if (jsonPath === undefined && block.match !== undefined) {
+    const message = 'requires jsonPath; in a condition, use all() or exists() instead';
+    problems.push(error(`${path}.match`, 'InvalidField', message));
   }
   if (jsonPath !== undefined) {
     const read = readJsonPath(jsonPath);

@@ -1,7 +1,5 @@
 import { formatDuration } from '../../../../api/core/duration.js';
-import { findByPath, readJsonPath, toComparableText } from '../../../../api/core/json-path.js';
-import { evaluateObjectCondition } from '../../../../api/core/object-condition.js';
-import type { ConditionResult } from '../../../../api/core/object-condition.js';
+import { readJsonPath } from '../../../../api/core/json-path.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
@@ -9,10 +7,10 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
-import { cutText, printable } from '../../../../api/core/text.js';
+import { createConditionEvaluator, createPathEvaluator, shortenValue } from './wait-condition.js';
+import type { Evaluator, WaitResult } from './wait-condition.js';
 
-/** Maximum number of characters of a value quoted in a message. */
-const QUOTED_CHARACTERS = 120;
+const REPORT_INTERVAL_MS = 1000;
 const DEADLINE_MARGIN_MS = 200;
 
 /** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
@@ -31,9 +29,6 @@ export function createWaitHandler(watches: WatchPool): Handler {
   };
 }
 
-/** Evaluates an object, which is null while it does not exist. */
-type Evaluator = (object: KubeObject | null) => ConditionResult;
-
 async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult> {
   const { action, kube, signal, task } = attempt;
   const { wait } = action;
@@ -48,6 +43,7 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   }
   const { key, evaluate, shown } = wanted;
   const { failWhen } = wait;
+  const fails = failWhen === undefined ? undefined : createConditionEvaluator(failWhen, wait);
   // If the cluster does not respond to the first read, the error is reported and retried. Later outages are simply
   // waited out.
   let last = evaluate((await kube.get(key, { signal })) ?? null);
@@ -56,12 +52,14 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
     present = found !== undefined;
     last = evaluate(found ?? null);
     if (last.holds) return 'met';
-    if (failWhen !== undefined && evaluateObjectCondition(failWhen, found ?? null).holds) return 'failed';
-    return undefined;
+    const failure = fails?.(found ?? null);
+    if (failure?.isHeld === true) last = failure;
+    return failure?.holds === true ? 'failed' : undefined;
   };
   // Stops just before the deadline, so that it can report the last observed state.
   const timeoutMs = attempt.deadline - Date.now() - DEADLINE_MARGIN_MS;
   const owner = { kube, id: `${attempt.identity} ${kube.server}` };
+  const stopReporting = reportWhileHeld(attempt, `waiting for ${describeKey(key)}: ${shown}`, () => last);
   try {
     switch (await watches.until(owner, key, check, { signal, timeoutMs })) {
       case 'met':
@@ -70,7 +68,7 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
         return {
           kind: 'failed',
           reason: 'FailWhen',
-          message: `${describeKey(key)} matches failWhen: ${shorten(failWhen ?? '')} (while waiting for: ${shown})`,
+          message: `${describeKey(key)} matches failWhen: ${shortenValue(failWhen ?? '')} (while waiting for: ${shown})`,
           effect: 'None',
         };
       case undefined:
@@ -78,6 +76,8 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   } catch (error) {
     if (!signal.aborted) throw error;
     if (signal.reason !== 'timeout') return { kind: 'interrupted', effect: 'None' };
+  } finally {
+    stopReporting();
   }
   return {
     kind: 'failed',
@@ -88,7 +88,7 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
 }
 
 /** Returns a suffix such as ` (it does not exist; …)`, or an empty string. */
-function describeLastState(present: boolean, { why }: ConditionResult): string {
+function describeLastState(present: boolean, { why }: WaitResult): string {
   const parts = [present ? undefined : 'it does not exist', why].filter((part) => part !== undefined);
   return parts.length === 0 ? '' : ` (${parts.join('; ')})`;
 }
@@ -109,34 +109,35 @@ function renderWaitTarget(
   return { key, ...evaluate };
 }
 
-const shorten = (text: string): string => cutText(printable(text), QUOTED_CHARACTERS, '…');
-
 function createEvaluator(
   wait: WaitAction,
   scope: RenderScope,
 ): { evaluate: Evaluator; shown: string } | undefined {
   const { condition, jsonPath } = wait;
   if (condition !== undefined) {
-    return {
-      evaluate: (object) => evaluateObjectCondition(condition, object),
-      shown: shorten(condition),
-    };
+    return { evaluate: createConditionEvaluator(condition, wait), shown: shortenValue(condition) };
   }
   if (jsonPath === undefined) return undefined;
   const path = readJsonPath(jsonPath);
   if (!path.ok) return undefined;
   const value = wait.value === undefined ? undefined : renderString(wait.value, scope);
   return {
-    evaluate(object) {
-      const found = findByPath(path.steps, object).map(toComparableText);
-      if (value === undefined ? found.length > 0 : found.includes(value)) return { holds: true };
-      const [first] = found;
-      if (first === undefined) return { holds: false, why: 'there is no such field' };
-      return {
-        holds: false,
-        why: `it is ${JSON.stringify(cutText(printable(first), QUOTED_CHARACTERS, '…'))}`,
-      };
-    },
+    evaluate: createPathEvaluator(path.steps, value, wait),
     shown: value === undefined ? `has ${jsonPath}` : `${jsonPath} is ${JSON.stringify(value)}`,
   };
+}
+
+/**
+ * Keeps status informed while the wait is held. It polls, because a report that closely follows another is dropped.
+ *
+ * @returns a function that stops reporting
+ */
+function reportWhileHeld(attempt: Attempt, waitingFor: string, latest: () => WaitResult): () => void {
+  let wasHeld = false;
+  const timer = setInterval(() => {
+    const { isHeld = false, why } = latest();
+    wasHeld ||= isHeld;
+    if (wasHeld) attempt.reportProgress(isHeld ? `${waitingFor} (${why})` : waitingFor);
+  }, REPORT_INTERVAL_MS);
+  return () => clearInterval(timer);
 }
