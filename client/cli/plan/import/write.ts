@@ -1,4 +1,4 @@
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, realpath, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Document, isCollection, stringify } from 'yaml';
 import { shortenDnsLabel } from '../../../../api/plan/naming.js';
@@ -55,9 +55,11 @@ export async function rewriteFiles(
     if (here.length === 0) continue;
     for (const object of here) applyEdits(object.source.source.document, object);
     const text = file.documents.map((document) => document.toString({ lineWidth: 0 })).join('');
-    const temporary = `${file.file}.${process.pid}.tmp`;
+    // Renaming over a symbolic link would replace the link instead of its target.
+    const target = await realpath(file.file);
+    const temporary = `${target}.${process.pid}.tmp`;
     await writeFile(temporary, text, { flag: 'wx' });
-    await rename(temporary, file.file);
+    await rename(temporary, target);
     written.push(file.file);
   }
   return written;

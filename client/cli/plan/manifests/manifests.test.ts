@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -65,6 +65,26 @@ function check(...texts: string[]): { problems: LocatedProblem[]; brief: string[
 }
 
 describe('objects in files', () => {
+  it('may have keys without a value, which count as absent', () => {
+    const workflow = `${WORKFLOW.replace('{name: w}', '{name: w, labels: , creationTimestamp: null}')}        headers:\n`;
+    expect(check(workflow, `${PLAN}          params:\n  globalParams:\n`).brief).toEqual([]);
+    expect(check(WORKFLOW, PLAN.replace('{name: w}', '')).brief).toEqual(['f1:10:11 error InvalidField']);
+  });
+
+  it('may have a byte order mark on a later document', () => {
+    expect(check(`${PLAN}---\r\n\ufeff${WORKFLOW}`)).toMatchObject({ brief: [], faults: [] });
+  });
+
+  it('may be JSON objects in a row', () => {
+    const [workflow, plan] = [WORKFLOW, PLAN].map((text) =>
+      JSON.stringify(parseManifests({ file: '', text }).objects[0]?.value),
+    );
+    const other = '{"kind": "ConfigMap", "data": {"a": "\\"}{"}}';
+    expect(check(`${other}${workflow}\n${plan}\n`)).toMatchObject({ brief: [], faults: [] });
+    expect(check(`${other}\n\n${plan}`).brief).toEqual([expect.stringMatching(/^f0:3:.* WorkflowNotFound/)]);
+    expect(check(`${other}\n{"kind": `).faults).toEqual([expect.stringMatching(/^f0:2:/)]);
+  });
+
   it('are validated together, across files', () => {
     expect(check(`${WORKFLOW}---\n${PLAN}---\n${EXECUTION}`).brief).toEqual([]);
     expect(check(EXECUTION, PLAN, WORKFLOW).brief).toEqual([]);
@@ -359,19 +379,34 @@ describe('sources', () => {
     expect(texts.map(({ file }) => file)).toEqual([join(folder, 'a.json'), join(folder, 'b.yaml'), 'stdin']);
   });
 
-  it('are reported and skipped if they are not UTF-8 text', async () => {
+  it('are reported and skipped if they are not UTF-8 or UTF-16 text', async () => {
     await writeFile(
       join(folder, 'bom.yaml'),
       Buffer.concat([Buffer.from([0xef, 0xbb, 0xbf]), Buffer.from(PLAN)]),
     );
     await writeFile(join(folder, 'latin.yaml'), Buffer.from([0x61, 0x3a, 0xe9]));
     await writeFile(join(folder, 'wide.yaml'), Buffer.from('\ufeffa: b', 'utf16le'));
+    await writeFile(join(folder, 'wide-be.yaml'), Buffer.from('\ufeffa: ü', 'utf16le').swap16());
     const { texts, faults } = await readManifestSources([folder], noStdin);
-    expect(texts).toEqual([{ file: join(folder, 'bom.yaml'), text: PLAN }]);
+    expect(texts.map(({ text }) => text)).toEqual([PLAN, 'a: ü', 'a: b']);
     expect(faults.map(({ message }) => message)).toEqual([
       'is not UTF-8 text; save it as UTF-8, or leave the file out',
-      'is UTF-16; save it as UTF-8',
     ]);
+  });
+
+  it('include symbolic links in a directory, once each, and report a broken one', async () => {
+    const [plans, shared] = [join(folder, 'plans'), join(folder, 'shared')];
+    await Promise.all([mkdir(plans), mkdir(shared)]);
+    await writeFile(join(folder, 'plan.yaml'), PLAN);
+    await writeFile(join(shared, 'workflow.yaml'), WORKFLOW);
+    const links = { 'a.yaml': '../plan.yaml', 'b.yaml': 'a.yaml', 'c.yaml': 'gone', loop: '.', more: shared };
+    for (const [name, target] of Object.entries(links)) await symlink(target, join(plans, name));
+    const { texts, faults } = await readManifestSources([plans], noStdin);
+    expect(texts).toEqual([
+      { file: join(plans, 'a.yaml'), text: PLAN },
+      { file: join(plans, 'more', 'workflow.yaml'), text: WORKFLOW },
+    ]);
+    expect(faults).toMatchObject([{ file: join(plans, 'c.yaml'), message: expect.stringContaining('link') }]);
   });
 
   it('are named in the error if they do not exist', async () => {

@@ -65,7 +65,8 @@ function fileObject(
   descriptor: KindDescriptor,
   defaultNamespace: string,
 ): FileObject {
-  const metadata = isObject(source.value.metadata) ? source.value.metadata : {};
+  const value = withoutNulls(source.value) as Record<string, unknown>;
+  const metadata = isObject(value.metadata) ? value.metadata : {};
   const namespace = descriptor.scope === 'Namespaced' ? textOr(metadata.namespace, defaultNamespace) : '';
   return {
     descriptor,
@@ -73,8 +74,17 @@ function fileObject(
     namespace,
     name: textOr(metadata.name, textOr(metadata.generateName, '')),
     source,
-    object: { ...source.value, metadata: { ...metadata, ...(namespace !== '' && { namespace }) } },
+    object: { ...value, metadata: { ...metadata, ...(namespace !== '' && { namespace }) } },
   };
+}
+
+/** `kubectl apply` drops keys without a value, so admission never receives them. */
+function withoutNulls(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withoutNulls);
+  if (!isObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([key, item]) => (item === null ? [] : [[key, withoutNulls(item)]])),
+  );
 }
 
 /** Returns undefined if the apiVersion has no group. */

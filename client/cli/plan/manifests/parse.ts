@@ -6,6 +6,7 @@ import {
   KUBECTL_YAML,
   MAX_YAML_ALIASES,
 } from '../../../../api/core/yaml.js';
+import { splitJsonStream } from './json-stream.js';
 import { locateField, type FilePosition, type OffsetToPosition, splitFieldPath } from './locate.js';
 import type { SourceFault, SourceText } from './sources.js';
 
@@ -41,12 +42,17 @@ const MAX_DEPTH = 500;
  * Parses a file as kubectl does: one or more YAML or JSON documents, with Lists expanded. A document that cannot be
  * parsed is reported with its line and column, and the other documents are still parsed.
  */
-export function parseManifests({ file, text }: SourceText): ParsedFile {
+export function parseManifests({ file, text: source }: SourceText): ParsedFile {
+  // Joining files with `---` leaves their byte order marks at the start of later documents.
+  const text = source.replace(/^(---.*\r?\n)\ufeff/gm, '$1');
   const lines = new LineCounter();
-  const positionOf: OffsetToPosition = (offset) => {
-    const { line, col } = lines.linePos(offset);
-    return { line: Math.max(1, line), column: Math.max(1, col) };
-  };
+  for (const { index } of text.matchAll(/^|(?<=\n)/g)) lines.addNewLine(index);
+  const positionAfter =
+    (start: number): OffsetToPosition =>
+    (offset) => {
+      const { line, col } = lines.linePos(start + offset);
+      return { line: Math.max(1, line), column: Math.max(1, col) };
+    };
   const parsed: ParsedFile = { file, documents: [], objects: [], faults: [] };
   const fault = (at: FilePosition, message: string): void => {
     if (parsed.faults.length < MAX_FAULTS) parsed.faults.push({ file, ...at, message });
@@ -68,15 +74,15 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
           objects: [],
           faults: [{ file, ...positionIn(text, chart.index), message: RENDER_FIRST }],
         };
-  let documents: Document[];
+  let documents: ReturnType<typeof parseDocuments>;
   try {
-    const read = parseAllDocuments(text, { ...KUBECTL_YAML, lineCounter: lines });
-    documents = Array.isArray(read) ? read : [];
+    documents = parseDocuments(text);
   } catch (error) {
     fault({ line: 1, column: 1 }, describeParseError(error));
     return asChart();
   }
-  for (const document of documents) {
+  for (const { document, offset: start } of documents) {
+    const positionOf = positionAfter(start);
     const problems = [...document.errors, ...document.warnings];
     for (const { pos, message } of problems) fault(positionOf(pos[0]), formatYamlMessage(message));
     if (problems.length > 0) continue;
@@ -103,6 +109,18 @@ export function parseManifests({ file, text }: SourceText): ParsedFile {
     }
   }
   return asChart();
+}
+
+/** Positions within a document are relative to its `offset`. */
+function parseDocuments(text: string): { document: Document; offset: number }[] {
+  const parts = splitJsonStream(text);
+  return parts.flatMap(({ text: part, offset }) =>
+    [...parseAllDocuments(part, KUBECTL_YAML)].map((document) => {
+      // `import --write` writes the documents back as YAML, which needs separators.
+      if (parts.length > 1) document.directives.docStart = true;
+      return { document, offset };
+    }),
+  );
 }
 
 /** Returns the content of a document, or undefined if it is invalid. */

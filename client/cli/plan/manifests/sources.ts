@@ -1,4 +1,4 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CliError } from '../../core/cli-error.js';
 
@@ -22,6 +22,7 @@ export interface SourceFault {
 /** A larger file is unlikely to contain plans, and would take minutes to parse. */
 export const MAX_SOURCE_BYTES = 8 * 1024 * 1024;
 const MAX_FILES = 5000;
+const BROKEN_LINK = 'is a symbolic link whose target cannot be read; repair the link, or remove it';
 const SUFFIXES = ['.yaml', '.yml', '.json'];
 
 /**
@@ -49,10 +50,13 @@ export async function readManifestSources(
       continue;
     }
     for (const file of await listManifestFiles(path)) {
-      if (seen.has(file)) continue;
-      seen.add(file);
-      const { size } = await stat(file);
-      if (size > MAX_SOURCE_BYTES) faults.push({ file, line: 1, column: 1, message: tooLarge(size) });
+      // A pipe, such as /dev/stdin, has no real path.
+      const real = await realpath(file).catch(() => file);
+      if (seen.has(real)) continue;
+      seen.add(real);
+      const size = (await stat(file).catch(() => undefined))?.size;
+      if (size === undefined) faults.push({ file, line: 1, column: 1, message: BROKEN_LINK });
+      else if (size > MAX_SOURCE_BYTES) faults.push({ file, line: 1, column: 1, message: tooLarge(size) });
       else add(file, await readFile(file));
     }
   }
@@ -68,12 +72,7 @@ async function listManifestFiles(path: string): Promise<string[]> {
     });
   });
   if (!found.isDirectory()) return [path];
-  const entries = await readdir(path, { withFileTypes: true, recursive: true });
-  const files = entries
-    .filter((entry) => entry.isFile() && SUFFIXES.some((suffix) => entry.name.endsWith(suffix)))
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((file) => !file.slice(path.length).split(/[\\/]/).some(isHidden))
-    .sort();
+  const files = (await listDirectory(path, new Set())).sort();
   if (files.length === 0) {
     throw new CliError(`directory ${path} contains no ${SUFFIXES.join(', ')} files`, {
       hints: ['specify the files, or another directory'],
@@ -87,22 +86,41 @@ async function listManifestFiles(path: string): Promise<string[]> {
   return files;
 }
 
-const isHidden = (part: string): boolean =>
-  part === 'node_modules' || (part.length > 1 && part.startsWith('.'));
+/**
+ * Lists the manifest files under a directory, following symbolic links. A broken link is listed, so that it is
+ * reported.
+ *
+ * @param visited the real paths of the directories listed so far, because links can form a cycle
+ */
+async function listDirectory(directory: string, visited: Set<string>): Promise<string[]> {
+  const real = await realpath(directory);
+  if (visited.has(real)) return [];
+  visited.add(real);
+  const files: string[] = [];
+  for (const entry of await readdir(directory, { withFileTypes: true })) {
+    if (entry.name === 'node_modules' || entry.name.startsWith('.')) continue;
+    const path = join(directory, entry.name);
+    const target = entry.isSymbolicLink() ? await stat(path).catch(() => undefined) : entry;
+    const isManifest = SUFFIXES.some((suffix) => entry.name.endsWith(suffix));
+    if (target?.isDirectory() === true) files.push(...(await listDirectory(path, visited)));
+    else if (isManifest && target?.isFile() !== false) files.push(path);
+  }
+  return files;
+}
 
 function decode(bytes: Uint8Array): { text: string } | { fault: string } {
   if (bytes.length > MAX_SOURCE_BYTES) return { fault: tooLarge(bytes.length) };
-  const [first, second] = bytes;
-  if ((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)) {
-    return { fault: 'is UTF-16; save it as UTF-8' };
-  }
+  const encoding = UTF16_MARKS[Buffer.from(bytes.subarray(0, 2)).toString('hex')] ?? 'UTF-8';
   try {
     // Strips a byte order mark, as kubectl does.
-    return { text: new TextDecoder('utf-8', { fatal: true }).decode(bytes) };
+    return { text: new TextDecoder(encoding, { fatal: true }).decode(bytes) };
   } catch {
-    return { fault: 'is not UTF-8 text; save it as UTF-8, or leave the file out' };
+    return { fault: `is not ${encoding} text; save it as UTF-8, or leave the file out` };
   }
 }
+
+/** Encodings by their byte order mark. Windows PowerShell writes UTF-16 when output is redirected. */
+const UTF16_MARKS: Record<string, string> = { fffe: 'UTF-16LE', feff: 'UTF-16BE' };
 
 const tooLarge = (bytes: number): string =>
   `is ${(bytes / 1024 / 1024).toFixed(1)} MiB, but the limit is ${MAX_SOURCE_BYTES / 1024 / 1024} MiB; split it`;
