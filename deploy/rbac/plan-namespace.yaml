@@ -14,7 +14,7 @@ metadata:
   name: shop-dr
   namespace: shop
 rules:
-  # Job actions: create and watch the Job, read the end of its log, and delete it on timeout or revert.
+  # Job actions: create and watch the Job, read its Events and the end of its log, and delete it on timeout or revert.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [get, list, watch, create, patch, delete]
@@ -24,6 +24,9 @@ rules:
   - apiGroups: ['']
     resources: [pods/log]
     verbs: [get]
+  - apiGroups: ['']
+    resources: [events]
+    verbs: [list]
   # KubernetesResource actions on ConfigMaps.
   - apiGroups: ['']
     resources: [configmaps]

@@ -25,6 +25,9 @@ rules:
     resources: [pods/log]
     verbs: [get]
   - apiGroups: ['']
+    resources: [events]
+    verbs: [list]
+  - apiGroups: ['']
     resources: [configmaps]
     verbs: [get, create, patch, update, delete]
 ---

@@ -341,3 +341,22 @@ describe('a template', () => {
     expect((result as { message: string }).message).toContain(`grant ${user}`);
   });
 });
+
+it('a Job that cannot create pods reports the Event, while it waits and when it times out [S3.28]', async () => {
+  const { spec } = podTemplate() as { spec: object };
+  const driver = jobAction({ spec: { template: { spec: { ...spec, serviceAccountName: 'absent' } } } });
+  const timeout = new AbortController();
+  const reports: string[] = [];
+  const result = await jobHandler.run(
+    driver.attempt({
+      signal: timeout.signal,
+      reportProgress(message) {
+        reports.push(message);
+        timeout.abort('timeout');
+      },
+    }),
+  );
+  const cause = /it cannot create pods \(FailedCreate: .*serviceaccount "absent" not found/;
+  expect(reports[0]).toMatch(cause);
+  expect(result).toMatchObject({ reason: 'Timeout', message: expect.stringMatching(cause) });
+});

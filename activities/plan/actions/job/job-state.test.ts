@@ -11,9 +11,12 @@ const podOf = (status: Pod['status']): Pod => ({
 });
 
 /** A mock client that lists the given pods or rejects the list. A fake node cannot produce real kubelet statuses. */
-const api = (pods: Pod[] | KubeError): KubeClient =>
+const api = (pods: Pod[] | KubeError, events: object[] | KubeError = []): KubeClient =>
   ({
-    list: () => (pods instanceof KubeError ? Promise.reject(pods) : Promise.resolve({ items: pods })),
+    list: ({ kind }: { kind: string }) => {
+      const items = kind === 'Pod' ? pods : events;
+      return items instanceof KubeError ? Promise.reject(items) : Promise.resolve({ items });
+    },
     text: () => Promise.resolve(''),
   }) as unknown as KubeClient;
 
@@ -64,6 +67,55 @@ describe('why the pods of a Job are not running [S3.28]', () => {
     expect(await explainBlockedPods(api([starting]), job)).toBe('');
     const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
     expect(await explainBlockedPods(api(forbidden), job)).toBe('');
+  });
+});
+
+describe('a Job with a sidecar [S3.28]', () => {
+  const exited = (name: string, exitCode: number) => ({ name, state: { terminated: { exitCode } } });
+
+  it('names the container that keeps it from finishing', async () => {
+    const containerStatuses = [exited('main', 0), { name: 'proxy', state: { running: {} } }];
+    const kube = api([podOf({ phase: 'Running', containerStatuses })]);
+    const expected = 'pod j-1, container main exited 0, but container proxy is still running;';
+    expect(await explainBlockedPods(kube, job)).toContain(expected);
+    expect(await explainPodFailure(kube, job)).toContain(expected);
+  });
+
+  it.each([
+    [143, 2, 'pod j-1, container main exited 2'],
+    [1, 2, 'pod j-1, container main exited 2'],
+    [143, 0, 'pod j-1: Failed'],
+    [1, 0, 'pod j-1, container proxy exited 1'],
+  ])(
+    'with a native sidecar that exits %i and a main container that exits %i',
+    async (proxy, main, expected) => {
+      const status = {
+        phase: 'Failed',
+        initContainerStatuses: [exited('proxy', proxy)],
+        containerStatuses: [exited('main', main)],
+      };
+      const pod = {
+        ...podOf(status),
+        spec: { initContainers: [{ name: 'proxy', restartPolicy: 'Always' }] },
+      };
+      expect(await explainPodFailure(api([pod]), job)).toBe(expected);
+    },
+  );
+});
+
+describe('a FailedCreate Event [S3.28]', () => {
+  it('is ignored once a later pod exists', async () => {
+    const event = { metadata: {}, message: 'exceeded quota', lastTimestamp: '2026-01-01T00:00:05Z' };
+    const podAt = (creationTimestamp: string): Pod => ({ metadata: { name: 'j-1', creationTimestamp } });
+    expect(await explainBlockedPods(api([podAt('2026-01-01T00:00:01Z')], [event]), job)).toContain('quota');
+    expect(await explainBlockedPods(api([podAt('2026-01-01T00:00:09Z')], [event]), job)).toBe('');
+  });
+
+  it('needs a permission, which the message names', async () => {
+    const forbidden = new KubeError('no', { code: 403, reason: 'Forbidden' });
+    expect(await explainPodFailure(api([], forbidden), job)).toContain(
+      'grant list on events in namespace shop',
+    );
   });
 });
 

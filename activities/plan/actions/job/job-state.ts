@@ -1,6 +1,7 @@
 import type { KubeClient } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { printable } from '../../../../api/core/text.js';
+import { explainFailedCreate } from './job-events.js';
 
 /** The Job fields that Drover reads. */
 export interface Job extends KubeObject {
@@ -37,7 +38,11 @@ export function jobEndOf(job: Job): JobEnd | undefined {
 
 /** The pod fields that Drover reads. */
 export interface Pod extends KubeObject {
-  spec?: { nodeName?: string; terminationGracePeriodSeconds?: number };
+  spec?: {
+    nodeName?: string;
+    terminationGracePeriodSeconds?: number;
+    initContainers?: { name: string; restartPolicy?: string }[];
+  };
   status?: {
     conditions?: { type: string; status: string; reason?: string; message?: string }[];
     phase?: string;
@@ -53,6 +58,7 @@ interface ContainerStatus {
   state?: {
     terminated?: { exitCode?: number; reason?: string; message?: string };
     waiting?: { reason?: string; message?: string };
+    running?: object;
   };
 }
 
@@ -98,10 +104,11 @@ export async function explainPodFailure(kube: KubeClient, job: Job): Promise<str
       (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
     );
     const pod = newestFirst.find(({ status }) => status?.phase === 'Failed') ?? newestFirst[0];
-    if (pod === undefined) return '';
+    const failedCreate = await explainFailedCreate(kube, job, { pods, signal });
+    if (pod === undefined) return failedCreate ?? '';
     const { summary, container } = describePod(pod);
     const log = container === undefined ? '' : await lastLines(kube, pod, container, signal);
-    return `${summary}${log === '' ? '' : `; last log lines: ${log}`}`;
+    return `${summary}${log === '' ? '' : `; last log lines: ${log}`}${failedCreate === undefined ? '' : `; ${failedCreate}`}`;
   } catch {
     return '';
   }
@@ -115,19 +122,18 @@ export const isLivePod = ({ status }: Pod): boolean =>
 const TRANSIENT_WAIT_REASONS = new Set(['ContainerCreating', 'PodInitializing']);
 
 /**
- * Explains why a Job's pods are not running, quoting the scheduler or the kubelet. Best effort: returns an empty string
- * if nothing is found.
+ * Explains why a Job's pods are not running, quoting the Job controller, the scheduler or the kubelet. Best effort:
+ * returns an empty string if nothing is found.
  */
 export async function explainBlockedPods(kube: KubeClient, job: Job): Promise<string> {
+  const signal = AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS);
   try {
-    const pods = (
-      await listJobPods(kube, job, {
-        signal: AbortSignal.timeout(DIAGNOSIS_TIMEOUT_MS),
-        limit: POD_SAMPLE_SIZE,
-      })
-    ).filter(isLivePod);
-    const message = pods.map((pod) => describeBlockedPod(pod)).find((summary) => summary !== undefined);
-    return message ?? '';
+    const pods = await listJobPods(kube, job, { signal, limit: POD_SAMPLE_SIZE });
+    const summaries = pods
+      .filter(isLivePod)
+      .map((pod) => describeBlockedPod(pod) ?? describeLingeringPod(pod));
+    const message = summaries.find((summary) => summary !== undefined);
+    return message ?? (await explainFailedCreate(kube, job, { pods, signal })) ?? '';
   } catch {
     return '';
   }
@@ -149,10 +155,36 @@ function describeBlockedPod({ metadata, status }: Pod): string | undefined {
   return undefined;
 }
 
+/** Describes a pod that keeps running after one of its containers has exited, which is typical of a sidecar. */
+function describeLingeringPod({ metadata, status }: Pod): string | undefined {
+  const containers = status?.containerStatuses ?? [];
+  const ended = containers.find(({ state }) => state?.terminated !== undefined);
+  const running = containers.filter(({ state }) => state?.running !== undefined).map(({ name }) => name);
+  if (ended === undefined || running.length === 0) return undefined;
+  const rest =
+    running.length === 1 ? `container ${running.join('')} is` : `containers ${running.join(', ')} are`;
+  return `pod ${metadata.name}, container ${ended.name} exited ${ended.state?.terminated?.exitCode ?? 0}, but ${rest} still running; a sidecar must exit too, or be an init container with restartPolicy Always`;
+}
+
+/** The exit codes for SIGTERM and SIGKILL, with which the kubelet stops a native sidecar when the pod ends. */
+const STOP_EXIT_CODES = new Set([143, 137]);
+
+/** Finds the container that made a pod fail. A native sidecar counts only if no other container failed. */
+function findFailedContainer({ spec, status }: Pod): ContainerStatus | undefined {
+  const isSidecar = ({ name }: ContainerStatus): boolean =>
+    spec?.initContainers?.some((one) => one.name === name && one.restartPolicy === 'Always') === true;
+  const wasStopped = ({ state }: ContainerStatus): boolean =>
+    STOP_EXIT_CODES.has(state?.terminated?.exitCode ?? 0) && state?.terminated?.reason !== 'OOMKilled';
+  const failed = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].filter(
+    ({ state }) => (state?.terminated?.exitCode ?? 0) !== 0,
+  );
+  return failed.find((one) => !isSidecar(one)) ?? failed.find((one) => !wasStopped(one));
+}
+
 function describePod(pod: Pod): { summary: string; container?: string } {
   const { status } = pod;
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const failed = containers.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
+  const failed = findFailedContainer(pod);
   if (failed?.state?.terminated !== undefined) {
     const { exitCode, reason, message } = failed.state.terminated;
     const why = [reason, message?.trim()].filter(Boolean).join(': ');
@@ -168,7 +200,7 @@ function describePod(pod: Pod): { summary: string; container?: string } {
       summary: `pod ${pod.metadata.name}, container ${waiting.name} is waiting: ${[reason, message].filter(Boolean).join(': ')}`,
     };
   }
-  const blocked = describeBlockedPod(pod);
+  const blocked = describeBlockedPod(pod) ?? describeLingeringPod(pod);
   if (blocked !== undefined) return { summary: blocked };
   const why =
     [status?.reason, status?.message].filter(Boolean).join(': ') || (status?.phase ?? 'in an unknown phase');

@@ -72,8 +72,8 @@ export async function waitForJob(
 const BLOCKED_POLL_BACKOFF = { minMs: 3_000, maxMs: 30_000 };
 
 /**
- * Periodically reports what keeps a Job from running, until the signal is aborted. Reads pods only while some are not
- * ready.
+ * Periodically reports what keeps a Job from running, until the signal is aborted. Reads pods only while there are
+ * none, or some are not ready.
  */
 export async function reportWhileJobBlocked(
   kube: KubeClient,
@@ -86,8 +86,9 @@ export async function reportWhileJobBlocked(
     if (signal.aborted) return;
     const job = await kube.get<Job>(keyOfJob(created), { signal }).catch(() => undefined);
     if (job === undefined) continue;
+    const { ready = 0, active = 0 } = job.status ?? {};
     if (job.spec?.suspend === true) report(`${shown} is waiting: ${JOB_SUSPENDED_MESSAGE}`);
-    else if ((job.status?.ready ?? 0) < (job.status?.active ?? 0)) {
+    else if (active === 0 || ready < active) {
       const problem = await explainBlockedPods(kube, job);
       if (problem !== '' && !signal.aborted) report(`${shown} is waiting: ${problem}`);
     }
