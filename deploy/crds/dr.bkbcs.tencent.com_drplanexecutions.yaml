@@ -130,7 +130,7 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: "Type of the value: string (default), number or boolean."
+                        description: "Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells."
                         enum:
                           - string
                           - number
@@ -616,8 +616,11 @@ spec:
                                             type: integer
                                             format: int64
                                           body:
-                                            description: First 1000 characters of the body.
+                                            description: First 1000 characters of the body, or the whole body up to 16 KiB if an undo reads it.
                                             type: string
+                                          truncated:
+                                            description: True if `body` is not the whole body. Absent otherwise.
+                                            type: boolean
                                         required:
                                           - statusCode
                                       placement:

@@ -90,7 +90,7 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: "Type of the value: string (default), number or boolean."
+                        description: "Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells."
                         enum:
                           - string
                           - number
@@ -647,7 +647,7 @@ spec:
                               - kind
                               - name
                           condition:
-                            description: CEL condition on `object` (null while it does not exist), such as object.status.readyReplicas >= 2.
+                            description: CEL condition on `object` (null while it does not exist), such as object.status.phase == "Bound".
                             minLength: 1
                             maxLength: 4096
                             type: string
@@ -665,6 +665,15 @@ spec:
                             description: Value that jsonPath must match (default any). May contain placeholders.
                             maxLength: 1024
                             type: string
+                          match:
+                            description: "Whether all entries that jsonPath selects must match, or any one. Default: Any for a path that ends in a list's type or name, otherwise All."
+                            enum:
+                              - All
+                              - Any
+                            type: string
+                          ignoreGeneration:
+                            description: Accepts a status whose observedGeneration is behind metadata.generation (default false).
+                            type: boolean
                       notify:
                         description: The message (type Notify).
                         type: object

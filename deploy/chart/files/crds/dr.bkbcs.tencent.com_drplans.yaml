@@ -156,7 +156,7 @@ spec:
                                     maxLength: 253
                                     type: string
                                   type:
-                                    description: "Type of the value: string (default), number or boolean."
+                                    description: "Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells."
                                     enum:
                                       - string
                                       - number
@@ -250,7 +250,7 @@ spec:
                         maxLength: 253
                         type: string
                       type:
-                        description: "Type of the value: string (default), number or boolean."
+                        description: "Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells."
                         enum:
                           - string
                           - number
