@@ -17,7 +17,7 @@ it('keeps only the bodies that are read, and stores those that an undo reads [S3
     keptIn([
       ...['code', 'forward', 'undone', 'hooked'].map((name) => request(name)),
       request('a', `{{ .outputs.code.httpResponse.statusCode }} ${bodyOf('forward')}`),
-      { ...request('b'), rollback: request('r', bodyOf('undone')) } as Action,
+      { ...request('b'), rollback: request('r', bodyOf('undone')) },
       { ...request('c', bodyOf('hooked')), hookType: 'post-rollback' },
     ]),
   ).toEqual({

@@ -29,7 +29,6 @@ import type {
   DRWorkflow,
   DRWorkflowSpec,
   Parameter,
-  Scalar,
 } from '../types.js';
 
 /** A workflow as of the start of the run. */
