@@ -25,6 +25,9 @@ export interface ArchiveContent {
   leftOut: string[];
 }
 
+/** The directory, next to the configuration, for the outputs of other workspaces (T9.4). */
+export const REMOTE_DATA_FOLDER = '.drover-remote-data';
+
 const MAX_PATH = 1024;
 const MAX_LINKS = 40;
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { chooseEngine, compareEngineVersions, type FoundEngine } from './engine.js';
+import { needsVariablesAtApply, chooseEngine, compareEngineVersions, type FoundEngine } from './engine.js';
 
 const engine = (name: FoundEngine['name'], version: string, path = `/${name}-${version}`): FoundEngine => ({
   name,
@@ -43,4 +43,13 @@ describe('engine selection for a workspace [T2.4]', () => {
 it('sorts engine versions', () => {
   const inOrder = ['0.15.5', '1.0.0', '1.2.0-alpha', '1.2.0-rc2', '1.2.0-rc10', '1.2.0', '1.10.0'];
   expect([...inOrder].reverse().sort(compareEngineVersions)).toEqual(inOrder);
+});
+
+it.each([
+  ['terraform', '1.9.8', false],
+  ['terraform', '1.10.0-rc1', true],
+  ['opentofu', '1.10.6', false],
+  ['opentofu', '1.11.0', true],
+] as const)('%s %s gets the variables again for an apply: %s [T5.4]', (name, version, expected) => {
+  expect(needsVariablesAtApply({ name, version })).toBe(expected);
 });

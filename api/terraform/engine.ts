@@ -24,6 +24,13 @@ export interface FoundEngine {
 /** Older versions write plan JSON in an unsupported format. */
 export const OLDEST_ENGINE = '1.1.0';
 
+/** The first versions with ephemeral variables. Older ones reject any variable when they apply a saved plan. */
+const EPHEMERAL_VARIABLES: Record<EngineName, string> = { terraform: '1.10.0-0', opentofu: '1.11.0-0' };
+
+/** Whether an apply needs the variables again, because a plan does not store the ephemeral ones (T5.4). */
+export const needsVariablesAtApply = ({ name, version }: Pick<FoundEngine, 'name' | 'version'>): boolean =>
+  compareEngineVersions(version, EPHEMERAL_VARIABLES[name]) >= 0;
+
 /**
  * Chooses the engine for a workspace: the exact version, or the newest stable release for `latest`. The first of
  * several equal versions wins.

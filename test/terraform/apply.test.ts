@@ -336,6 +336,35 @@ describe('an apply has no effect before it passes the fence [T8.1]', () => {
   });
 });
 
+it('passes ephemeral variables to the apply, and unpacks files with the modes of a checkout [T5.2] [T5.4]', async () => {
+  const main = `
+variable "token" {
+  ephemeral = true
+  default   = "the default"
+}
+variable "zones" { type = set(string) }
+resource "terraform_data" "login" {
+  provisioner "local-exec" {
+    command     = "{ echo $TOKEN; stat -c %a . src src/app.py; } > $SCRATCH/seen"
+    environment = { TOKEN = var.token }
+  }
+}
+`;
+  const plan = await env.plan({
+    files: { 'main.tf': main, 'src/app.py': '', 'a.auto.tfvars': 'zones = ["overridden"]' },
+    variables: [
+      { key: 'token', value: 'of the workspace', sensitive: true },
+      { key: 'zones', value: '["b", "a"]', valueFormat: 'hcl' },
+      { key: 'undeclared', value: 'x' },
+    ],
+  });
+  await plan.start();
+  const apply = await env.apply(plan);
+  await apply.start();
+  expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
+  expect(await env.readLines('seen')).toEqual(['of the workspace', '755', '755', '644']);
+});
+
 it('preserves numbers in the state that JavaScript cannot represent [T8.5]', async () => {
   const apply = await env.prepareApply({
     files: 'resource "terraform_data" "x" {\n  input = 9007199254740993\n}\n',

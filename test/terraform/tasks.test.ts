@@ -5,6 +5,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import { taskDigest } from '../../api/terraform/task-digest.js';
@@ -19,6 +20,7 @@ import {
 } from './support/state-server.js';
 import { ENGINE, PLAN_JSON, ONE_RESOURCE_PLAN, RUNNER } from './support/prebuilt-plans.js';
 import { uploadPlan, seedRun, prepareApply, preparePlan } from './support/runs.js';
+import { buildArchive } from './support/runner-env.js';
 
 const MINUTE_MS = 60_000;
 const taskOf = (name: string, more: Partial<PinnedRunTask> = {}): PinnedRunTask => ({
@@ -50,7 +52,13 @@ beforeEach(() => {
   clockOffsetMs = 0;
 });
 
-const INPUTS = { archive: Buffer.from('archive'), variables: Buffer.from('[]') };
+const INPUTS = {
+  archive: await buildArchive({
+    '.drover-remote-data/vault.json': 'a password',
+    'main.tf': '# the configuration',
+  }),
+  variables: Buffer.from('[]'),
+};
 const makeTaskRun = (tasks: PinnedRunTask[]): Promise<string> =>
   seedRun(server, randomUUID(), { ...INPUTS, pin: { tasks } });
 
@@ -263,8 +271,13 @@ describe('a run task', () => {
     ]);
     const early = await call('pre_plan', 'scan');
     expect(early.planJsonUrl).toBeUndefined();
-    const configuration = await ask(early.configurationUrl, { token: early.token });
-    expect(configuration).toEqual({ status: 200, text: 'archive', type: 'application/gzip' });
+    const configuration = await fetch(early.configurationUrl, {
+      headers: { authorization: `Bearer ${early.token}` },
+    });
+    expect(configuration.headers.get('content-type')).toBe('application/gzip');
+    const tar = gunzipSync(await configuration.arrayBuffer()).toString();
+    expect(tar).toContain('# the configuration');
+    expect(tar).not.toContain('a password');
     await uploadPlan(server, run, ONE_RESOURCE_PLAN);
     const request = await call('post_plan', 'scan');
     const read = (url: string | undefined, token = request.token) => ask(url ?? '', { token });

@@ -1,11 +1,9 @@
 /** Exposes the outputs of other workspaces as data sources with the `local` backend (T9.4). */
+import { REMOTE_DATA_FOLDER } from '../../../api/terraform/archive.js';
 import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import type { IacServer } from '../iac-server.js';
 import { createInMemoryFile, type SourceEntry } from './source.js';
-
-/** The directory, next to the configuration, for state files that contain only outputs. */
-const FOLDER = '.drover-remote-data';
 
 /**
  * Returns the files to add to a configuration.
@@ -31,7 +29,7 @@ export async function buildRemoteDataFiles(
         reason: 'NoOutputs',
         message: `remoteData ${dataName}: workspace ${namespace}/${name} has no state yet; apply it first`,
       });
-    const state = `${FOLDER}/${dataName}.json`;
+    const state = `${REMOTE_DATA_FOLDER}/${dataName}.json`;
     const before = '{"version":4,"terraform_version":"1.1.0","serial":1,"lineage":"drover","outputs":';
     entries.push(
       createInMemoryFile(

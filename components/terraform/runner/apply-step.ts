@@ -1,6 +1,7 @@
 /** Applies a plan and determines the resulting state (T8.3, T8.4). */
 import { join } from 'node:path';
 import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
+import { needsVariablesAtApply } from '../../../api/terraform/engine.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
 import { endSession } from './process-session.js';
 import { processStart } from '../../../runtime/process-identity.js';
@@ -43,13 +44,17 @@ export interface ApplyStepResult {
  * Runs the engine's main step. The `spawning` marker, which means that the step may have started, is written to disk
  * first.
  *
- * @param leader the leader of the engine's session, or undefined if the runner has no session of its own
+ * @param inputs.leader the leader of the engine's session, or undefined if the runner has no session of its own
+ * @param inputs.varArgs the arguments that passed the variables to the plan
  */
 export async function runApplyStep(
   context: OperationContext,
   engine: ReadyEngine,
-  before: StateBefore,
-  leader: number | undefined,
+  {
+    before,
+    leader,
+    varArgs,
+  }: { before: StateBefore; leader: number | undefined; varArgs: readonly string[] },
 ): Promise<ApplyStepResult> {
   const { order, paths, client, times, heartbeat, log, progress } = context;
   const first = before.file.kind === 'whole' ? before.file : undefined;
@@ -63,7 +68,14 @@ export async function runApplyStep(
     pollMs: times.mirror,
     onProblem: (problem) => log.warn({ problem }, 'a new version of the state has not been stored yet'),
   });
-  const end = await createCommandRunner(context, engine)(['apply', '-json', '-input=false', paths.plan], {
+  const args = [
+    'apply',
+    '-json',
+    '-input=false',
+    ...(needsVariablesAtApply(engine.identity) ? varArgs : []),
+    paths.plan,
+  ];
+  const end = await createCommandRunner(context, engine)(args, {
     timeoutMs: order.operation.timeoutMs,
     isKilledBySelf: false,
     started: async (pid) => {

@@ -43,8 +43,9 @@ it('unpacks an archive with its directories, links and executables', async () =>
   expect(await readFile(join(into, 'same.tf'), 'utf8')).toBe('text');
   expect(await readlink(join(into, 'link.tf'))).toBe('modules/main.tf');
   expect(await readFile(join(into, `${'deep/'.repeat(30)}file`), 'utf8')).toBe('long name');
-  expect((await stat(join(into, 'run.sh'))).mode & 0o7777).toBe(0o700);
-  expect((await stat(join(into, 'modules/main.tf'))).mode & 0o7777).toBe(0o600);
+  expect((await stat(join(into, 'run.sh'))).mode & 0o7777).toBe(0o755);
+  expect((await stat(join(into, 'modules/main.tf'))).mode & 0o7777).toBe(0o644);
+  expect((await stat(join(into, 'deep/deep'))).mode & 0o7777).toBe(0o755);
 });
 
 it.each([

@@ -1,6 +1,6 @@
 /** Unpacks a configuration archive. The whole archive is validated before any file is written (T5.2). */
 import { createReadStream, createWriteStream } from 'node:fs';
-import { link, mkdir, symlink } from 'node:fs/promises';
+import { chmod, link, mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
@@ -16,8 +16,11 @@ const KINDS: Partial<Record<Header['type'], ArchiveEntry['kind']>> = {
   link: 'hardlink',
 };
 
+export const CHECKOUT_FOLDER = 0o755;
+
 /**
- * Unpacks a tar file into an empty folder.
+ * Unpacks a tar file into an empty folder. Modes are those of a checkout, because configurations copy them into the
+ * archives and images that they build. The caller keeps the files private with a parent folder.
  *
  * @returns the paths that were skipped, or an `InvalidArchive` refusal
  */
@@ -35,13 +38,13 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
   const paths = new Map(content.entries.map(({ position, path }) => [position, path]));
   let position = -1;
   const links: ArchiveEntry[] = [];
+  const createFolder = createFolderMaker(folder);
   await forEachEntry(file, async (header, body) => {
     position += 1;
     const path = paths.get(position);
     if (path === undefined) return;
     const entry = { ...toArchiveEntry(header), path };
-    if (entry.kind === 'folder') await mkdir(join(folder, path), { recursive: true });
-    else await mkdir(dirname(join(folder, path)), { recursive: true });
+    await createFolder(entry.kind === 'folder' ? path : dirname(path));
     if (entry.kind === 'file') await writeFile(join(folder, path), header.mode, body);
     if (entry.kind === 'symlink' || entry.kind === 'hardlink') links.push(entry);
   });
@@ -63,7 +66,20 @@ const toArchiveEntry = (header: Header): ArchiveEntry => ({
 async function writeFile(path: string, mode: number, body: AsyncIterable<Buffer>): Promise<void> {
   // Only the owner's execute bit is taken from the archive's mode.
   const isExecutable = (mode & 0o100) !== 0;
-  await pipeline(body, createWriteStream(path, { flags: 'wx', mode: isExecutable ? 0o700 : 0o600 }));
+  await pipeline(body, createWriteStream(path, { flags: 'wx' }));
+  await chmod(path, isExecutable ? 0o755 : 0o644);
+}
+
+/** Returns a function that creates a folder under `root`, and its parents, regardless of the umask. */
+function createFolderMaker(root: string): (path: string) => Promise<void> {
+  const created = new Set(['.']);
+  return async function create(path) {
+    if (created.has(path)) return;
+    await create(dirname(path));
+    await mkdir(join(root, path), { recursive: true });
+    await chmod(join(root, path), CHECKOUT_FOLDER);
+    created.add(path);
+  };
 }
 
 /** Visits each entry in order. @returns why the file is not a valid archive, or undefined */

@@ -109,6 +109,7 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
   if (reused === undefined) await installProviders(context, engine);
   throwIfInterrupted(context);
   if (isApply) await restorePlan(context);
+  const varArgs = await writeVariables(context, variables);
   found.begunAt = await acquireStartPermit(context, {
     engine: identity,
     lineage: facts.lineage,
@@ -116,10 +117,10 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
   });
   found.isSpawning = isApply;
   if (isApply) {
-    found.apply = await runApplyStep(context, engine, before, found.leader);
+    found.apply = await runApplyStep(context, engine, { before, leader: found.leader, varArgs });
     return found.apply.end;
   }
-  found.plan = await runPlanStep(context, engine, await writeVariables(context, variables));
+  found.plan = await runPlanStep(context, engine, varArgs);
   const lockDigest = found.plan.written?.planLockFile;
   if (found.plan.facts !== undefined)
     await recordWorkFolderInputs(context, { lockDigest, engineDigest: identity.digest });

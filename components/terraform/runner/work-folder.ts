@@ -1,11 +1,11 @@
 /** Creates the engine's working directory, which contains only the snapshot's configuration (T5.1, T5.3, T8.1). */
-import { readFile, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, readFile, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { validateConfigFiles, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import { renderVariableFiles } from '../../../api/terraform/variables.js';
-import { unpackArchive } from './archive-files.js';
+import { CHECKOUT_FOLDER, unpackArchive } from './archive-files.js';
 import type { OperationContext } from './context.js';
 import { folderPaths, readTextIfExists } from './folder.js';
 import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
@@ -24,6 +24,7 @@ export async function createWorkFolder(context: OperationContext): Promise<strin
   }
   await rm(paths.work, { recursive: true, force: true });
   await createPrivateFolder(paths.work);
+  await chmod(paths.work, CHECKOUT_FOLDER);
   const { leftOut } = throwIfRefusal(await unpackArchive(archive, paths.work));
   await rm(archive);
   if (leftOut.length > 0) log.info({ leftOut }, 'skipped engine-generated files in the configuration');

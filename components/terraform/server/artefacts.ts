@@ -57,7 +57,7 @@ export async function storeArtefact(
 export async function readArtefact(
   store: StateStore,
   { run, workspace, name }: { run: string; workspace: string; name: ArtifactName },
-): Promise<RouteResponse> {
+): Promise<Extract<RouteResponse, { kind: 'bytes' }>> {
   const row = await findRunArtefact(store, run, name);
   if (row === undefined) throw new RequestRefused('NotStored', `run ${run} has no ${name}`);
   const { digest, bytes } = row;

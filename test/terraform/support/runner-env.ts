@@ -142,7 +142,7 @@ export async function findLocalTerraform(): Promise<{ name: 'terraform'; version
   return { name: 'terraform', version: found.version, path: found.path };
 }
 
-async function buildArchive(files: Record<string, string>): Promise<Buffer> {
+export async function buildArchive(files: Record<string, string>): Promise<Buffer> {
   const archive = pack();
   for (const [name, text] of Object.entries(files)) archive.entry({ name }, text);
   archive.finalize();

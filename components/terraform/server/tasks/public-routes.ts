@@ -8,6 +8,7 @@ import { RequestRefused, type ErrorResponse } from '../http/refusal.js';
 import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
 import { findStoredPlan } from '../runs/plans.js';
 import { readTaskCallback } from './callback.js';
+import { buildConfigurationDownload } from './configuration-download.js';
 import { parseTaskTokenSubject, taskResultId, type TaskName } from './pinned-tasks.js';
 
 /** How long the data stays readable after the result, because a task's callback may arrive before its last download. */
@@ -60,10 +61,10 @@ export function publicRoutes(context: ServerContext): Route[] {
       ...(await readArtefact(store, { run, workspace, name: 'planJson' })),
       type: 'application/json',
     })),
-    downloadRoute('configuration', async ({ run, workspace }) => ({
-      ...(await readArtefact(store, { run, workspace, name: 'archive' })),
-      type: 'application/gzip',
-    })),
+    downloadRoute('configuration', async ({ run, workspace }) => {
+      const { source } = await readArtefact(store, { run, workspace, name: 'archive' });
+      return { kind: 'bytes', source: buildConfigurationDownload(source), type: 'application/gzip' };
+    }),
     downloadRoute('resource-changes', async ({ run }) => {
       const plan = await findStoredPlan(store, run);
       if (plan === undefined) throw new RequestRefused('NotStored', `run ${run} has no plan yet`);
