@@ -26,3 +26,5 @@ export const MAX_DIAGNOSTICS = 20;
 export const MAX_RESULT_BYTES = 1024 ** 2;
 /** The number of plan attempts when runners are lost: the first plus two retries (T7.4). */
 export const MAX_PLANS = 3;
+/** The number of git submodules in a configuration, including nested ones. */
+export const MAX_SUBMODULES = 100;

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { extract, pack, type Header } from 'tar-stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { createEgressPolicy } from '../../activities/core/egress.js';
+import { createEgressPolicy, type EgressPolicy } from '../../activities/core/egress.js';
 import { createIdentityCheck } from '../../activities/core/identity.js';
 import { fetchRunInputs } from '../../activities/terraform/fetch/fetch.js';
 import { openIacServer, type IacServer } from '../../activities/terraform/iac-server.js';
@@ -24,6 +24,7 @@ import { mintServerToken } from '../../components/terraform/shared/server-tokens
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
 import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 import { storeCompleteState } from '../../components/terraform/server/state-reading.js';
+import { fetchWithSubmodules } from '../../activities/terraform/fetch/submodules.js';
 
 let folder: string;
 let server: TestStateServer;
@@ -107,7 +108,10 @@ const resolve = (host: string) =>
     ? Promise.resolve([{ address: '127.0.0.1', family: 4 }])
     : Promise.reject(new Error(`${host} is not known`));
 
-const fetch = (run: string, { allowLoopback = true } = {}) =>
+const fetch = (
+  run: string,
+  { allowLoopback = true, egress }: { allowLoopback?: boolean; egress?: EgressPolicy } = {},
+) =>
   fetchRunInputs(
     {
       server: iac,
@@ -120,7 +124,7 @@ const fetch = (run: string, { allowLoopback = true } = {}) =>
         confirmIdentity: createIdentityCheck(),
         controllerIdentity: true,
       },
-      egress: createEgressPolicy({ allowLoopback }, resolve),
+      egress: egress ?? createEgressPolicy({ allowLoopback }, resolve),
       env: { ...process.env, GIT_SSL_CAINFO: git.caFile },
       pauseMs: 1,
     },
@@ -365,7 +369,7 @@ describe('git', () => {
     }
   });
 
-  it("returns files unchanged, ignoring the repository's submodules, hooks, filters and attributes [T5.2]", async () => {
+  it("returns files unchanged, ignoring the repository's hooks, filters and attributes [T5.2]", async () => {
     await git.commit({
       '.gitattributes': '*.tf export-ignore filter=evil text eol=crlf\n',
       '.gitmodules': '[submodule "m"]\n\tpath = m\n\turl = https://git.example.test/other\n',
@@ -376,6 +380,107 @@ describe('git', () => {
     const { files } = await readStoredArchive(run);
     expect(files.get('main.tf')).toBe(MAIN);
     expect(git.requests.every(({ url }) => url.startsWith('/tree/'))).toBe(true);
+  });
+
+  describe('with submodules [T5.2]', () => {
+    let other: GitServer;
+    let inner: string;
+    beforeAll(async () => {
+      other = await startGitServer(join(folder, 'other'), git);
+      inner = await other.commit({ 'inner.tf': '# inner' });
+      await other.commit({ 'inner.tf': '# newer than the recorded commit' });
+    });
+    afterAll(() => other.close());
+
+    /** Creates a commit of its own, with one file and one submodule at `path`. @returns its ID */
+    async function commitWithSubmodule(path: string, commit: string, settings: string): Promise<string> {
+      await git.git('checkout', '--quiet', '--orphan', `b-${randomUUID()}`);
+      await git.git('rm', '-rfq', '--ignore-unmatch', '.');
+      await git.commit({
+        '.gitmodules': `[submodule "a.b"]\npath = ${path}\n${settings}\n`,
+        'main.tf': MAIN,
+      });
+      await git.git('update-index', '--add', '--cacheinfo', `160000,${commit},${path}`);
+      await git.git('commit', '--quiet', '-m', 'a submodule');
+      const made = await git.git('rev-parse', 'HEAD');
+      await git.git('checkout', '--quiet', '--force', 'main');
+      return made;
+    }
+    const commitNested = async (): Promise<string> =>
+      commitWithSubmodule(
+        'vendor/net work',
+        await commitWithSubmodule('deep', inner, `url = ${other.url}`),
+        'url = ../.git',
+      );
+
+    it('includes the recorded commits, recursively', async () => {
+      const commit = await commitNested();
+      const run = await pin(at(commit));
+      expect(await fetch(run)).toMatchObject({ kind: 'fetched', commit });
+      const { files } = await readStoredArchive(run);
+      expect(files.get('vendor/net work/main.tf')).toBe(MAIN);
+      expect(files.get('vendor/net work/deep/inner.tf')).toBe('# inner');
+    });
+
+    it("sends the credentials only to the repository's own origin", async () => {
+      const source = {
+        url: git.url,
+        ref: await commitNested(),
+        credentials: { username: 'u', password: 'secret' },
+      };
+      const askForLogin: GitServer['intercept'] = (request, response) => {
+        if (request.headers.authorization !== undefined) return false;
+        response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
+        return true;
+      };
+      git.intercept = other.intercept = askForLogin;
+      other.requests.length = 0;
+      const fetching = fetchWithSubmodules(source, {
+        egress: createEgressPolicy({ allowLoopback: true }, resolve),
+        env: { ...process.env, GIT_SSL_CAINFO: git.caFile },
+        folder: await mkdtemp(join(folder, 'login-')),
+        signal: new AbortController().signal,
+      });
+      await expect(fetching).rejects.toThrow(/^submodule vendor\/net work\/deep: .*could not read Username/);
+      other.intercept = undefined;
+      expect(other.requests.map(({ authorization }) => authorization)).toEqual([undefined]);
+    });
+
+    it('finds the commit on a server that serves only branches and tags', async () => {
+      other.intercept = (request) => {
+        delete request.headers['git-protocol'];
+        return false;
+      };
+      const run = await pin(at(await commitWithSubmodule('m', inner, `url = ${other.url}`)));
+      expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
+      other.intercept = undefined;
+      expect((await readStoredArchive(run)).files.get('m/inner.tf')).toBe('# inner');
+    });
+
+    it('fails if a submodule cannot be fetched, unless the repository opts out of it', async () => {
+      const refusalOf = async (commit: string, settings: string) =>
+        (await expectRefusal(at(await commitWithSubmodule('m', commit, settings)))).message;
+      expect(await refusalOf(inner, '')).toContain('submodule m: .gitmodules has no url');
+      expect(await refusalOf(inner, `url = ${join(folder, 'other', 'tree')}`)).toContain('its url must be');
+      expect(await refusalOf('1'.repeat(40), `url = ${other.url}`)).toMatch(
+        /^submodule m: .* has no commit 1{40}/,
+      );
+      const skipped = await pin(at(await commitWithSubmodule('m', inner, 'update = none')));
+      expect(await fetch(skipped)).toMatchObject({ kind: 'fetched' });
+      expect((await readStoredArchive(skipped)).names).toEqual(['.gitmodules', 'main.tf']);
+    });
+
+    it('applies the egress policy to each submodule', async () => {
+      const commit = await commitWithSubmodule('m', inner, `url = ${other.url}`);
+      const policy = createEgressPolicy({ allowLoopback: true }, resolve);
+      const refuse = (url: URL) => (url.port === String(other.port) ? 'the port is blocked' : undefined);
+      other.requests.length = 0;
+      expect(await fetch(await pin(at(commit)), { egress: { ...policy, refuse } })).toMatchObject({
+        reason: 'EgressRefused',
+        message: expect.stringMatching(/^submodule m: .*the port is blocked/),
+      });
+      expect(other.requests).toEqual([]);
+    });
   });
 
   it('rejects a repository with a symlink that escapes it [T5.2]', async () => {

@@ -19,11 +19,11 @@ import type { IacServer } from '../iac-server.js';
 import { awaitServerResponse, refusedAnswer } from '../refusals.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
 import { downloadArchive, decompressArchive } from './download.js';
-import { fetchCommit } from './git.js';
 import { withFetchRetries } from './not-fetched.js';
 import { packArchive } from './pack.js';
 import { buildRemoteDataFiles } from './remote-data.js';
 import { createInMemoryFile, listSourceEntries, type SourceEntry } from './source.js';
+import { fetchWithSubmodules } from './submodules.js';
 import { resolveRunVariables } from './variables.js';
 
 export interface FetchDeps {
@@ -129,7 +129,7 @@ async function fetchConfiguration(
   if (archive !== undefined) {
     const file = join(folder, 'download');
     await withFetchRetries(() => downloadArchive(archive, { egress, file, signal }), { pauseMs, signal });
-    return { entries: await unpackEntries(await decompressArchive(file), folder) };
+    return { entries: await unpackEntries([await decompressArchive(file)], folder) };
   }
   if (git === undefined)
     throw new OperationRefused({
@@ -137,16 +137,16 @@ async function fetchConfiguration(
       message: 'configuration must set one of files, configMapRef, git or archive',
     });
   const credentials = await readGitCredentials(git, reader);
-  const { commit, tar } = await withFetchRetries(
+  const { commit, tars } = await withFetchRetries(
     async (attempt) => {
       const own = join(folder, `git-${attempt}`);
       await createPrivateFolder(own);
       const source = { url: git.url, ref: git.ref, ...(credentials !== undefined && { credentials }) };
-      return fetchCommit(source, { egress, folder: own, env, signal });
+      return fetchWithSubmodules(source, { egress, folder: own, env, signal });
     },
     { pauseMs, signal },
   );
-  return { entries: await unpackEntries(tar, folder), commit };
+  return { entries: await unpackEntries(tars, folder), commit };
 }
 
 async function readGitCredentials(
@@ -162,16 +162,24 @@ async function readGitCredentials(
 }
 
 /** @throws Refused `InvalidArchive` */
-async function unpackEntries(tar: string, folder: string): Promise<SourceEntry[]> {
-  const tree = join(folder, 'tree');
-  await createPrivateFolder(tree);
-  throwIfRefusal(await unpackArchive(tar, tree));
-  const entries = await listSourceEntries(tree);
+async function unpackEntries(tars: readonly string[], folder: string): Promise<SourceEntry[]> {
+  const entries: SourceEntry[] = [];
+  for (const [index, tar] of tars.entries()) {
+    // Each archive has its own directory, so that none is written through the links of another.
+    const tree = join(folder, `tree-${index}`);
+    await createPrivateFolder(tree);
+    throwIfRefusal(await unpackArchive(tar, tree));
+    entries.push(...(await listSourceEntries(tree)));
+    checkTotalSize(entries);
+  }
+  return entries;
+}
+
+function checkTotalSize(entries: readonly SourceEntry[]): void {
   const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.size : 0), 0);
   if (bytes > MAX_ARCHIVE_BYTES)
     throw new OperationRefused({
       reason: 'TooLarge',
       message: `the configuration is ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`,
     });
-  return entries;
 }

@@ -18,6 +18,8 @@ export interface GitSource {
   url: string;
   ref: string;
   credentials?: { username: string; password: string };
+  /** For a submodule, its directory in the configuration. */
+  path?: string;
 }
 
 export interface GitOptions {
@@ -35,23 +37,32 @@ const PERMANENT_ERROR =
   /couldn't find remote ref|Authentication failed|could not read (Username|Password)|not found|not our ref/i;
 const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
 
+/** A server that does not serve commits by ID reports one of these. */
+const COMMIT_NOT_SERVED = /not our ref|unadvertised object/i;
+const MAX_OUTPUT_BYTES = 16 * 1024 ** 2;
+
+/** Runs git in a repository. @returns its output */
+export type GitCommand = (args: string[]) => Promise<string>;
+
+export interface FetchedCommit {
+  commit: string;
+  tar: string;
+  git: GitCommand;
+}
+
 /**
- * Fetches a commit as a tar file.
+ * Fetches a commit as a tar file, without its submodules.
  *
  * @throws Refused `EgressRefused`, `FetchFailed`
  * @throws NotFetched if a retry may help
  */
-export async function fetchCommit(
-  source: GitSource,
-  options: GitOptions,
-): Promise<{ commit: string; tar: string }> {
+export async function fetchCommit(source: GitSource, options: GitOptions): Promise<FetchedCommit> {
   const { folder } = options;
   const url = new URL(source.url);
   const pinned = await resolvePinnedAddress(url, options.egress);
   const git = await createGitCommand(source, options, pinned);
   const repository = join(folder, 'repository');
   const tar = join(folder, 'commit.tar');
-  const inside = [`--git-dir=${repository}`];
   await git(['init', '--quiet', '--bare', '--template=', repository]);
   // Override the repository's attributes, so that every file is exported unmodified.
   await mkdir(join(repository, 'info'), { recursive: true });
@@ -59,17 +70,33 @@ export async function fetchCommit(
     join(repository, 'info', 'attributes'),
     '* -export-ignore -export-subst -text -ident -filter\n',
   );
-  const fetch = (...refs: string[]): Promise<string> =>
-    git([...inside, 'fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...refs]);
-  if (SHORT_COMMIT.test(source.ref)) {
-    await fetch('--', url.href, '+refs/heads/*:refs/heads/*', '+refs/tags/*:refs/tags/*');
-  } else {
-    await fetch('--depth=1', '--', url.href, `+${source.ref}:refs/fetched`);
+  const inRepository: GitCommand = (args) => git([`--git-dir=${repository}`, ...args]);
+  const name = await fetchRef(inRepository, url, source.ref);
+  const commit = (await inRepository(['rev-parse', '--revs-only', `${name}^{commit}`])).trim();
+  if (commit === '')
+    throw new OperationRefused({
+      reason: 'FetchFailed',
+      message: `${source.url}: the repository has no commit ${source.ref}`,
+    });
+  const prefix = source.path === undefined ? [] : [`--prefix=${source.path}/`];
+  await inRepository(['archive', '--format=tar', ...prefix, `--output=${tar}`, commit]);
+  return { commit, tar, git: inRepository };
+}
+
+/** Fetches only the commit if possible, and otherwise all branches and tags. @returns the commit's local name */
+async function fetchRef(git: GitCommand, url: URL, ref: string): Promise<string> {
+  const fetch = (...args: string[]): Promise<string> =>
+    git(['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...args]);
+  if (!SHORT_COMMIT.test(ref)) {
+    try {
+      await fetch('--depth=1', '--', url.href, `+${ref}:refs/fetched`);
+      return 'refs/fetched';
+    } catch (error) {
+      if (!COMMIT_NOT_SERVED.test(errorMessage(error))) throw error;
+    }
   }
-  const name = SHORT_COMMIT.test(source.ref) ? source.ref : 'refs/fetched';
-  const commit = (await git([...inside, 'rev-parse', '--verify', '--quiet', `${name}^{commit}`])).trim();
-  await git([...inside, 'archive', '--format=tar', `--output=${tar}`, commit]);
-  return { commit, tar };
+  await fetch('--', url.href, '+refs/heads/*:refs/heads/*', '+refs/tags/*:refs/tags/*');
+  return ref;
 }
 
 /**
@@ -99,7 +126,7 @@ async function createGitCommand(
   { url, credentials }: GitSource,
   { folder, env, signal }: GitOptions,
   pinned: string | undefined,
-): Promise<(args: string[]) => Promise<string>> {
+): Promise<GitCommand> {
   const home = join(folder, 'home');
   await createPrivateFolder(home);
   const secrets = createSecretRedactor();
@@ -153,9 +180,14 @@ async function runProcess(
 ): Promise<{ code: number; out: string; err: string }> {
   signal.throwIfAborted();
   const child = spawn(program, args, { env, cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  const texts = { out: '', err: '' };
-  child.stdout.on('data', (chunk: Buffer) => (texts.out = (texts.out + chunk.toString()).slice(-MAX_TEXT)));
-  child.stderr.on('data', (chunk: Buffer) => (texts.err = (texts.err + chunk.toString()).slice(-MAX_TEXT)));
+  const out: Buffer[] = [];
+  let outBytes = 0;
+  let err = '';
+  child.stdout.on('data', (chunk: Buffer) => {
+    outBytes += chunk.length;
+    if (outBytes <= MAX_OUTPUT_BYTES) out.push(chunk);
+  });
+  child.stderr.on('data', (chunk: Buffer) => (err = (err + chunk.toString()).slice(-MAX_TEXT)));
   const end = (): void => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
@@ -172,7 +204,12 @@ async function runProcess(
       child.once('close', (exit) => resolve(exit ?? -1));
     });
     signal.throwIfAborted();
-    return { code, ...texts };
+    if (outBytes > MAX_OUTPUT_BYTES)
+      throw new OperationRefused({
+        reason: 'TooLarge',
+        message: `the repository's listing has ${outBytes} bytes; the limit is ${MAX_OUTPUT_BYTES}`,
+      });
+    return { code, out: Buffer.concat(out).toString('utf8'), err };
   } finally {
     signal.removeEventListener('abort', end);
   }

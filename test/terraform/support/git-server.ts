@@ -17,6 +17,7 @@ export interface GitServer {
   port: number;
   /** Path of the CA certificate that signed the server's certificate. */
   caFile: string;
+  ca: Awaited<ReturnType<typeof createCertificateAuthority>>;
   /** Commits the files and tags the commit with `names`. @returns the commit ID */
   commit: (files: Record<string, string>, names?: string[]) => Promise<string>;
   /** Runs git in the repository. */
@@ -29,7 +30,8 @@ export interface GitServer {
 
 const DAY_MS = 86_400_000;
 
-export async function startGitServer(folder: string): Promise<GitServer> {
+/** @param sibling another server, whose CA this one shares */
+export async function startGitServer(folder: string, sibling?: GitServer): Promise<GitServer> {
   const tree = join(folder, 'tree');
   await mkdir(tree, { recursive: true });
   const env = {
@@ -47,7 +49,7 @@ export async function startGitServer(folder: string): Promise<GitServer> {
   await git('init', '--quiet', '--initial-branch=main');
   const backend = join(await git('--exec-path'), 'git-http-backend');
   const validity = validFor(new Date(), DAY_MS);
-  const ca = await createCertificateAuthority('git test CA', validity);
+  const ca = sibling?.ca ?? (await createCertificateAuthority('git test CA', validity));
   const { cert, key } = await issueCertificate(ca, {
     commonName: 'git',
     hosts: [GIT_HOST, 'localhost'],
@@ -61,6 +63,7 @@ export async function startGitServer(folder: string): Promise<GitServer> {
     url: '',
     port: 0,
     caFile,
+    ca,
     git,
     intercept: undefined,
     requests: [],

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { stringify } from 'yaml';
@@ -31,7 +32,7 @@ export async function importTfResponses(
   const { answers, unreadable } = await readResponses(paths);
   const converted = convertResponses(answers, {
     namespace: context.options.namespace ?? 'default',
-    configurations: await readConfigurations(options.configurations),
+    configurations: await readConfigurations(context, options.configurations),
     ...(options.serviceAccount !== undefined && { serviceAccount: options.serviceAccount }),
     ...(options.jobImage !== undefined && { jobImage: options.jobImage }),
   });
@@ -80,17 +81,25 @@ async function listInputFiles(path: string): Promise<string[]> {
   }
 }
 
-async function readConfigurations(folder: string | undefined): Promise<Map<string, Record<string, string>>> {
+async function readConfigurations(
+  { terminal }: CommandContext,
+  folder: string | undefined,
+): Promise<Map<string, Record<string, string>>> {
   if (folder === undefined) return new Map();
   const entries = await readdir(folder, { withFileTypes: true }).catch((error: unknown) => {
     throw new CliError(`cannot read --configurations ${folder}: ${errorMessage(error)}`, {
       cause: error,
     });
   });
-  const folders = entries.filter((entry) => entry.isDirectory());
+  const folders = entries.filter(({ name }) =>
+    statSync(join(folder, name), { throwIfNoEntry: false })?.isDirectory(),
+  );
   return new Map(
     await Promise.all(
-      folders.map(async ({ name }) => [name, await readConfigurationDir(join(folder, name))] as const),
+      folders.map(
+        async ({ name }) =>
+          [name, await readConfigurationDir(join(folder, name), (text) => terminal.note(text))] as const,
+      ),
     ),
   );
 }

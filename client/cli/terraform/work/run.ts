@@ -41,7 +41,7 @@ export async function startTfRun(
   options: RunOptions,
 ): Promise<number> {
   const workspaceName = parseTfName(text, ['Workspace']).name;
-  const spec = await buildRunSpec(verb, workspaceName, options);
+  const spec = await buildRunSpec(context, verb, workspaceName, options);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const workspace = await getTf(
@@ -74,6 +74,7 @@ export async function startTfRun(
 
 /** @throws CliError if a variable has no value or the directory contains no configuration */
 async function buildRunSpec(
+  { terminal }: CommandContext,
   verb: 'run' | 'plan',
   workspace: string,
   options: RunOptions,
@@ -94,7 +95,9 @@ async function buildRunSpec(
     ...(description !== undefined && { description }),
     ...(reconcile === true && { reconcile: true }),
     ...(autoApply === false && { autoApply: false }),
-    ...(files !== undefined && { configuration: { files: await readConfigurationDir(files) } }),
+    ...(files !== undefined && {
+      configuration: { files: await readConfigurationDir(files, (text) => terminal.note(text)) },
+    }),
   };
 }
 

@@ -1,0 +1,113 @@
+/**
+ * Fetches a commit with its submodules (T5.2). Each submodule is fetched like any other repository, not by git's own
+ * recursion, so that its address passes the egress policy.
+ */
+import { join } from 'node:path';
+import { MAX_SUBMODULES } from '../../../api/terraform/bounds.js';
+import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
+import { fetchCommit, type FetchedCommit, type GitOptions, type GitSource } from './git.js';
+import { NotFetched } from './not-fetched.js';
+
+/**
+ * Fetches a commit and, recursively, its submodules. Only the repository's own origin receives the credentials.
+ *
+ * @returns one tar file for each repository, with paths from the root of the configuration
+ * @throws Refused `EgressRefused`, `FetchFailed`, `TooLarge`
+ * @throws NotFetched if a retry may help
+ */
+export async function fetchWithSubmodules(
+  source: GitSource,
+  options: GitOptions,
+): Promise<{ commit: string; tars: string[] }> {
+  const { origin } = new URL(source.url);
+  const sources = [source];
+  const fetched: FetchedCommit[] = [];
+  // The loop also visits the sources that it appends.
+  for (const [index, each] of sources.entries()) {
+    const folder = join(options.folder, String(index));
+    await createPrivateFolder(folder);
+    const credentials = new URL(each.url).origin === origin ? source.credentials : undefined;
+    const found = await fetchCommit({ ...each, credentials }, { ...options, folder }).catch(
+      (error: unknown) => {
+        throw each.path === undefined ? error : nameSubmodule(each.path, error);
+      },
+    );
+    fetched.push(found);
+    sources.push(...(await listSubmodules(each, found)));
+    if (sources.length - 1 > MAX_SUBMODULES)
+      throw new OperationRefused({
+        reason: 'TooLarge',
+        message: `${source.url} has more than ${MAX_SUBMODULES} submodules; ${HOW_TO_SKIP}`,
+      });
+  }
+  return { commit: fetched[0]!.commit, tars: fetched.map(({ tar }) => tar) };
+}
+
+const HOW_TO_SKIP = 'to skip a submodule, set "update = none" for it in .gitmodules';
+
+function nameSubmodule(path: string, error: unknown): unknown {
+  if (error instanceof OperationRefused) return refuse(path, error.message, error.reason);
+  return error instanceof NotFetched ? new NotFetched(`submodule ${path}: ${error.message}`) : error;
+}
+
+const refuse = (path: string, cause: string, reason = 'FetchFailed'): OperationRefused =>
+  new OperationRefused({ reason, message: `submodule ${path}: ${cause}; ${HOW_TO_SKIP}` });
+
+/** Lists the submodules that `git submodule update --init` would check out. */
+async function listSubmodules(parent: GitSource, { commit, git }: FetchedCommit): Promise<GitSource[]> {
+  const links = (await git(['ls-tree', '-r', '-d', '-z', commit])).split('\0').flatMap((line) => {
+    const [, ref, path] = /^160000 commit (\w+)\t(.+)$/s.exec(line) ?? [];
+    return ref === undefined || path === undefined ? [] : [{ ref, path }];
+  });
+  if (links.length === 0) return [];
+  const declared = await readGitmodules({ commit, git });
+  return links.flatMap(({ ref, path: own }) => {
+    const path = parent.path === undefined ? own : `${parent.path}/${own}`;
+    const { url, update } = declared.find((each) => each.path === own) ?? {};
+    if (update === 'none') return [];
+    if (url === undefined)
+      throw refuse(path, '.gitmodules has no url for it; add one, or remove the submodule');
+    const resolved = resolveSubmoduleUrl(url, parent.url);
+    // The URL is not quoted, because it may contain a password.
+    if (resolved === undefined)
+      throw refuse(
+        path,
+        'its url must be relative, https without a password, or SSH on the host of its repository',
+      );
+    return [{ url: resolved, ref, path }];
+  });
+}
+
+type SubmoduleSettings = Partial<Record<string, string>>;
+
+async function readGitmodules({ commit, git }: Omit<FetchedCommit, 'tar'>): Promise<SubmoduleSettings[]> {
+  if ((await git(['ls-tree', commit, '.gitmodules'])) === '') return [];
+  const listed = await git(['config', '--no-includes', '-z', '--list', `--blob=${commit}:.gitmodules`]);
+  const byName = new Map<string, SubmoduleSettings>();
+  for (const line of listed.split('\0')) {
+    const [, name, key = '', value] = /^submodule\.([^\n]+)\.(path|url|update)\n(.*)$/s.exec(line) ?? [];
+    if (name !== undefined) byName.set(name, { ...byName.get(name), [key]: value });
+  }
+  return [...byName.values()];
+}
+
+/** `ssh://git@host:22/path` or `git@host:path`. */
+const SSH_URL = /^(?:ssh:\/\/(?:[^@/]+@)?([^:/]+)(?::\d+)?\/|(?:[^@/]+@)?([^:/]+):(?!\/\/)\/?)(.+)$/;
+
+/**
+ * Returns the https URL of a submodule, or undefined if it has none. An SSH URL on the parent's host is fetched from
+ * the parent's origin. The commit's ID guarantees that the files are the same.
+ */
+export function resolveSubmoduleUrl(written: string, parentUrl: string): string | undefined {
+  const parent = new URL(parentUrl);
+  // Unlike a browser, git resolves against the parent's URL as a directory.
+  if (/^\.\.?\//.test(written)) return new URL(written, parent.href.replace(/\/*$/, '/')).href;
+  const [, longHost, shortHost, path] = SSH_URL.exec(written) ?? [];
+  if (path !== undefined)
+    return (longHost ?? shortHost)?.toLowerCase() === parent.hostname
+      ? `${parent.origin}/${path}`
+      : undefined;
+  const url = URL.canParse(written) ? new URL(written) : undefined;
+  return url?.protocol === 'https:' && url.password === '' ? `${url.origin}${url.pathname}` : undefined;
+}
