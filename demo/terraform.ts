@@ -1,6 +1,7 @@
 /**
- * The lifecycle of Terraform runs: plan, approval, apply, a triggered run, a failed gate that is overridden, drift, a
- * worker that is killed during an apply, and the recovery from an apply with an unknown result. Each step is verified.
+ * The lifecycle of Terraform runs: plan, approval, apply, a triggered run, a failed gate that is overridden, a drift
+ * check, a worker that is killed during an apply, and the recovery from an apply with an unknown result. Each step is
+ * verified.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,7 +30,7 @@ export async function demoTerraform(tools: DemoTools): Promise<void> {
     await setUp(tools, services);
     await applyFirst(tools, services.hook);
     await overrideGate(tools);
-    await detectDrift(tools);
+    await checkForDrift(tools);
     await crashWorker(tools);
     await crashEngine(tools);
   } finally {
@@ -144,27 +145,26 @@ async function overrideGate(tools: DemoTools): Promise<void> {
   ]);
 }
 
-async function detectDrift(tools: DemoTools): Promise<void> {
+async function checkForDrift(tools: DemoTools): Promise<void> {
   const { kube, paths, heading, report } = tools;
-  heading('5. Drift: a resource is changed outside Terraform');
+  heading('5. A drift check compares only resources: a changed output needs a run, but is not drift');
   const flag = join(paths.root, 'flag');
   await writeFile(flag, 'up');
   await setVariables(kube, 'app', { flag });
   await tf(tools, 0, 'run', 'app', '--name', 'flagged', '--yes');
-  await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'looked', '--yes');
-  const before = await readRun(kube, 'looked');
   await writeFile(flag, 'down');
-  await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'looked-again', '--yes');
-  const after = await readRun(kube, 'looked-again');
+  await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'checked', '--yes');
+  await tf(tools, 0, 'plan', 'app', '--name', 'planned', '--yes');
+  const [checked, planned] = await Promise.all([readRun(kube, 'checked'), readRun(kube, 'planned')]);
   const app = await pollUntil(
-    'the workspace to report the drift',
+    'the workspace to report the check',
     () => readWorkspace(kube, 'app'),
-    ({ status }) => status?.drift?.hasDrift === true,
+    ({ status }) => status?.drift?.checkStatus === 'success',
   );
   report([
-    buildCheck('no drift before the change', before.status?.reason === 'NoDrift', before.status),
-    buildCheck('drift detected after the change', after.status?.reason === 'Drifted', after.status),
-    buildCheck('the workspace reports the drift', app.status?.drift?.hasDrift === true, app.status?.drift),
+    buildCheck('the check finds no drift', checked.status?.reason === 'NoDrift', checked.status),
+    buildCheck('a plan finds the change', planned.status?.message === 'there are changes', planned.status),
+    buildCheck('the workspace reports no drift', app.status?.drift?.hasDrift === false, app.status?.drift),
   ]);
 }
 

@@ -1,6 +1,11 @@
 /** Validates the entries of a configuration archive (T5.2). */
 import type { Refusal } from '../core/refusal.js';
-import { MAX_ARCHIVE_BYTES, MAX_ARCHIVE_ENTRIES } from './bounds.js';
+import {
+  MAX_ARCHIVE_BYTES,
+  MAX_ARCHIVE_ENTRIES,
+  MAX_PLAN_DIRECTORY_BYTES,
+  MAX_PLAN_DIRECTORY_ENTRIES,
+} from './bounds.js';
 
 /** An archive entry as declared in its header. */
 export interface ArchiveEntry {
@@ -40,26 +45,54 @@ const ENGINE_GENERATED_NAMES = [
   /^\.?terraform\.tfstate\.d$/,
 ];
 
+/** What an archive may contain. No archive can write outside its directory. */
+export interface ArchiveRules {
+  maxEntries: number;
+  maxBytes: number;
+  /**
+   * Whether the archive is a copy of a directory in which the engine has run. It keeps its modes, the engine's files,
+   * and links to the host's files, all of which the configuration's own code could create again.
+   */
+  isExactCopy: boolean;
+}
+
+export const CONFIGURATION_RULES: ArchiveRules = {
+  maxEntries: MAX_ARCHIVE_ENTRIES,
+  maxBytes: MAX_ARCHIVE_BYTES,
+  isExactCopy: false,
+};
+export const PLAN_DIRECTORY_RULES: ArchiveRules = {
+  maxEntries: MAX_PLAN_DIRECTORY_ENTRIES,
+  maxBytes: MAX_PLAN_DIRECTORY_BYTES,
+  isExactCopy: true,
+};
+
 /**
  * Validates all entries of an archive before any is extracted.
  *
  * @returns the entries to extract, or an `InvalidArchive` refusal that names the first invalid entry
  */
-export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent | Refusal {
+export function checkArchive(
+  entries: readonly ArchiveEntry[],
+  { maxEntries, maxBytes, isExactCopy }: ArchiveRules = CONFIGURATION_RULES,
+): ArchiveContent | Refusal {
   const content: ArchiveContent = { entries: [], leftOut: [] };
   const seen = new Set<string>();
   let bytes = 0;
-  if (entries.length > MAX_ARCHIVE_ENTRIES) {
-    return refusal(`it has ${entries.length} entries; the limit is ${MAX_ARCHIVE_ENTRIES}`);
+  if (entries.length > maxEntries) {
+    return refusal(`it has ${entries.length} entries; the limit is ${maxEntries}`);
   }
   for (const [position, entry] of entries.entries()) {
-    const problem = findEntryProblem(entry);
+    const problem = findEntryProblem(entry, isExactCopy);
     if (problem !== undefined) return refusal(`${JSON.stringify(entry.path)} ${problem}`);
     const path = normalizePath(entry.path);
     if (path === '') continue;
     bytes += entry.size;
-    if (bytes > MAX_ARCHIVE_BYTES) return refusal(`its files total more than ${MAX_ARCHIVE_BYTES} bytes`);
-    if (path.split('/').some((name) => ENGINE_GENERATED_NAMES.some((own) => own.test(name)))) {
+    if (bytes > maxBytes) return refusal(`its files total more than ${maxBytes} bytes`);
+    if (
+      !isExactCopy &&
+      path.split('/').some((name) => ENGINE_GENERATED_NAMES.some((own) => own.test(name)))
+    ) {
       content.leftOut.push(path);
       continue;
     }
@@ -68,7 +101,7 @@ export function checkArchive(entries: readonly ArchiveEntry[]): ArchiveContent |
     seen.add(path);
     content.entries.push({ ...entry, path, position });
   }
-  return checkLinks(content.entries) ?? content;
+  return checkLinks(content.entries, isExactCopy) ?? content;
 }
 
 const refusal = (what: string): Refusal => ({
@@ -76,7 +109,7 @@ const refusal = (what: string): Refusal => ({
   message: `invalid configuration archive: ${what}`,
 });
 
-function findEntryProblem({ path, kind, target }: ArchiveEntry): string | undefined {
+function findEntryProblem({ path, kind, target }: ArchiveEntry, isExactCopy: boolean): string | undefined {
   if (path.includes('\0') || target?.includes('\0')) return 'has a NUL in its name';
   if (path.length > MAX_PATH) return `has a path longer than ${MAX_PATH} characters`;
   if (path.startsWith('/') || /^[A-Za-z]:[\\/]/.test(path))
@@ -86,7 +119,7 @@ function findEntryProblem({ path, kind, target }: ArchiveEntry): string | undefi
     return 'is a device, a pipe or a socket; only files, directories and links are allowed';
   const isLink = kind === 'symlink' || kind === 'hardlink';
   if (isLink && (target === undefined || target === '')) return 'is a link with an empty target';
-  if (isLink && target!.startsWith('/'))
+  if (isLink && target!.startsWith('/') && !(isExactCopy && kind === 'symlink'))
     return `is a link to ${JSON.stringify(target)}, which is outside the archive`;
   return undefined;
 }
@@ -98,7 +131,7 @@ const normalizePath = (path: string): string =>
     .join('/');
 
 /** Resolves every link through all other links, as the operating system will after extraction. */
-function checkLinks(entries: readonly ArchiveEntry[]): Refusal | undefined {
+function checkLinks(entries: readonly ArchiveEntry[], mayEscape: boolean): Refusal | undefined {
   const symlinks = new Map<string, string>();
   for (const { path, kind, target = '' } of entries) if (kind === 'symlink') symlinks.set(path, target);
   const files = new Set(entries.filter(({ kind }) => kind === 'file').map(({ path }) => path));
@@ -112,7 +145,7 @@ function checkLinks(entries: readonly ArchiveEntry[]): Refusal | undefined {
         `${JSON.stringify(path)} is a hard link to ${JSON.stringify(target)}, which is not a file in the archive`,
       );
     }
-    if (kind === 'symlink' && resolveSymlink(path, symlinks) === undefined) {
+    if (kind === 'symlink' && !mayEscape && resolveSymlink(path, symlinks) === undefined) {
       return refusal(
         `${JSON.stringify(path)} is a link to ${JSON.stringify(target)}, which escapes the archive or forms a loop`,
       );

@@ -5,8 +5,11 @@ export const MAX_ARCHIVE_BYTES = 50 * 1024 ** 2;
 /** The number of files and directories in an archive. */
 export const MAX_ARCHIVE_ENTRIES = 10_000;
 export const MAX_STATE_BYTES = 256 * 1024 ** 2;
-/** Applies separately to the plan file and to the plan's JSON. */
+/** Applies separately to the plan file, the plan's JSON and the plan's compressed working directory. */
 export const MAX_PLAN_BYTES = 256 * 1024 ** 2;
+/** The files in a plan's working directory, before compression and without providers. */
+export const MAX_PLAN_DIRECTORY_BYTES = 2 * 1024 ** 3;
+export const MAX_PLAN_DIRECTORY_ENTRIES = 200_000;
 /** The outputs that a run reads from another workspace. */
 export const MAX_OUTPUTS_BYTES = 4 * 1024 ** 2;
 /** A provider lock file. */

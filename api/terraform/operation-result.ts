@@ -1,6 +1,13 @@
 /** The raw result of an operation, as the runner observed it. `verdict.ts` interprets it. */
 import type { EngineIdentity } from './engine.js';
-import type { Digest, OperationId, OperationKind, OperationStep, RunnerIdentity } from './operation-terms.js';
+import type {
+  Digest,
+  OperationId,
+  OperationKind,
+  OperationStep,
+  PlanArtifactName,
+  RunnerIdentity,
+} from './operation-terms.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { StateFacts } from './state.js';
 
@@ -92,7 +99,7 @@ export interface OperationResult {
   /** Set for a successful plan. */
   plan?: PlanFacts;
   /** Digests of the artifacts that a plan wrote. */
-  written?: Partial<Record<'planFile' | 'planJson' | 'planLockFile', Digest>>;
+  written?: Partial<Record<PlanArtifactName, Digest>>;
   /** The progress of each started action, at most 200. */
   moves: ResourceMove[];
   /** At most 200. `inDoubtCount` has the total. */

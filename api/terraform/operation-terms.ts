@@ -44,8 +44,8 @@ export type OperationStep = (typeof OPERATION_STEPS)[number];
 
 /**
  * The artifacts that an operation reads and writes, besides state. A run has one set. Its plan writes `planFile`,
- * `planJson` and `planLockFile`, and its apply reads `planFile` and `planLockFile`. Preparing a later plan discards the
- * `planFile` and `planJson` of the earlier one.
+ * `planJson` and `planLockFile`, and either `planDirectory` for its apply (T8.1) or `driftFingerprint` for a drift
+ * check (T13.3). Preparing a later plan discards what the earlier one wrote.
  */
 export const OPERATION_ARTIFACTS = [
   'archive',
@@ -54,11 +54,20 @@ export const OPERATION_ARTIFACTS = [
   'planFile',
   'planJson',
   'planLockFile',
+  'planDirectory',
+  'driftFingerprint',
 ] as const;
 export type ArtifactName = (typeof OPERATION_ARTIFACTS)[number];
 
 /** The artifacts that a plan writes. The server rejects any other artifact, and all writes from an apply. */
-export const PLAN_ARTIFACTS = ['planFile', 'planJson', 'planLockFile'] as const satisfies ArtifactName[];
+export const PLAN_ARTIFACTS = [
+  'planFile',
+  'planJson',
+  'planLockFile',
+  'planDirectory',
+  'driftFingerprint',
+] as const satisfies ArtifactName[];
+export type PlanArtifactName = (typeof PLAN_ARTIFACTS)[number];
 
 /** A resolved variable of a snapshot. The `variables` artifact is a JSON array of these. */
 export interface Variable {

@@ -63,6 +63,8 @@ export interface Operation {
   lineage: string;
   serial: number;
   plan: PlanOptions;
+  /** For a plan, whether an apply may follow, which needs the plan's working directory. */
+  mayBeApplied?: true;
   /** The timeout of the engine's main step, in milliseconds: planTimeout or applyTimeout. */
   timeoutMs: number;
   /** The delay between interrupting and killing the engine. If absent, the runner's default applies. */

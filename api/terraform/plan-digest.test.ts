@@ -26,6 +26,7 @@ it.each([
   { variables: 'x' },
   { lockFile: 'x' },
   { lockFile: undefined },
+  { directory: 'x' },
   { engine: { ...parts.engine, digest: 'x' } },
   { engine: { ...parts.engine, version: 'x' } },
   { lineage: 'x' },

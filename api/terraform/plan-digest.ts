@@ -12,6 +12,8 @@ export interface PlanDigestParts {
   variables: string;
   /** Absent if the engine wrote no lock file. */
   lockFile?: string;
+  /** The working directory after the plan, with its modules. Absent if the plan did not store it. */
+  directory?: string;
   engine: EngineIdentity;
   lineage: string;
   serial: number;
@@ -23,7 +25,7 @@ export interface PlanDigestParts {
 /** Returns the digest of a plan in hex. */
 export function planDigest(parts: PlanDigestParts): string {
   const { run, planFile, archive, variables, lockFile, engine, lineage, serial } = parts;
-  const { targets, replace, isDestroy } = parts;
+  const { targets, replace, isDestroy, directory } = parts;
   // Fields are listed explicitly, so that adding a field elsewhere does not change digests that users have recorded.
   const value = {
     run,
@@ -31,6 +33,7 @@ export function planDigest(parts: PlanDigestParts): string {
     archive,
     variables,
     lockFile: lockFile ?? null,
+    ...(directory !== undefined && { directory }),
     engine: { name: engine.name, version: engine.version, digest: engine.digest },
     lineage,
     serial,

@@ -1,5 +1,7 @@
 /** A summary of a plan's changes, without attribute values (T6.1). */
+import { canonicalJson } from '../core/json.js';
 import type { Redactor } from '../core/redact.js';
+import { sha256 } from '../core/sha256.js';
 
 export type ResourceAction = 'create' | 'update' | 'delete' | 'replace';
 
@@ -15,7 +17,7 @@ export interface PlannedResource {
 
 /** Counts and addresses of a plan's changes. A replacement counts as one add and one destroy. */
 export interface PlanFacts {
-  /** Determined only by the engine's exit code, so output changes count too. */
+  /** Determined by the engine's exit code, so output changes count too. For a drift check, whether there is drift. */
   hasChanges: boolean;
   add: number;
   change: number;
@@ -29,7 +31,14 @@ export interface PlanFacts {
   /** The first 50 addresses that the refresh found to differ from the state. */
   drifted: string[];
   driftedCount: number;
+  /** For a drift check, a keyed digest of the drifted values. The server adds it. */
+  driftDigest?: string;
 }
+
+/** The digest that distinguishes one drift from another (T13.3). An older runner reports addresses but no values. */
+export const digestOfDrift = ({ driftDigest, drifted, driftedCount, outputs }: PlanFacts): string =>
+  driftDigest ??
+  sha256(canonicalJson({ drifted: drifted.toSorted(), driftedCount, outputs: outputs.toSorted() }));
 
 /**
  * How many characters are kept from the start and from the end of an address. The end distinguishes `for_each`

@@ -47,9 +47,8 @@ describe('the plan JSON reader [T4.4, T6.1]', () => {
         ],
         resourceCount: 5,
         outputs: ['o'],
-        drifted: ['t.a'],
-        driftedCount: 1,
       },
+      refreshed: [expect.objectContaining({ address: 't.a' })],
     });
   });
 

@@ -1,6 +1,7 @@
 /** A streaming reader for the `show -json` output of a saved plan (T4.4, T6.1). */
 import type { Refusal } from '../core/refusal.js';
 import { MAX_RESOURCE_ROWS } from './bounds.js';
+import type { RefreshedResource } from './drift.js';
 import { createJsonPathReader, type FoundValue } from './json-paths.js';
 import type { Redactor } from '../core/redact.js';
 import {
@@ -11,8 +12,10 @@ import {
   type ResourceAction,
 } from './plan-facts.js';
 
-/** Omits `hasChanges`, which depends only on the engine's exit code. */
-export type PlanReading = { plan: Omit<PlanFacts, 'hasChanges'> } | Refusal;
+/** Omits what depends on the engine's exit code, and what `findDrift` derives from `refreshed`. */
+type PlannedChanges = Omit<PlanFacts, 'hasChanges' | 'drifted' | 'driftedCount'>;
+
+export type PlanReading = { plan: PlannedChanges; refreshed: RefreshedResource[] } | Refusal;
 
 /** Reads plan JSON chunk by chunk. */
 export interface PlanReader {
@@ -23,7 +26,6 @@ export interface PlanReader {
 
 /** The supported major version of the format. Minor versions only add fields. */
 const FORMAT = /^1\.\d+$/;
-const MAX_DRIFTED = 50;
 const MAX_OUTPUTS = 200;
 
 const PATHS = {
@@ -36,21 +38,24 @@ const PATHS = {
   resourceName: ['resource_changes', '[]', 'name'],
   action: ['resource_changes', '[]', 'change', 'actions', '[]'],
   outputAction: ['output_changes', '{}', 'actions', '[]'],
-  drifted: ['resource_drift', '[]', 'address'],
+  refreshed: ['resource_drift', '[]'],
+  refreshedAddress: ['resource_drift', '[]', 'address'],
+  before: ['resource_drift', '[]', 'change', 'before'],
+  after: ['resource_drift', '[]', 'change', 'after'],
 } as const;
 
 /** @param redact applied to the instance keys in addresses */
 export function createPlanReader(redact: Redactor): PlanReader {
-  const plan: Omit<PlanFacts, 'hasChanges'> = {
+  const plan: PlannedChanges = {
     add: 0,
     change: 0,
     destroy: 0,
     resources: [],
     resourceCount: 0,
     outputs: [],
-    drifted: [],
-    driftedCount: 0,
   };
+  const refreshed: RefreshedResource[] = [];
+  let entry: RefreshedResource = { address: '' };
   let format: unknown;
   let resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>> = {};
   let actions: string[] = [];
@@ -72,9 +77,16 @@ export function createPlanReader(redact: Redactor): PlanReader {
       case 'outputAction':
         if (value !== 'no-op' && outputs.size < MAX_OUTPUTS) outputs.add(shortenAddress(String(found.at[0])));
         return;
-      case 'drifted':
-        plan.driftedCount += 1;
-        if (plan.drifted.length < MAX_DRIFTED) plan.drifted.push(redactAddress(value ?? '', redact));
+      case 'refreshed':
+        refreshed.push(entry);
+        entry = { address: '' };
+        return;
+      case 'refreshedAddress':
+        entry.address = value ?? '';
+        return;
+      case 'before':
+      case 'after':
+        entry[found.name] = { start: found.start, end: found.end };
         return;
       case 'address':
       case 'module':
@@ -94,7 +106,7 @@ export function createPlanReader(redact: Redactor): PlanReader {
       if (typeof format !== 'string' || !FORMAT.test(format)) {
         return unknownFormat(`its format_version is ${JSON.stringify(format) ?? 'missing'}`);
       }
-      return { plan: { ...plan, outputs: [...outputs] } };
+      return { plan: { ...plan, outputs: [...outputs] }, refreshed };
     },
   };
 }
@@ -110,7 +122,7 @@ const textOf = ({ text }: FoundValue<string>): string | undefined => {
 };
 
 function countChange(
-  plan: Omit<PlanFacts, 'hasChanges'>,
+  plan: PlannedChanges,
   resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>>,
   actions: readonly string[],
 ): void {

@@ -26,7 +26,7 @@ export type ApplyVerdict =
 /** The errors that an engine reports, before it changes anything, when a plan was created from a different state. */
 const STALE_PLAN_ERRORS = ['Saved plan is stale', 'Saved plan does not match the given state'];
 
-/** Evaluates a plan's result. Only the engine's exit code determines whether there are changes. */
+/** Evaluates a plan's result. The runner has determined whether there are changes. */
 export function evaluatePlanResult(result: OperationResult): PlanVerdict {
   const { end, interrupted, step } = result;
   if (result.plan !== undefined) return { phase: 'planned', hasChanges: result.plan.hasChanges };

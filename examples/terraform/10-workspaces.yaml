@@ -80,7 +80,7 @@ spec:
       main.tf: |
         variable "flag" {
           type        = string
-          description = "A file: what it holds is part of what exists outside."
+          description = "A file whose content becomes an output."
           default     = "/nonexistent"
         }
 

@@ -1,13 +1,16 @@
 /** Applies with the real engine: the result of each way an apply can end, and that no state is lost. */
-import { readFile, rm } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { fastAndSlowResources, recordingResource } from './support/configurations.js';
 import {
   createRunnerTestEnv,
   exists,
+  findLocalTerraform,
   waitForProcessExit,
   signalIfAlive,
   getOperationVerdict,
@@ -333,6 +336,67 @@ describe('an apply has no effect before it passes the fence [T8.1]', () => {
     await recreated.start();
     expect(getOperationVerdict(await recreated.result())).toEqual({ phase: 'applied' });
     expect(await recreated.log()).toContain('init_output');
+  });
+});
+
+describe('an apply runs on the directory that was planned [T8.1] [T6.3]', () => {
+  /** Plans a configuration whose module, outside the configuration, has a script that is changed afterward. */
+  async function planThenChangeModule(source: 'git' | 'path', operation = {}): Promise<TestOperation> {
+    const module = join(env.scratch, 'module');
+    await mkdir(module);
+    const run = 'command = "${path.module}/run.sh"';
+    await writeFile(
+      join(module, 'main.tf'),
+      `resource "terraform_data" "x" {\n  provisioner "local-exec" { ${run} }\n}\n`,
+    );
+    const publish = async (word: string): Promise<void> => {
+      await writeFile(join(module, 'run.sh'), `#!/bin/sh\necho ${word} $(cat built) > $SCRATCH/ran\n`, {
+        mode: 0o755,
+      });
+      const script = 'git init -q && git add . && git -c user.name=a -c user.email=a@b commit -qm change';
+      await promisify(execFile)('sh', ['-c', script], { cwd: module });
+    };
+    await publish('reviewed');
+    // Like a data source, this engine builds a file during the plan.
+    const real = await findLocalTerraform();
+    const path = join(env.scratch, 'terraform');
+    await writeFile(path, `#!/bin/sh\n[ "$1" = plan ] && echo built > built\nexec ${real.path} "$@"\n`, {
+      mode: 0o755,
+    });
+    const address = source === 'git' ? `git::file://${module}` : module;
+    const plan = await env.plan({
+      files: { 'env/main.tf': `module "m" { source = "${address}" }\n` },
+      operation: { workdir: 'env', ...operation },
+      order: { engine: { ...real, path } },
+    });
+    await waitForProcessExit(await plan.start());
+    await publish('unreviewed');
+    return plan;
+  }
+
+  async function applyPlan(plan: TestOperation): Promise<unknown> {
+    const apply = await env.apply(plan);
+    await apply.start();
+    return getOperationVerdict(await apply.result());
+  }
+
+  it('on another host, with the modules and the built files of the plan', async () => {
+    const plan = await planThenChangeModule('git');
+    await rm(plan.paths.root, { recursive: true });
+    expect(await applyPlan(plan)).toEqual({ phase: 'applied' });
+    expect(await env.readLines('ran')).toEqual(['reviewed built']);
+  });
+
+  it("on the same host, if the plan's directory has changed through a linked module", async () => {
+    expect(await applyPlan(await planThenChangeModule('path'))).toEqual({ phase: 'applied' });
+    expect(await env.readLines('ran')).toEqual(['reviewed built']);
+  });
+
+  it('or not at all, if an earlier release stored the plan without its modules', async () => {
+    const plan = await planThenChangeModule('git', { mayBeApplied: undefined });
+    await rm(plan.paths.root, { recursive: true });
+    expect(await applyPlan(plan)).toMatchObject({ reason: 'StalePlan', hasNoEffect: true });
+    expect(await env.readLines('ran')).toEqual([]);
   });
 });
 

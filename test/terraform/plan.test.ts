@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
 import type { OperationResult } from '../../api/terraform/operation-result.js';
+import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import { recordingResource } from './support/configurations.js';
 import { expectOk } from './support/state-server.js';
 import {
@@ -83,6 +84,21 @@ it('mode, targets and replacements reach the engine', async () => {
   expect(await counts({ mode: 'refreshOnly', targets: [], replace: [] })).toMatchObject({
     hasChanges: false,
   });
+});
+
+it('a drift check does not report a change of outputs alone [T13.3]', async () => {
+  const operation = { plan: { mode: 'refreshOnly' as const, targets: [], replace: [] } };
+  const { plan, result, verdict } = await runPlan({ files: 'output "o" { value = 1 }\n', operation });
+  expect(result.end).toEqual({ kind: 'engine', end: { kind: 'exited', code: 2 } });
+  expect(verdict).toEqual({ phase: 'planned', hasChanges: false });
+  const { driftDigest } = (await expectOk(env.server.worker('GET', `/runs/v1/${plan.run}/plan`)))
+    .plan as PlanFacts;
+  expect(driftDigest).toMatch(/^[0-9a-f]{64}$/);
+  // The published digest is keyed, so that values cannot be guessed from it.
+  expect([
+    result.written?.driftFingerprint,
+    await readFile(join(plan.paths.root, 'drift'), 'utf8'),
+  ]).not.toContain(driftDigest);
 });
 
 /** Configurations that fail to plan: label, files, operation overrides, expected reason and expected message. */

@@ -206,6 +206,7 @@ describe('a run', () => {
       engine: { name: 'terraform', version: 'latest' },
       inputs: { archive: digestOf('archive'), variables: digestOf('[]') },
       plan: { mode: 'destroy', targets: ['a.b'], replace: ['c.d'] },
+      mayBeApplied: true,
       timeoutMs: 5000,
     });
     expect(record.state).toBe('prepared');

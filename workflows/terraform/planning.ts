@@ -1,7 +1,5 @@
 import { ActivityFailure, isCancellation } from '@temporalio/workflow';
-import { canonicalJson } from '../../api/core/json.js';
-import { sha256 } from '../../api/core/sha256.js';
-import { findInDoubtCreations } from '../../api/terraform/plan-facts.js';
+import { digestOfDrift, findInDoubtCreations } from '../../api/terraform/plan-facts.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import { rootCauseMessage } from '../core/failure.js';
 import { fetchActivities } from './activities.js';
@@ -101,11 +99,12 @@ function publishPlan(run: TfRunContext, { digest, facts }: { digest: string; fac
 }
 
 /** Summarizes a drift check. The digest distinguishes new drift from known drift (T13.3). */
-function summarizeDrift({ hasChanges, drifted, driftedCount, outputs }: PlanFacts) {
+function summarizeDrift(facts: PlanFacts) {
+  const { hasChanges, drifted, driftedCount } = facts;
   return {
     hasDrift: hasChanges,
     driftCount: driftedCount,
-    digest: sha256(canonicalJson({ drifted: drifted.toSorted(), driftedCount, outputs: outputs.toSorted() })),
+    digest: digestOfDrift(facts),
     resources: drifted,
   };
 }

@@ -6,7 +6,12 @@ import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { checkArchive, type ArchiveEntry } from '../../../api/terraform/archive.js';
+import {
+  checkArchive,
+  CONFIGURATION_RULES,
+  type ArchiveEntry,
+  type ArchiveRules,
+} from '../../../api/terraform/archive.js';
 
 const KINDS: Partial<Record<Header['type'], ArchiveEntry['kind']>> = {
   file: 'file',
@@ -24,7 +29,11 @@ export const CHECKOUT_FOLDER = 0o755;
  *
  * @returns the paths that were skipped, or an `InvalidArchive` refusal
  */
-export async function unpackArchive(file: string, folder: string): Promise<{ leftOut: string[] } | Refusal> {
+export async function unpackArchive(
+  file: string,
+  folder: string,
+  rules: ArchiveRules = CONFIGURATION_RULES,
+): Promise<{ leftOut: string[] } | Refusal> {
   const entries: ArchiveEntry[] = [];
   const problem = await forEachEntry(file, (header) => {
     entries.push(toArchiveEntry(header));
@@ -32,7 +41,7 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
   });
   if (problem !== undefined)
     return { reason: 'InvalidArchive', message: `the archive is not a valid tar file: ${problem}` };
-  const content = checkArchive(entries);
+  const content = checkArchive(entries, rules);
   if ('reason' in content) return content;
   // Keyed by position in the archive. Skipped entries are not in the map.
   const paths = new Map(content.entries.map(({ position, path }) => [position, path]));
@@ -45,7 +54,9 @@ export async function unpackArchive(file: string, folder: string): Promise<{ lef
     if (path === undefined) return;
     const entry = { ...toArchiveEntry(header), path };
     await createFolder(entry.kind === 'folder' ? path : dirname(path));
-    if (entry.kind === 'file') await writeFile(join(folder, path), header.mode, body);
+    if (entry.kind === 'file') await pipeline(body, createWriteStream(join(folder, path), { flags: 'wx' }));
+    if (entry.kind === 'file' || entry.kind === 'folder')
+      await chmod(join(folder, path), modeOf(header, rules));
     if (entry.kind === 'symlink' || entry.kind === 'hardlink') links.push(entry);
   });
   // Links are created last so that no file is written through a link.
@@ -63,11 +74,11 @@ const toArchiveEntry = (header: Header): ArchiveEntry => ({
   target: header.linkname,
 });
 
-async function writeFile(path: string, mode: number, body: AsyncIterable<Buffer>): Promise<void> {
-  // Only the owner's execute bit is taken from the archive's mode.
-  const isExecutable = (mode & 0o100) !== 0;
-  await pipeline(body, createWriteStream(path, { flags: 'wx' }));
-  await chmod(path, isExecutable ? 0o755 : 0o644);
+function modeOf({ type, mode }: Header, { isExactCopy }: ArchiveRules): number {
+  // The owner must be able to fill and remove a folder.
+  if (type === 'directory') return isExactCopy ? (mode & 0o777) | 0o700 : CHECKOUT_FOLDER;
+  if (isExactCopy) return mode & 0o777;
+  return (mode & 0o100) === 0 ? 0o644 : 0o755;
 }
 
 /** Returns a function that creates a folder under `root`, and its parents, regardless of the umask. */

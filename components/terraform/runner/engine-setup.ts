@@ -79,7 +79,7 @@ export function createCommandRunner(context: OperationContext, engine: ReadyEngi
 export async function initializeEngine(
   context: OperationContext,
   engine: ReadyEngine,
-  options: { isLocked: boolean },
+  flags: readonly string[] = [],
 ): Promise<void> {
   const { name, version } = engine.identity;
   const hasJson = compareEngineVersions(version, INIT_JSON[name]) >= 0;
@@ -87,10 +87,7 @@ export async function initializeEngine(
   const end = await createCommandRunner(
     context,
     engine,
-  )([
-    ...['init', '-input=false', '-backend=false', hasJson ? '-json' : '-no-color'],
-    ...(options.isLocked ? ['-lockfile=readonly'] : []),
-  ]);
+  )([...['init', '-input=false', '-backend=false', hasJson ? '-json' : '-no-color'], ...flags]);
   if (end.kind === 'exited' && end.code === 0) return;
   await context.heartbeat.readOutput();
   const exitDescription = end.kind === 'exited' ? `exit code ${end.code}` : `terminated by ${end.signal}`;

@@ -1,10 +1,12 @@
 /** Creates a plan and uploads it to the state server (T6.1, T6.2). */
 import { createReadStream } from 'node:fs';
-import { rm, stat } from 'node:fs/promises';
+import { rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_PLAN_BYTES } from '../../../api/terraform/bounds.js';
-import type { EngineEnd } from '../../../api/terraform/operation-result.js';
+import { findDrift, type FoundDrift, type RefreshedResource } from '../../../api/terraform/drift.js';
+import type { EngineEnd, OperationResult } from '../../../api/terraform/operation-result.js';
 import type { ArtifactName, Digest } from '../../../api/terraform/operation-terms.js';
 import type { PlanOptions } from '../../../api/terraform/operation.js';
 import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
@@ -12,7 +14,8 @@ import { createPlanReader } from '../../../api/terraform/plan-json.js';
 import { fileDigest } from '../shared/engines.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner } from './engine-setup.js';
-import { exists } from '../shared/durable-files.js';
+import { packPlanDirectory } from './plan-directory.js';
+import { exists, PRIVATE_FILE } from '../shared/durable-files.js';
 import { OperationRefused, throwIfRefusal } from './refused.js';
 import { retryUntilAnswered } from './retry.js';
 import { LOCK_FILE } from './work-folder.js';
@@ -20,7 +23,9 @@ import { LOCK_FILE } from './work-folder.js';
 export interface PlanStepResult {
   end: EngineEnd;
   facts?: PlanFacts;
-  written?: Partial<Record<'planFile' | 'planJson' | 'planLockFile', Digest>>;
+  written?: OperationResult['written'];
+  /** The digest of the working directory's content, if the directory was stored. */
+  contentDigest?: Digest;
 }
 
 /** Exit codes of `plan -detailed-exitcode`. */
@@ -63,9 +68,54 @@ export async function runPlanStep(
       message: 'the engine could not show its own plan',
     });
   }
-  const { plan } = throwIfRefusal(await readPlan(context));
+  const { plan, refreshed } = throwIfRefusal(await readPlan(context));
+  const { fingerprint, ...drift } = await readDrift(context, refreshed);
   const written = await storePlan(context, engine.folder);
-  return { end, facts: { ...plan, hasChanges: end.code === CHANGES }, written };
+  if (order.operation.plan.mode === 'refreshOnly') {
+    written.driftFingerprint = await storeFingerprint(context, fingerprint);
+    // The exit code also counts outputs and values that merely became empty (T13.3).
+    return { end, facts: { ...plan, ...drift, hasChanges: drift.driftedCount > 0 }, written };
+  }
+  const facts = { ...plan, ...drift, hasChanges: end.code === CHANGES };
+  if (!facts.hasChanges || order.operation.mayBeApplied !== true) return { end, facts, written };
+  const { planDirectory, contentDigest } = await storeDirectory(context, engine.folder);
+  return { end, facts, written: { ...written, planDirectory }, contentDigest };
+}
+
+const readDrift = (
+  { paths, secrets }: OperationContext,
+  refreshed: readonly RefreshedResource[],
+): Promise<FoundDrift> =>
+  findDrift(refreshed, {
+    readText: ({ start, end }) => text(createReadStream(paths.planJson, { start, end: end - 1 })),
+    redact: secrets.redact,
+  });
+
+/** The fingerprint is an artifact, not part of the result, because the server publishes only its keyed digest. */
+async function storeFingerprint(context: OperationContext, fingerprint: string): Promise<Digest> {
+  const file = join(context.paths.root, 'drift');
+  await writeFile(file, fingerprint, { mode: PRIVATE_FILE });
+  return storeArtefact(context, 'driftFingerprint', file);
+}
+
+/** @throws OperationRefused `PlanNotSaved` */
+async function storeDirectory(
+  context: OperationContext,
+  folder: string,
+): Promise<{ planDirectory: Digest; contentDigest: Digest }> {
+  const { root, work } = context.paths;
+  const file = join(root, 'work.tar.gz');
+  try {
+    const contentDigest = await packPlanDirectory({ work, folder }, file).catch((error: unknown) => {
+      throw new OperationRefused({
+        reason: 'PlanNotSaved',
+        message: `cannot store the working directory for the apply: ${errorMessage(error)}`,
+      });
+    });
+    return { planDirectory: await storeArtefact(context, 'planDirectory', file), contentDigest };
+  } finally {
+    await rm(file, { force: true });
+  }
 }
 
 function modeArguments({ mode, targets, replace }: PlanOptions): string[] {

@@ -121,9 +121,9 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
     return found.apply.end;
   }
   found.plan = await runPlanStep(context, engine, varArgs);
-  const lockDigest = found.plan.written?.planLockFile;
+  const { written, contentDigest } = found.plan;
   if (found.plan.facts !== undefined)
-    await recordWorkFolderInputs(context, { lockDigest, engineDigest: identity.digest });
+    await recordWorkFolderInputs(context, { ...written, contentDigest, engineDigest: identity.digest });
   return found.plan.end;
 }
 

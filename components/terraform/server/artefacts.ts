@@ -21,6 +21,8 @@ const MAX_BYTES: Record<ArtifactName, number> = {
   planFile: MAX_PLAN_BYTES,
   planJson: MAX_PLAN_BYTES,
   planLockFile: MAX_LOCK_FILE_BYTES,
+  planDirectory: MAX_PLAN_BYTES,
+  driftFingerprint: 64,
 };
 
 /** Parses an artifact name, which must be one of `allowed`. @throws RequestRefused `BadRequest` */

@@ -2,8 +2,7 @@
  * Follow-up after a run finishes: notifies the server and updates the workspace's drift and in-doubt status.
  * Idempotent.
  */
-import { canonicalJson } from '../../../api/core/json.js';
-import { sha256 } from '../../../api/core/sha256.js';
+import { digestOfDrift } from '../../../api/terraform/plan-facts.js';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { setCondition } from '../../core/conditions.js';
@@ -113,11 +112,8 @@ function withDrift(
     } as const;
     return withDriftedCondition({ ...status, drift }, 'Unknown', { reason: 'CheckFailed', message, at });
   }
-  const { driftedCount, drifted: addresses, hasChanges, outputs } = found;
-  // The same digest that the workflow uses to distinguish one drift from another.
-  const digest = sha256(
-    canonicalJson({ drifted: addresses.toSorted(), driftedCount, outputs: outputs.toSorted() }),
-  );
+  const { driftedCount, drifted: addresses, hasChanges } = found;
+  const digest = digestOfDrift(found);
   const total = status?.stateVersion?.resourceCount;
   const drift = {
     ...({ hasDrift: hasChanges, driftCount: driftedCount, checkStatus: 'success', lastCheckAt } as const),

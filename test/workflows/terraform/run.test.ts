@@ -119,7 +119,7 @@ describe.concurrent('a run', () => {
   it('of type drift_check calls no tasks and notifies only about new drift [T4.1] [T13.3]', async ({
     expect,
   }) => {
-    const drifted = planned({ drifted: ['a.one'], driftedCount: 1 });
+    const drifted = planned({ drifted: ['a.one'], driftedCount: 1, driftDigest: 'of the values' });
     const pin = {
       type: 'drift_check',
       tasks: [
@@ -137,7 +137,12 @@ describe.concurrent('a run', () => {
     const run = await scripted.run({ ends: { 'plan-1': drifted }, pin: pin as never });
     expect(await run.result()).toMatchObject({ phase: 'success', reason: 'Drifted' });
     const { drift } = mergeRunUpdates(run.recording);
-    expect(drift).toMatchObject({ hasDrift: true, driftCount: 1, resources: ['a.one'] });
+    expect(drift).toMatchObject({
+      hasDrift: true,
+      driftCount: 1,
+      resources: ['a.one'],
+      digest: 'of the values',
+    });
     expect(run.recording.events).toContain('tell ops drift_detected');
     const again = await scripted.run({
       ends: { 'plan-1': drifted },

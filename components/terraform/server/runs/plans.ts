@@ -1,4 +1,5 @@
 /** Builds a run's operations from its pin and stored artifacts (T5.1, T6.3). */
+import { sha256 } from '../../../../api/core/sha256.js';
 import type { EngineIdentity } from '../../../../api/terraform/engine.js';
 import type { Operation } from '../../../../api/terraform/operation.js';
 import type { OperationResult } from '../../../../api/terraform/operation-result.js';
@@ -56,6 +57,10 @@ export async function findStoredPlan(store: StateStore, run: string): Promise<St
   if (snapshot === undefined || planFile === undefined || variables === undefined) return undefined;
   if (result?.plan === undefined || result.engine === undefined) return undefined;
   const lockFile = artefacts.get('planLockFile')?.digest;
+  const directory = artefacts.get('planDirectory')?.digest;
+  const keyedDrift = artefacts.get('driftFingerprint')?.keyed;
+  // A keyed digest starts with the key's name, for which status has no room.
+  const driftDigest = keyedDrift === undefined ? undefined : sha256(keyedDrift);
   const { archive, lineage, serial } = snapshot;
   const { targets, replace, isDestroy } = pin;
   const digest = planDigest({
@@ -64,6 +69,7 @@ export async function findStoredPlan(store: StateStore, run: string): Promise<St
     archive,
     variables: variables.keyed,
     ...(lockFile !== undefined && { lockFile }),
+    ...(directory !== undefined && { directory }),
     engine: result.engine,
     lineage,
     serial,
@@ -71,7 +77,11 @@ export async function findStoredPlan(store: StateStore, run: string): Promise<St
     replace,
     isDestroy,
   });
-  return { digest, facts: result.plan, engine: result.engine };
+  return {
+    digest,
+    facts: { ...result.plan, ...(driftDigest !== undefined && { driftDigest }) },
+    engine: result.engine,
+  };
 }
 
 /** Returns the result of the last plan operation, if it has ended. */
@@ -115,14 +125,18 @@ export async function buildOperationSpec(
     serial,
   };
   const plan: Operation['plan'] = { mode: modeOf(pin), targets, replace };
-  if (kind === 'plan') return { ...common, engine, inputs, plan, timeoutMs: pin.planTimeoutMs };
+  if (kind === 'plan') {
+    const spec: Operation = { ...common, engine, inputs, plan, timeoutMs: pin.planTimeoutMs };
+    return pin.type === 'plan_and_apply' ? { ...spec, mayBeApplied: true } : spec;
+  }
 
   const storedPlan = await findStoredPlan(store, run);
   if (pin.type !== 'plan_and_apply' || storedPlan === undefined)
     throw new RequestRefused('UnknownOperation', `run ${run} has no plan to apply`);
-  const [planFile, planLockFile] = await Promise.all([
+  const [planFile, planLockFile, planDirectory] = await Promise.all([
     findRunArtefact(store, run, 'planFile'),
     findRunArtefact(store, run, 'planLockFile'),
+    findRunArtefact(store, run, 'planDirectory'),
   ]);
   return {
     ...common,
@@ -131,6 +145,7 @@ export async function buildOperationSpec(
       ...inputs,
       planFile: planFile!.digest,
       ...(planLockFile !== undefined && { planLockFile: planLockFile.digest }),
+      ...(planDirectory !== undefined && { planDirectory: planDirectory.digest }),
     },
     plan,
     timeoutMs: pin.applyTimeoutMs,
