@@ -386,6 +386,8 @@ describe('git', () => {
     let other: GitServer;
     let inner: string;
     beforeAll(async () => {
+      // The helper below returns to the main branch, which must exist.
+      await git.commit({});
       other = await startGitServer(join(folder, 'other'), git);
       inner = await other.commit({ 'inner.tf': '# inner' });
       await other.commit({ 'inner.tf': '# newer than the recorded commit' });
