@@ -56,10 +56,10 @@ export async function openAttacker(
     forgeAs: ({ type, workflowId }, ...forgeries) =>
       temporal.workflow.execute<typeof forge>(type, { taskQueue, workflowId, args: [forgeries] }),
     async completeAs(workflowId, result) {
-      await temporal.workflow.execute<typeof send>('say', { taskQueue, workflowId, args: [result] });
+      await temporal.workflow.execute<typeof send>('send', { taskQueue, workflowId, args: [result] });
     },
     async occupy(workflowId) {
-      await temporal.workflow.start('say', { taskQueue: `${taskQueue}-nobody`, workflowId });
+      await temporal.workflow.start('send', { taskQueue: `${taskQueue}-unpolled`, workflowId });
     },
     async start(type, at, argument) {
       const handle = await temporal.workflow.start(type, { ...at, args: [argument] });
