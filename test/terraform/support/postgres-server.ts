@@ -92,9 +92,11 @@ export async function startPostgres(): Promise<TestPostgres> {
     },
     async start() {
       const flags = ['-D', data, '-h', '127.0.0.1', '-p', String(port), '-k', '', '-c', 'fsync=off'];
-      child = spawn(join(bin, 'postgres'), flags, { ...credentials, cwd: root, stdio: 'ignore' });
       const deadline = Date.now() + START_MS;
       for (;;) {
+        // After a kill, the server refuses to start until its old backend processes have exited.
+        if (child?.exitCode !== null)
+          child = spawn(join(bin, 'postgres'), flags, { ...credentials, cwd: root, stdio: 'ignore' });
         const error = await runQuery('SELECT 1').then(
           () => undefined,
           (failure: Error) => failure,
