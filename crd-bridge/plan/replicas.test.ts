@@ -86,7 +86,7 @@ describe('a start that was interrupted after it locked the plan', () => {
 
   it('is not repeated in a different Temporal, which cannot know about the first attempt [SEC12] [S5.15]', async () => {
     const world = await interrupted();
-    const other = createInMemoryReplica(world, { clusterId: 'another' });
+    const other = createInMemoryReplica(world, { clusterId: 'another', namespaceId: 'elsewhere' });
     await other.reconcile();
     expect(world.runsById.size).toBe(0);
     const { status } = world.execution();
@@ -491,9 +491,12 @@ describe('a plan whose lock holder was deleted', () => {
 
   it('stays locked while the bridge is connected to a different Temporal than the run used', async () => {
     const world = await deleted();
-    expect(await sweep(world, { clusterId: 'another' })).toBeDefined();
     expect(await sweep(world, { clusterId: 'this', namespaceId: 'elsewhere' })).toBeDefined();
     expect(await sweep(world, { clusterId: 'this' })).toBeUndefined();
+  });
+
+  it('is unlocked after its Temporal namespace failed over to another cluster', async () => {
+    expect(await sweep(await deleted(), { clusterId: 'another' })).toBeUndefined();
   });
 
   it('is unlocked if only the Temporal namespace is known', async () => {

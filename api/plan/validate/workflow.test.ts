@@ -320,10 +320,10 @@ describe('rules', () => {
         'warning SecretInSpec spec.actions[4].notify.url',
         'error InvalidURL spec.actions[5].notify.url',
         'error SecretInNotification spec.actions[6].notify.template',
-        'warning UndeclaredParameter spec.actions[6].notify',
         'error InvalidField spec.actions[7].notify.pagerDuty',
         'error InvalidField spec.actions[8].notify.signingSecretRef',
         'warning SecretInSpec spec.actions[8].notify.url',
+        'warning UndeclaredParameter spec.actions[6].notify',
       ],
     ],
     [
