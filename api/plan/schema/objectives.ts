@@ -1,0 +1,73 @@
+import { z } from 'zod';
+import { duration, time } from '../../core/schema.js';
+import { parameterSchema } from './common.js';
+
+/** Maximum number of critical path segments in an execution's status (O6.4). */
+export const MAX_CRITICAL_SEGMENTS = 50;
+
+export const objectivesSpecSchema = z
+  .object({
+    rto: duration('Recovery time objective: the longest that a recovery may take, such as 15m.').optional(),
+    recoveredAfter: z
+      .string()
+      .min(1)
+      .max(253)
+      .optional()
+      .describe('Stage after which the service counts as recovered (default: all stages).'),
+    rpo: duration('Recovery point objective: the most data, in time, that may be lost.').optional(),
+    lastSyncFrom: parameterSchema.shape.valueFrom.describe(
+      'Reads the time of the last replication (RFC 3339) from a cluster object. Required with rpo.',
+    ),
+  })
+  .describe('Recovery objectives. Each run is measured against them.');
+export type ObjectivesSpec = z.infer<typeof objectivesSpecSchema>;
+
+const criticalSegmentSchema = z
+  .object({
+    at: z.string().optional().describe('Position of the action, such as 0/1/2. Absent for a gap.'),
+    name: z.string().optional().describe('Name of the action. Absent for a gap.'),
+    startTime: z.iso.datetime({ offset: true }).describe('When the segment began.'),
+    duration: z.string().describe('Length of the segment.'),
+  })
+  .describe('An action on the critical path, or a gap between two.');
+
+export const objectivesStatusSchema = z
+  .object({
+    rto: z
+      .object({
+        target: z.string().describe("The plan's rto when the run started."),
+        recoveredAfter: z.string().optional().describe('The stage that stops the clock (default: all).'),
+        startTime: time('When the clock started.'),
+        deadline: time('When the target is reached.'),
+        measured: z.string().optional().describe('Recovery time. Absent until the service has recovered.'),
+        waitingForPeople: z
+          .string()
+          .optional()
+          .describe('Part of that time spent in pauses, waiting failures and approvals.'),
+        state: z.string().describe('OnTrack, AtRisk, Met or Missed.'),
+      })
+      .optional()
+      .describe('Recovery time against the objective.'),
+    rpo: z
+      .object({
+        target: z.string().describe("The plan's rpo when the run started."),
+        measured: z.string().optional().describe('Age of the last replication when the run started.'),
+        state: z.string().describe('Met, Missed or Unknown.'),
+        message: z.string().optional().describe('Why the age is unknown.'),
+      })
+      .optional()
+      .describe('Replication lag against the objective.'),
+    criticalPath: z
+      .array(criticalSegmentSchema)
+      .max(MAX_CRITICAL_SEGMENTS)
+      .optional()
+      .describe('The 50 longest segments of the recovery time, in time order.'),
+  })
+  .describe("The run measured against the plan's recovery objectives.");
+export type ObjectivesStatus = z.infer<typeof objectivesStatusSchema>;
+
+/** Fields of a row in a plan's history. */
+export const measuredRecordFields = {
+  runMode: z.string().optional().describe('Execute: its runMode, if set.'),
+  measured: z.string().optional().describe('Recovery time, if the plan has an rto and the run recovered.'),
+};

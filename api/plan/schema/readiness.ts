@@ -1,0 +1,52 @@
+import { z } from 'zod';
+import { duration, time } from '../../core/schema.js';
+import { parameterSchema } from './common.js';
+import { actionFindingSchema } from './preflight.js';
+
+/** Maximum number of findings in a plan's status (O5.1). */
+export const MAX_READINESS_FINDINGS = 20;
+
+export const readinessSpecSchema = z
+  .object({
+    interval: duration('Time between checks, at least 5m (default 30m).').optional(),
+    maxDrillAge: duration('Warn if no fenced drill has succeeded for this long, such as 720h.').optional(),
+    params: z
+      .array(parameterSchema)
+      .max(1000)
+      .optional()
+      .describe("Parameters for the checks, in place of an execution's."),
+    gate: z
+      .boolean()
+      .optional()
+      .describe('Whether a Planned Execute is rejected while RecoveryReady is False (default false).'),
+  })
+  .describe('Checks regularly whether the plan would work now. An empty object enables the checks.');
+export type ReadinessSpec = z.infer<typeof readinessSpecSchema>;
+
+export const readinessCheckSchema = z
+  .object({
+    name: z.string().describe('PlanValid, ActionsAccepted, DrillRecent, DrillWithinRTO or DataWithinRPO.'),
+    status: z.enum(['True', 'False', 'Unknown']).describe('True, False or Unknown.'),
+    required: z.boolean().describe('Whether RecoveryReady is False when this check is.'),
+    message: z.string().describe('Human-readable details.'),
+  })
+  .describe('Result of one check.');
+export type ReadinessCheck = z.infer<typeof readinessCheckSchema>;
+
+export const readinessStatusSchema = z
+  .object({
+    evaluatedAt: time('When the checks last ran.'),
+    checks: z.array(readinessCheckSchema).max(20).optional().describe('The configured checks.'),
+    findings: z
+      .array(actionFindingSchema)
+      .max(MAX_READINESS_FINDINGS)
+      .optional()
+      .describe('The first 20 findings of the preflight: problems, then warnings.'),
+    inputDigest: z
+      .string()
+      .optional()
+      .describe('Digest of the plan, workflows, policies and drills that were checked.'),
+    request: z.string().optional().describe('The check-readiness annotation that this result answers.'),
+  })
+  .describe('Result of the latest readiness evaluation.');
+export type ReadinessStatus = z.infer<typeof readinessStatusSchema>;
