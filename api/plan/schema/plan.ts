@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { conditionsSchema, objectReferenceSchema, time } from '../../core/schema.js';
 import { parameterSchema, scalar } from './common.js';
+import { reportSettingsSchema } from './report.js';
 import type { KubernetesObject } from '../../core/schema.js';
 
 export const workflowReferenceSchema = z
@@ -94,6 +95,7 @@ export const planSpecSchema = z
       .max(253)
       .optional()
       .describe("ServiceAccount, in the plan's namespace, that the actions act as."),
+    report: reportSettingsSchema.optional(),
     historyLimit: z
       .int()
       .min(0)
