@@ -4,6 +4,7 @@ import { PLACEMENT_KINDS } from './placement/kinds.js';
 import { MIGRATION_KINDS } from './migration/kinds.js';
 import { DR_KINDS } from './plan/kinds.js';
 import { REPORT_KIND } from './plan/report/kind.js';
+import { TRIGGER_KIND } from './plan/triggers/kind.js';
 import { TERRAFORM_KINDS } from './terraform/kinds.js';
 
 /** Listed in the order of the API reference. */
@@ -11,6 +12,7 @@ export const ALL_KINDS: readonly KindDescriptor[] = [
   // One line per system.
   ...DR_KINDS,
   REPORT_KIND,
+  TRIGGER_KIND,
   ...TERRAFORM_KINDS,
   ...PLACEMENT_KINDS,
   ...MIGRATION_KINDS,

@@ -23,6 +23,8 @@ export interface AdmissionStamps {
    * deleted.
    */
   requests?: readonly string[];
+  /** Whether admission stamps an object again whenever its spec changes. */
+  onSpecChange?: true;
 }
 
 /** The roles in `deploy/rbac`, for components and for users. */

@@ -138,8 +138,12 @@ function mutating(
 ): Webhook[] {
   return kinds.flatMap((kind) => {
     if (kind.stamps === undefined) return [];
-    const { guarded, cancel, requests = [] } = kind.stamps;
-    const forged = [...guarded, ...requests].map(annotationChangedExpression).join(' || ');
+    const { guarded, cancel, requests = [], onSpecChange } = kind.stamps;
+    const forged = [
+      ...[...guarded, ...requests].map(annotationChangedExpression),
+      // The API server increments the generation only after the mutating webhooks have run.
+      ...(onSpecChange === true ? ['!has(object.spec) || object.spec != oldObject.spec'] : []),
+    ].join(' || ');
     const common = { path: WEBHOOK_PATHS.stamp, kinds: [kind], timeoutSeconds: 3 };
     // The first stamped kind gets the unqualified name.
     const suffix =

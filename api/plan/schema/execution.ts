@@ -5,6 +5,7 @@ import type { ACTIONS, ActionType } from '../actions/table.js';
 import { MODES } from '../order/hooks.js';
 import { cel, conditionsSchema, objectReferenceSchema, PRESERVE, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
+import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
 import type { KubernetesObject } from '../../core/schema.js';
 
 const actionListField = (description: string) =>
@@ -38,6 +39,7 @@ export const executionSpecSchema = z
       .enum(['Planned', 'Emergency', 'Drill'])
       .optional()
       .describe('Kind of run (default Planned). Available in conditions as runMode.'),
+    approval: proposalSpecSchema.optional(),
     rerun: z
       .enum(['Allowed'])
       .optional()
@@ -296,6 +298,7 @@ export const executionStatusSchema = z
       })
       .optional()
       .describe('Snapshot of the plan, workflows and parameters taken at the start.'),
+    approval: proposalStatusSchema.optional(),
     omitted: z
       .string()
       .optional()
