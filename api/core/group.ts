@@ -41,6 +41,8 @@ export const LABELS = {
   adopted: `${GROUP}/adopted`,
   /** On namespaces: `disabled` exempts the namespace's objects from the admission webhooks. */
   admission: `${GROUP}/admission`,
+  /** On namespaces and ManagedClusters: `allowed` lets fenced drills write to them (O4.4). */
+  drillTarget: `${GROUP}/drill-target`,
   /** On hook Jobs: identifies the hook and its plan, so that a later run can find Jobs left by an earlier one. */
   hook: `${GROUP}/hook`,
 } as const;

@@ -18,6 +18,8 @@ import { canonicalJson } from './json.js';
  * - `memo`: what a run is to execute, as stored alongside the run
  * - `cluster`: a cluster that was resolved as a target of an action
  * - `answer`: an answer to an approval
+ * - `steer`: a request to steer a run, as delivered by the bridge
+ * - `override`: the parameters that a retry changed in one workflow of a run
  * - `cancel`: who requested a cancel
  * - `settlement`: a request to settle the unfinished actions of a terminated stage
  * - `prior`, `after`: an object's state before and after an action, stored for a revert
@@ -39,6 +41,8 @@ export const SEAL_PURPOSES = [
   'memo',
   'cluster',
   'answer',
+  'steer',
+  'override',
   'cancel',
   'settlement',
   'prior',

@@ -6,6 +6,7 @@ import { executionSpecSchema, executionStatusSchema } from './schema/execution.j
 import { planSpecSchema, planStatusSchema } from './schema/plan.js';
 import { policySpecSchema } from './schema/policy.js';
 import { workflowSpecSchema, workflowStatusSchema } from './schema/workflow.js';
+import { REQUESTS_ANNOTATION, STEER_VERBS, steerAnnotation } from './steering/request.js';
 
 const ready = (field: string): string => `.status.conditions[?(@.type=="Ready")].${field}`;
 const AGE: PrinterColumn = {
@@ -161,6 +162,20 @@ export const DR_KINDS = [
         description: 'Status message',
         priority: 1,
       },
+      {
+        name: 'Run-Mode',
+        type: 'string',
+        jsonPath: '.spec.runMode',
+        description: 'Planned, Emergency, Drill or Preview',
+        priority: 1,
+      },
+      {
+        name: 'Waiting',
+        type: 'string',
+        jsonPath: '.status.waitingFor',
+        description: 'What the run waits for',
+        priority: 1,
+      },
     ],
     reviewed: true,
     access: [
@@ -186,7 +201,7 @@ export const DR_KINDS = [
       ...(['operator', 'driller'] as const).map((role) => ({
         role,
         verbs: ['create', 'patch'],
-        why: 'patch: sets the annotations that cancel a run or answer an approval.',
+        why: 'patch: sets the annotations that cancel or steer a run, or answer an approval.',
       })),
     ],
     stamps: {
@@ -203,6 +218,8 @@ export const DR_KINDS = [
         ANNOTATIONS.approvals,
         ANNOTATIONS.approve,
         ANNOTATIONS.reject,
+        REQUESTS_ANNOTATION,
+        ...STEER_VERBS.map(steerAnnotation),
       ],
       cancel: ANNOTATIONS.cancel,
     },

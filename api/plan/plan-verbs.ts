@@ -6,7 +6,7 @@ import { GROUP, PLURALS } from '../core/group.js';
 import type { DRPlanExecutionSpec } from './types.js';
 
 /** Verbs on `drplans` that can be granted to users. */
-export const PLAN_VERBS = ['execute', 'revert', 'cancel', 'approve', 'drill'] as const;
+export const PLAN_VERBS = ['execute', 'revert', 'cancel', 'approve', 'drill', 'steer', 'override'] as const;
 export type PlanVerb = (typeof PLAN_VERBS)[number];
 
 /** A user needs one of these verbs on `serviceaccounts` to make a plan act as a ServiceAccount. */
@@ -26,5 +26,6 @@ export function verbsForExecution(
   targetRunMode: string | undefined,
 ): PlanVerb[] {
   if (operationType === 'Revert') return targetRunMode === 'Drill' ? ['revert', 'drill'] : ['revert'];
+  if (runMode === 'Preview') return ['execute', 'drill'];
   return runMode === 'Drill' ? ['drill'] : ['execute'];
 }

@@ -25,6 +25,7 @@ export type {
   DRPlan,
   DRPlanSpec,
   DRPlanStatus,
+  DrillRecord,
   ExecutionRecord,
   Stage,
   WorkflowReference,
@@ -40,3 +41,5 @@ export type {
   StageStatus,
   WorkflowExecutionStatus,
 } from './schema/execution.js';
+export type { DrillCoverage, DrillFence, DrillMode, DrillSpec } from './schema/drill.js';
+export type { Intervention, ParamOverride } from './schema/steering.js';

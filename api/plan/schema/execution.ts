@@ -7,6 +7,8 @@ import { cel, conditionsSchema, objectReferenceSchema, PRESERVE, time } from '..
 import { parameterSchema } from './common.js';
 import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
 import type { KubernetesObject } from '../../core/schema.js';
+import { drillStatusFields } from './drill.js';
+import { paramOverrideSchema, steeringStatusFields } from './steering.js';
 
 const actionListField = (description: string) =>
   z
@@ -36,10 +38,21 @@ export const executionSpecSchema = z
         'Install, Upgrade, Delete (removes what the plan writes) or Rollback. Selects which hooks run, and is available to conditions and placeholders as mode. If unset, comparisons on mode are true. A Revert uses Rollback.',
       ),
     runMode: z
-      .enum(['Planned', 'Emergency', 'Drill'])
+      .enum(['Planned', 'Emergency', 'Drill', 'Preview'])
       .optional()
       .describe('Kind of run (default Planned). Available in conditions as runMode.'),
     approval: proposalSpecSchema.optional(),
+      .describe(
+        'Kind of run (default Planned). Available in conditions as runMode. A Preview checks every action by dry run and changes nothing.',
+      ),
+    previewOf: z
+      .enum(['Planned', 'Emergency'])
+      .optional()
+      .describe('Preview: the run mode to check (default Planned).'),
+    requireFence: z
+      .boolean()
+      .optional()
+      .describe('Drill: never start unless the plan has spec.drill, which fences it (default false).'),
     rerun: z
       .enum(['Allowed'])
       .optional()
@@ -190,6 +203,7 @@ export const actionStatusSchema = z
       .optional()
       .describe('Whether the action took effect. A revert undoes Unknown, never None.'),
     order: z.int().optional().describe('Completion order of the action within its stage.'),
+    overrides: z.int().optional().describe("How many of the workflow's paramOverrides applied to the action."),
     outputs: actionOutputsSchema.optional(),
     clusterStatuses: z
       .array(clusterActionStatusSchema)
@@ -218,6 +232,11 @@ export const workflowExecutionStatusSchema = z
     reason: z.string().optional().describe('Stable CamelCase reason of a failure or a skip.'),
     message: z.string().optional().describe('Human-readable details.'),
     actionStatuses: z.array(actionStatusSchema).max(2000).optional().describe('State of each action.'),
+    paramOverrides: z
+      .array(paramOverrideSchema)
+      .max(250)
+      .optional()
+      .describe('The parameters that retries changed, oldest first.'),
   })
   .describe('State of one use of a workflow.');
 /** State of a workflow (bcs-drplan-controller: WorkflowExecutionStatus). */
@@ -314,11 +333,13 @@ export const executionStatusSchema = z
       .max(256)
       .optional()
       .describe('Revert: actions not undone, as stage/workflow/action.'),
+    ...steeringStatusFields,
+    ...drillStatusFields,
     cancelRequest: z
       .object({
         requestedBy: z.string().optional().describe('Who requested it (self-reported, not verified).'),
         reason: z.string().optional().describe('The reason given.'),
-        via: z.string().optional().describe('Annotation, Signal, CancelRequest or Delete.'),
+        via: z.string().optional().describe('Annotation, Signal, CancelRequest, Delete, Preemption or DrillTimeout.'),
         time: time('Time of the request.'),
       })
       .optional()

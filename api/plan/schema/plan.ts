@@ -3,6 +3,8 @@ import { conditionsSchema, objectReferenceSchema, time } from '../../core/schema
 import { parameterSchema, scalar } from './common.js';
 import { reportSettingsSchema } from './report.js';
 import type { KubernetesObject } from '../../core/schema.js';
+import { drillRecordFields, drillSchema } from './drill.js';
+import { steeringSchema } from './steering.js';
 
 export const workflowReferenceSchema = z
   .object({
@@ -89,6 +91,8 @@ export const planSpecSchema = z
       .enum(['Stop', 'Pause', 'Rollback'])
       .optional()
       .describe('What to do when a failure stops the plan: Stop (default), Pause for a user, or Rollback.'),
+    steering: steeringSchema.optional(),
+    drill: drillSchema.optional(),
     maxConcurrentStages: z.int().min(1).optional().describe('Maximum concurrent stages (default 1).'),
     serviceAccountName: z
       .string()
@@ -138,6 +142,12 @@ export const executionRecordSchema = z
 /** An entry in a plan's history (bcs-drplan-controller: ExecutionRecord, plus `uid`, `mode` and `revertOf`). */
 export type ExecutionRecord = z.infer<typeof executionRecordSchema>;
 
+const drillRecordSchema = executionRecordSchema
+  .extend(drillRecordFields)
+  .describe('One fenced drill of the plan, or the revert of its leftovers.');
+/** An entry in a plan's history of fenced drills. */
+export type DrillRecord = z.infer<typeof drillRecordSchema>;
+
 /** Maximum number of entries in a plan's history (S5.23). */
 export const MAX_HISTORY = 10;
 
@@ -162,6 +172,14 @@ export const planStatusSchema = z
       .max(MAX_HISTORY)
       .optional()
       .describe('Recent executions, newest first. Entries outlive the executions.'),
+    currentDrill: objectReferenceSchema
+      .optional()
+      .describe('The running fenced drill. Other executions do not wait for it; they cancel it.'),
+    drillHistory: z
+      .array(drillRecordSchema)
+      .max(MAX_HISTORY)
+      .optional()
+      .describe('Recent fenced drills, newest first. Entries outlive the executions.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that was checked.'),
   })
   .describe('State of the plan.');

@@ -4,6 +4,7 @@ import { duration } from '../../../core/schema.js';
 import { retryPolicySchema } from './retry-policy.js';
 import { siteSchema } from './site.js';
 import { targetSchema } from './target.js';
+import { runModeStepFields } from '../drill.js';
 
 const hookCleanupSchema = z
   .object({
@@ -84,6 +85,7 @@ export const stepFields = {
       `Makes the action a hook that runs only in its mode, before or after the regular actions: ${HOOK_TYPES.join(', ')}. Rollback hooks run around a Revert.`,
     ),
   hookCleanup: hookCleanupSchema.optional(),
+  ...runModeStepFields,
 };
 
 export type StepFields = z.infer<z.ZodObject<typeof stepFields>>;

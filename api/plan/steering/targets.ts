@@ -1,0 +1,127 @@
+/**
+ * Decides what a retry, skip or abort applies to. Admission applies these rules to status, and the run applies them
+ * again to its own state. Workflow code may import this file.
+ */
+import { isTerminalItem } from '../../core/phase.js';
+import type { Refusal } from '../../core/refusal.js';
+import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
+import { parsePosition, stateChanged } from './request.js';
+import type { SteerRequest } from './request.js';
+
+/** What a request applies to. */
+export type SteerTarget =
+  /** The failed actions of a workflow that waits for a decision. */
+  | { kind: 'failure'; workflow: WorkflowExecutionStatus }
+  /** An action that has not started. */
+  | { kind: 'pending'; action: ActionStatus }
+  /** A running Wait action. */
+  | { kind: 'wait'; action: ActionStatus };
+
+/** Whether a workflow has failed and waits for a user's decision (S4.12). */
+export const isWaitingAfterFailure = ({ phase, actionStatuses = [] }: WorkflowExecutionStatus): boolean =>
+  phase === 'Running' &&
+  actionStatuses.some((action) => action.phase === 'Failed') &&
+  actionStatuses.every((action) => isTerminalItem(action.phase));
+
+export const listFailedActions = ({ actionStatuses = [] }: WorkflowExecutionStatus): ActionStatus[] =>
+  actionStatuses.filter(({ phase }) => phase === 'Failed');
+
+/** The round of a workflow's failure. It increases with every retry that fails again. */
+export const failureRoundOf = (failed: readonly ActionStatus[]): number =>
+  Math.max(0, ...failed.map(({ round = 0 }) => round));
+
+/** Skip reasons of actions that a retry of their workflow runs after all. */
+const BLOCKED_BY_FAILURE: ReadonlySet<string | undefined> = new Set(['FailFast', 'DependencyFailed']);
+
+type TargetedRequest = Pick<SteerRequest, 'verb' | 'at' | 'round' | 'params' | 'force'>;
+
+/**
+ * Finds what a request applies to, or why it cannot be applied.
+ *
+ * @param stage the stage at the request's position
+ */
+export function findSteerTarget(
+  stage: StageStatus | undefined,
+  request: TargetedRequest,
+  rules: { requireAuthorization?: boolean | undefined } = {},
+): SteerTarget | Refusal {
+  const { at, verb } = request;
+  const position = parsePosition(at);
+  const workflow = position && stage?.workflowExecutions?.[position.workflow];
+  const action = position?.action === undefined ? undefined : workflow?.actionStatuses?.[position.action];
+  if (workflow === undefined || (position?.action !== undefined && action === undefined))
+    return stateChanged(`the run has no position ${JSON.stringify(at)}`);
+  const isWaiting = isWaitingAfterFailure(workflow);
+  if (isWaiting && (action === undefined || action.phase === 'Failed')) {
+    const failed = listFailedActions(workflow);
+    return (
+      checkRound(request, action === undefined ? failed : [action]) ??
+      checkAnswer(request, failed, rules.requireAuthorization === true) ?? { kind: 'failure', workflow }
+    );
+  }
+  if (action === undefined)
+    return stateChanged(`the workflow at ${at} is ${workflow.phase} and does not wait for a decision`);
+  const isPending = action.phase === 'Pending' || (isWaiting && BLOCKED_BY_FAILURE.has(action.reason));
+  return (
+    (verb === 'skip' && request.round === undefined ? findSkipTarget(action, isPending) : undefined) ??
+    stateChanged(`action "${action.name}" at ${at} is ${action.phase} and does not wait for a decision`)
+  );
+}
+
+function findSkipTarget(action: ActionStatus, isPending: boolean): SteerTarget | Refusal | undefined {
+  const isRunning = action.phase === 'Running';
+  if (action.type === 'Approval' && (isPending || isRunning))
+    return approvalNotSkippable(`approval "${action.name}" has not been answered; approve or reject it`);
+  if (isPending) return { kind: 'pending', action };
+  if (!isRunning) return undefined;
+  return action.type === 'Wait'
+    ? { kind: 'wait', action }
+    : stateChanged(
+        `action "${action.name}" is running, and only a running Wait can be skipped; wait for its timeout or cancel the run`,
+      );
+}
+
+function checkRound({ round, at }: TargetedRequest, failed: readonly ActionStatus[]): Refusal | undefined {
+  const current = failureRoundOf(failed);
+  return round === undefined || round === current
+    ? undefined
+    : stateChanged(`the request is for round ${round}, but the failure at ${at} is from round ${current}`);
+}
+
+function checkAnswer(
+  { verb, params, force }: TargetedRequest,
+  failed: readonly ActionStatus[],
+  requireAuthorization: boolean,
+): Refusal | undefined {
+  const approval = failed.find(({ type }) => type === 'Approval');
+  if (verb === 'skip' && requireAuthorization && approval !== undefined) {
+    return approvalNotSkippable(
+      `approval "${approval.name}" has failed, and the plan sets steering.requireAuthorization; retry it or abort`,
+    );
+  }
+  const inDoubt = failed.find(({ effect = 'None' }) => effect !== 'None');
+  if (params === undefined || force === true || inDoubt === undefined) return undefined;
+  return {
+    reason: 'EffectInDoubt',
+    message: `action "${inDoubt.name}" may have taken effect with the old parameters, and an undo covers only the last attempt; check what it did, then repeat the request with force`,
+  };
+}
+
+const approvalNotSkippable = (message: string): Refusal => ({ reason: 'ApprovalNotSkippable', message });
+
+/** A workflow that waits for a decision. */
+export interface WaitingWorkflow {
+  /** Its position, such as `1/0`. */
+  at: string;
+  stage: string;
+  failed: ActionStatus[];
+}
+
+export const listWaitingWorkflows = (stages: readonly StageStatus[]): WaitingWorkflow[] =>
+  stages.flatMap(({ name, workflowExecutions = [] }, stage) =>
+    workflowExecutions.flatMap((workflow, index) =>
+      isWaitingAfterFailure(workflow)
+        ? [{ at: `${stage}/${index}`, stage: name, failed: listFailedActions(workflow) }]
+        : [],
+    ),
+  );
