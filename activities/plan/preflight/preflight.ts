@@ -3,17 +3,20 @@
  * Rendering uses the same code that executes the actions. Nothing is stored, sent or started.
  */
 import { randomUUID } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { pino } from 'pino';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
 import { isStepType } from '../../../api/plan/actions/traits.js';
 import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
 import { describeLiteralPlaceholder, placeholderIn } from '../../../api/plan/template/parameters.js';
 import type { Policy } from '../../../api/plan/policy.js';
+import { collectWhenReferences, listUntypedParameters } from '../../../api/plan/template/references.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
-import { resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
+import { mergeStageParameters, resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { ActionType } from '../../../api/plan/types.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
 import { evaluateWhen } from '../../../api/plan/when/when.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
@@ -57,11 +60,16 @@ export interface PreflightOptions {
    * only a warning. Defaults to false.
    */
   listsUnknown?: boolean;
+  /** Whether actions with a `site` are left untried, because only that site's workers can reach their targets. */
+  skipsSites?: boolean;
+  /** Once it is aborted, every remaining action has the problem `Timeout`. */
   signal: AbortSignal;
 }
 
 /** The preflight results for one action. */
 export interface ActionPreflight {
+  /** The action's position, such as `0/1/2`. */
+  at: string;
   stage: string;
   workflow: string;
   action: string;
@@ -91,7 +99,8 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
     runMode: snapshot.runMode,
     snapshot: { name: '', namespace: '', digest: '', parts: 0 },
   };
-  for (const [stage, { name, workflows }] of snapshot.plan.spec.stages.entries()) {
+  for (const [stage, { name, workflows, when }] of snapshot.plan.spec.stages.entries()) {
+    const skipsStage = when !== undefined && isStageConditionFalse(when, snapshot);
     for (const [workflow, reference] of workflows.entries()) {
       if (hasNoItems(reference)) continue;
       const item = reference.copy?.item;
@@ -101,6 +110,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
         const at = { stage, workflow, action };
         const body = resolveBody(snapshot, at);
         const result: ActionPreflight = {
+          at: positionOf(at),
           stage: name,
           workflow: workflowLabel({ ...reference, item: item === undefined ? undefined : String(item) }),
           action: body.action.name,
@@ -108,17 +118,52 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
           findings: warnOfLiterals(body),
           writes: [],
         };
+        results.push(result);
+        const untried = explainUntried(body, skipsStage, options);
+        if (untried !== undefined) {
+          result.findings.push(untried);
+          continue;
+        }
         await withBoundedSignal(options.signal, ACTION_MS, (signal) =>
           tryAction(buildPreflightAttempt(run, at, body, { ...options, signal }), result, predicted, {
             ...options,
             targets,
           }),
         );
-        results.push(result);
+        // Many actions need no I/O, and a worker must keep sending heartbeats meanwhile.
+        await setImmediate();
       }
     }
   }
   return results;
+}
+
+/** A condition that depends on the phases of other stages does not skip the stage. */
+function isStageConditionFalse(when: string, snapshot: Snapshot): boolean {
+  const merged = mergeStageParameters(snapshot);
+  const result = evaluateWhen(when, {
+    params: merged.values,
+    untyped: listUntypedParameters([collectWhenReferences(when, '')], merged),
+    outputs: {},
+    phases: {},
+    ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
+    runMode: snapshot.runMode,
+    operation: 'Execute',
+  });
+  return 'value' in result && !result.value;
+}
+
+/** Returns the finding for an action that is not tried at all. */
+function explainUntried(
+  { action }: ActionBody,
+  skipsStage: boolean,
+  { skipsSites, signal }: PreflightOptions,
+): PreflightFinding | undefined {
+  if (skipsStage) return untriedFinding('the condition (when) of its stage is false with these parameters');
+  if (skipsSites === true && action.site !== undefined)
+    return untriedFinding(`only the workers of site "${action.site.name}" can reach its target`);
+  if (!signal.aborted) return undefined;
+  return { level: 'problem', reason: 'Timeout', message: 'the preflight ran out of time before this action' };
 }
 
 /** Warns about parameter values that contain a placeholder. It is not expanded, which is rarely what was intended. */

@@ -1,0 +1,40 @@
+import type { PreflightActivities } from '../../../workflows/plan/contract-preflight.js';
+import { createIdentityCheck } from '../../core/identity.js';
+import { createPolicyCache } from '../attempt/policies.js';
+import { createSnapshotStore } from '../attempt/snapshots.js';
+import {
+  createTaskVerifier,
+  retryVerificationLater,
+  SealNotYetVerified,
+  SealRejected,
+} from '../attempt/task-verifier.js';
+import type { ActivityDeps } from '../deps.js';
+import { checkSnapshot } from './check-snapshot.js';
+import type { SnapshotCheckDeps } from './check-snapshot.js';
+
+/** Creates the activities that check a plan without running it. */
+export function createPreflightActivities(deps: ActivityDeps): PreflightActivities {
+  const verifier = createTaskVerifier(deps);
+  const checkDeps: SnapshotCheckDeps = {
+    kube: deps.kube,
+    egress: deps.egress,
+    controllerIdentity: deps.controllerIdentity,
+    // A cache of its own, so that checks never evict the snapshot of a live run.
+    snapshots: createSnapshotStore(deps.kube),
+    policies: createPolicyCache(deps.kube),
+    confirmIdentity: createIdentityCheck(),
+  };
+  return {
+    async preflight({ run }) {
+      try {
+        await verifier.run(run, 0);
+      } catch (error) {
+        if (error instanceof SealNotYetVerified) throw retryVerificationLater(error);
+        if (error instanceof SealRejected)
+          return { kind: 'failed', reason: 'NotSealed', message: error.message };
+        throw error;
+      }
+      return checkSnapshot(run, checkDeps);
+    },
+  };
+}

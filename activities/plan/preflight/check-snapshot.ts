@@ -1,0 +1,82 @@
+/** Runs the preflight inside an activity, with the identity, policy and egress rules that a run would have. */
+import { CancelledFailure } from '@temporalio/activity';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import { PREFLIGHT_MS } from '../../../workflows/plan/contract-preflight.js';
+import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
+import type { AbortReason } from '../../core/abort.js';
+import { startAttemptMonitor } from '../../core/attempt-monitor.js';
+import type { EgressPolicy } from '../../core/egress.js';
+import { steadyHeartbeats } from '../../core/heartbeats.js';
+import { withIdentityCheck } from '../../core/identity.js';
+import { withPolicyGuard } from '../attempt/policies.js';
+import type { AttemptDeps } from '../attempt/prepare.js';
+import { clientForRun, runIdentityName } from '../attempt/run-identity.js';
+import { SnapshotError } from '../attempt/snapshots.js';
+import { preflight } from './preflight.js';
+import { summarizePreflight } from './report.js';
+
+export interface SnapshotCheckDeps extends Pick<
+  AttemptDeps,
+  'kube' | 'snapshots' | 'policies' | 'controllerIdentity' | 'confirmIdentity'
+> {
+  egress: EgressPolicy;
+}
+
+const HEARTBEAT_MS = 2000;
+
+/**
+ * @param run an identity that the caller has verified
+ * @throws CancelledFailure if the activity is cancelled; KubeError if the snapshot or the policies are temporarily
+ *   unreadable
+ */
+export async function checkSnapshot(run: RunIdentity, deps: SnapshotCheckDeps): Promise<PreflightOutcome> {
+  const monitor = startAttemptMonitor({
+    timeoutMs: PREFLIGHT_MS,
+    details: () => undefined,
+    heartbeats: steadyHeartbeats(HEARTBEAT_MS),
+  });
+  try {
+    const outcome = await checkAsAccount(run, monitor.signal, deps);
+    // Only after a timeout are the unchecked actions a result. Otherwise the next attempt checks them.
+    const aborted = monitor.signal.reason as AbortReason | undefined;
+    if (aborted === 'cancelled') throw new CancelledFailure('the preflight was cancelled');
+    if (aborted !== undefined && aborted !== 'timeout') throw new Error('the preflight was interrupted');
+    return outcome;
+  } catch (error) {
+    if (error instanceof SnapshotError) return failed('SnapshotLost', error.message);
+    throw error;
+  } finally {
+    monitor.stop();
+  }
+}
+
+async function checkAsAccount(
+  run: RunIdentity,
+  signal: AbortSignal,
+  deps: SnapshotCheckDeps,
+): Promise<PreflightOutcome> {
+  const client = clientForRun(run, deps.kube, deps.controllerIdentity);
+  if (!client.ok) return failed('NoServiceAccount', client.message);
+  const policy = await deps.policies.forNamespace(run.plan.namespace);
+  const refused = policy.refuseAccount(run.serviceAccountName);
+  if (refused !== undefined) return failed('PolicyRefused', refused);
+  const identity = runIdentityName(run);
+  const kube =
+    run.serviceAccountName === undefined
+      ? client.kube
+      : withIdentityCheck(client.kube, identity, { confirm: deps.confirmIdentity, signal });
+  const snapshot = await deps.snapshots.read(run.snapshot);
+  const actions = await preflight({
+    snapshot,
+    namespace: run.namespace,
+    kube: withPolicyGuard(kube, policy),
+    identity,
+    policy,
+    egress: deps.egress,
+    skipsSites: true,
+    signal,
+  });
+  return summarizePreflight(actions, snapshot);
+}
+
+const failed = (reason: string, message: string): PreflightOutcome => ({ kind: 'failed', reason, message });

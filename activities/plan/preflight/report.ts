@@ -1,0 +1,87 @@
+/** Condenses the results of a preflight into what status shows (O4.9). */
+import { isObject } from '../../../api/core/json.js';
+import { createSecretRedactor } from '../../../api/core/redact.js';
+import type { Redactor } from '../../../api/core/redact.js';
+import { cutText, printable } from '../../../api/core/text.js';
+import { MAX_PREFLIGHT_FINDINGS } from '../../../api/plan/schema/preflight.js';
+import type { ActionFinding } from '../../../api/plan/schema/preflight.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
+import type { KubeObject } from '../../../kube/object.js';
+import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
+import type { ActionPreflight, PreflightFinding } from './preflight.js';
+
+const MAX_MESSAGE_CHARACTERS = 1000;
+
+/** Most severe first. An action counts once, at its most severe level. */
+const LEVELS = ['problem', 'warning', 'untried'] as const;
+
+const levelOf = ({ findings }: ActionPreflight): PreflightFinding['level'] =>
+  LEVELS.find((level) => findings.some((finding) => finding.level === level)) ?? 'ok';
+
+export function summarizePreflight(
+  actions: readonly ActionPreflight[],
+  snapshot: Snapshot,
+): Extract<PreflightOutcome, { kind: 'checked' }> {
+  const atLevel = (level: PreflightFinding['level']) => actions.filter((action) => levelOf(action) === level);
+  const all = [...listFindings(actions, 'problem'), ...listFindings(actions, 'warning')];
+  const redact = createPlanRedactor(actions, snapshot);
+  const findings = all.slice(0, MAX_PREFLIGHT_FINDINGS).map((finding) => ({
+    ...finding,
+    // Redacted first, because a secret that is cut or reformatted would no longer be recognized.
+    message: cutText(printable(redact(finding.message)), MAX_MESSAGE_CHARACTERS, '…'),
+  }));
+  const problemsAt = atLevel('problem').map(({ at }) => at);
+  return {
+    kind: 'checked',
+    report: {
+      actions: actions.length,
+      accepted: atLevel('ok').length,
+      warnings: atLevel('warning').length,
+      problems: problemsAt.length,
+      untried: atLevel('untried').length,
+      ...(findings.length > 0 && { findings }),
+      ...(all.length > findings.length && { omitted: all.length - findings.length }),
+    },
+    problemsAt,
+  };
+}
+
+const listFindings = (actions: readonly ActionPreflight[], wanted: 'problem' | 'warning'): ActionFinding[] =>
+  actions.flatMap(({ at, action, findings }) =>
+    findings
+      .filter(({ level }) => level === wanted)
+      .map(({ reason, message }) => ({
+        at,
+        action,
+        level: wanted === 'problem' ? 'Problem' : 'Warning',
+        reason,
+        message,
+      })),
+  );
+
+/** An API server or admission webhook may quote the values that it rejects. */
+function createPlanRedactor(actions: readonly ActionPreflight[], snapshot: Snapshot): Redactor {
+  const secrets = createSecretRedactor();
+  const written = actions.flatMap(({ writes }) => writes.flatMap(({ object }) => listSecretData(object)));
+  for (const value of [...listSecretParameters(snapshot), ...written]) secrets.add(value);
+  return secrets.redact;
+}
+
+function listSecretParameters({ plan, workflows, params }: Snapshot): string[] {
+  return [
+    ...params,
+    ...(plan.spec.globalParams ?? []),
+    ...plan.spec.stages.flatMap((stage) => stage.workflows.flatMap((use) => use.params ?? [])),
+    ...Object.values(workflows).flatMap(({ spec }) => spec.parameters ?? []),
+  ]
+    .filter(({ name }) => SECRET_NAME.test(name))
+    .flatMap((parameter) => [parameter.value ?? '', parameter.default ?? ''].map(String));
+}
+
+function listSecretData({ kind, data, stringData }: KubeObject): string[] {
+  if (kind !== 'Secret') return [];
+  const valuesOf = (map: unknown): string[] => (isObject(map) ? Object.values(map).map(String) : []);
+  const decoded = valuesOf(data).map((value) => Buffer.from(value, 'base64').toString('utf8'));
+  return [...valuesOf(stringData), ...valuesOf(data), ...decoded];
+}
