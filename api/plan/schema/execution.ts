@@ -40,11 +40,10 @@ export const executionSpecSchema = z
     runMode: z
       .enum(['Planned', 'Emergency', 'Drill', 'Preview'])
       .optional()
-      .describe('Kind of run (default Planned). Available in conditions as runMode.'),
-    approval: proposalSpecSchema.optional(),
       .describe(
         'Kind of run (default Planned). Available in conditions as runMode. A Preview checks every action by dry run and changes nothing.',
       ),
+    approval: proposalSpecSchema.optional(),
     previewOf: z
       .enum(['Planned', 'Emergency'])
       .optional()
