@@ -15,6 +15,7 @@ export type { JobAction } from './actions/job.js';
 export type { KubernetesResourceAction } from './actions/kubernetes-resource.js';
 export type { LocalizationAction } from './actions/localization.js';
 export type { NotifyAction } from './actions/notify.js';
+export type { PreflightReport } from './schema/preflight.js';
 export type { RetryPolicy } from './schema/actions/retry-policy.js';
 export type { SubscriptionAction } from './actions/subscription.js';
 export type { TerraformAction } from './actions/terraform.js';

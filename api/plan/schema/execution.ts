@@ -6,6 +6,8 @@ import { MODES } from '../order/hooks.js';
 import { cel, conditionsSchema, objectReferenceSchema, PRESERVE, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
 import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
+import { objectivesStatusSchema } from './objectives.js';
+import { preflightReportSchema } from './preflight.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillStatusFields } from './drill.js';
 import { paramOverrideSchema, steeringStatusFields } from './steering.js';
@@ -293,6 +295,8 @@ export const executionStatusSchema = z
     duration: z.string().optional().describe('Time from start to end.'),
     stageStatuses: z.array(stageStatusSchema).max(200).optional().describe('State of each stage.'),
     summary: executionSummarySchema.optional(),
+    objectives: objectivesStatusSchema.optional(),
+    preflight: preflightReportSchema.optional(),
     reason: z.string().optional().describe('Stable CamelCase reason for the result.'),
     message: z.string().optional().describe('Human-readable details.'),
     conditions: conditionsSchema.optional(),

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import { conditionsSchema, objectReferenceSchema, time } from '../../core/schema.js';
 import { parameterSchema, scalar } from './common.js';
+import { measuredRecordFields, objectivesSpecSchema } from './objectives.js';
+import { readinessSpecSchema, readinessStatusSchema } from './readiness.js';
 import { reportSettingsSchema } from './report.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillRecordFields, drillSchema } from './drill.js';
@@ -99,6 +101,8 @@ export const planSpecSchema = z
       .max(253)
       .optional()
       .describe("ServiceAccount, in the plan's namespace, that the actions act as."),
+    readiness: readinessSpecSchema.optional(),
+    objectives: objectivesSpecSchema.optional(),
     report: reportSettingsSchema.optional(),
     historyLimit: z
       .int()
@@ -136,6 +140,7 @@ export const executionRecordSchema = z
       })
       .optional()
       .describe('Where it was started in Temporal; outlives the execution.'),
+    ...measuredRecordFields,
     revertOf: z.string().optional().describe('Revert: UID of the execution that it undoes.'),
   })
   .describe('One execution of the plan.');
@@ -181,6 +186,7 @@ export const planStatusSchema = z
       .optional()
       .describe('Recent fenced drills, newest first. Entries outlive the executions.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that was checked.'),
+    readiness: readinessStatusSchema.optional(),
   })
   .describe('State of the plan.');
 /** Status of a DRPlan. */
