@@ -18,6 +18,8 @@ export interface Policy {
   refuseCluster(host: string, port: number): string | undefined;
   /** Checks the ServiceAccount that a plan acts as. Undefined means the controller's own identity. */
   refuseAccount(name: string | undefined): string | undefined;
+  /** Headers that every HTTP request must carry, by lowercase name. */
+  headers?: Readonly<Record<string, string>>;
 }
 
 const ALLOW_HINT = 'an administrator can allow it in a DRPolicy for the namespace';
@@ -104,7 +106,8 @@ function matchesNamespace(patterns: readonly string[], namespace: string): boole
   );
 }
 
-function matchesHost(entry: string, host: string, port: number): boolean {
+/** Whether an entry such as `host`, `host:port` or `*.domain` covers an address. */
+export function matchesHost(entry: string, host: string, port: number): boolean {
   const { name, port: wanted } = splitHost(entry);
   if (wanted !== undefined && wanted !== port) return false;
   const asked = normalizeHost(host);
@@ -128,7 +131,8 @@ const normalizeHost = (host: string): string =>
     .replace(/^\[|\]$/g, '')
     .replace(/\.$/, '');
 
-function formatList(list: readonly string[]): string {
+/** Formats the entries of an allow list for a message. */
+export function formatList(list: readonly string[]): string {
   const MAX_LISTED = 8;
   if (list.length === 0) return 'none';
   return list.length > MAX_LISTED

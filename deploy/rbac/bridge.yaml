@@ -79,10 +79,9 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -16,10 +16,9 @@ kind: ClusterRole
 metadata:
   name: drover-worker
 rules:
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
   # Rechecks policies before each action.

@@ -176,6 +176,7 @@ export async function startScriptedWorker(
     },
     // Accepts everything. test/security/forged-runs.test.ts covers the real verification.
     vouch: () => Promise.resolve({ kind: 'vouched' }),
+    verifyRequest: () => Promise.resolve({ kind: 'vouched' }),
     evaluate: (task): Promise<EvaluateOutcome> =>
       Promise.resolve(
         task.expression === 'broken' ? { error: 'no such thing' } : { value: task.expression === 'true' },

@@ -56,7 +56,7 @@ export function listenForCancel(
   return state;
 }
 
-const VIA = ['Annotation', 'Signal', 'CancelRequest', 'Delete'] as const;
+const VIA = ['Annotation', 'Signal', 'CancelRequest', 'Delete', 'Preemption'] as const;
 
 /** Parses whatever a user passed to `--input`. A malformed argument never causes a cancel to be rejected. */
 export function parseCancelRequest(argument: unknown): CancelRequest {

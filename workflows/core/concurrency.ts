@@ -17,7 +17,15 @@ export async function forEachConcurrently<Item>(
 /** The decision for a pending item: start it when a slot is free, keep waiting, or skip it with a cause. */
 export type ScheduleDecision = 'start' | 'wait' | Cause;
 
+/** Keeps new work from starting, while work in progress continues. */
+export interface StartGate {
+  isClosed: () => boolean;
+  /** Never rejects. Await it only if the gate is closed, because recorded histories have no await there. */
+  opened: () => Promise<void>;
+}
+
 export interface SchedulerOptions {
+  gate?: StartGate;
   /**
    * The items in list order. Only Pending items are considered, so `start` and `skip` must change the phase
    * synchronously.
@@ -44,16 +52,20 @@ export async function runWhenReady({
   start,
   skip,
   ended,
+  gate,
 }: SchedulerOptions): Promise<void> {
   const running = new Map<number, Promise<void>>();
   for (;;) {
     let skipped = false;
+    let opened: Promise<void> | undefined;
     const decideItem = createDecider();
     for (const [index, item] of items.entries()) {
       if (item.phase !== 'Pending') continue;
       const decision = decideItem(index);
       if (decision === 'wait' || (decision === 'start' && running.size >= limit)) continue;
-      if (decision === 'start') {
+      if (decision === 'start' && gate?.isClosed() === true) {
+        opened ??= gate.opened();
+      } else if (decision === 'start') {
         running.set(
           index,
           start(index).finally(() => running.delete(index)),
@@ -65,8 +77,8 @@ export async function runWhenReady({
     }
     // Dependents that come earlier in the list need another pass.
     if (skipped) continue;
-    if (running.size === 0) return;
-    await Promise.race(running.values());
+    if (running.size === 0 && opened === undefined) return;
+    await Promise.race(opened === undefined ? running.values() : [...running.values(), opened]);
     ended?.();
   }
 }

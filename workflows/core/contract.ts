@@ -121,7 +121,7 @@ export interface EffectBounds {
 export interface CancelRequest {
   reason?: string;
   requestedBy?: string;
-  via?: 'Annotation' | 'Signal' | 'CancelRequest' | 'Delete';
+  via?: 'Annotation' | 'Signal' | 'CancelRequest' | 'Delete' | 'Preemption';
   /** Also aborts work that an ordinary cancel lets finish, such as a plan run's rollback. */
   force?: boolean;
 }

@@ -1,6 +1,7 @@
 import {
   CancellationScope,
   ChildWorkflowFailure,
+  condition,
   getExternalWorkflowHandle,
   isCancellation,
   ParentClosePolicy,
@@ -17,6 +18,8 @@ import { retryUntilPreResetStageEnds } from './pre-reset-stages.js';
 import { settleUnfinishedWork } from './unfinished-work.js';
 import { abortSignal, retrySignal, skipSignal } from './pause.js';
 import type { RunContext } from './run-context.js';
+import type { SteerRequest } from '../../api/plan/steering/request.js';
+import { steerSignal } from './steer-requests.js';
 
 type Child = (input: StageRunInput | StageRollbackInput) => Promise<StageResult>;
 
@@ -37,6 +40,8 @@ interface ChildControls {
    * Signals the children that a cancel also applies to rollbacks, which Temporal's cancellation request cannot express.
    */
   force: (record: CancelRecord | undefined) => void;
+  /** Signals a request to the child of one stage, or to all, including those that are starting. Never rejects. */
+  steer: (request: SteerRequest, stage?: number) => Promise<void>;
 }
 
 /** Starts stages as child workflows and forwards user decisions to them. */
@@ -44,6 +49,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
   const { stages } = setup;
   const begun = new Set<string>();
   const running = new Map<number, ChildWorkflowHandle<Child>>();
+  const starting = new Set<number>();
   for (const signal of [retrySignal, skipSignal, abortSignal]) {
     setHandler(signal, async (resolution?: Resolution) => {
       const targets = [...running].filter(
@@ -56,6 +62,12 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
 
   return {
     begun,
+    steer: (request, stage) =>
+      CancellationScope.nonCancellable(async () => {
+        await condition(() => (stage === undefined ? starting.size === 0 : !starting.has(stage)));
+        const targets = [...running].filter(([index]) => stage === undefined || index === stage);
+        await Promise.allSettled(targets.map(([, child]) => child.signal(steerSignal, request)));
+      }),
     force(record) {
       const { reason, requestedBy } = record ?? {};
       const request: CancelRequest = {
@@ -70,6 +82,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
     },
     async runChild({ type, workflowId, index, input }) {
       begun.add(workflowId);
+      starting.add(index);
       try {
         const child = await startWhenIdIsFree(workflowId, () =>
           startChild<Child>(type, {
@@ -80,6 +93,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
           }),
         );
         running.set(index, child);
+        starting.delete(index);
         const ended = await child.result();
         // Cancelling one stage cancels the whole run (S5.30).
         if (ended.cancelled !== undefined) setup.onCancelled(ended.cancelled);
@@ -101,6 +115,7 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
         }
         throw error;
       } finally {
+        starting.delete(index);
         running.delete(index);
       }
     },

@@ -27,6 +27,7 @@ import { helperActivities } from './options.js';
 import { failedOnItsOwn } from './outcome.js';
 import { prepareEffect } from './preparation.js';
 import type { SealStore } from './seal-store.js';
+import type { StartGate } from '../core/concurrency.js';
 
 export interface BatchAction {
   input: ActionInput;
@@ -50,6 +51,8 @@ export interface ClusterBatch {
   failFast: boolean;
   /** Returns the cause once the current scope is cancelled. */
   interruption: () => Cause;
+  /** While it is closed, no action starts in a further cluster. */
+  gate?: StartGate;
 }
 
 const FAIL_FAST: Cause = { reason: 'FailFast', message: 'another cluster failed before it' };
@@ -103,6 +106,7 @@ export async function runClusterBatch(batch: ClusterBatch): Promise<void> {
         if (status.phase === 'Failed') broken = failedBefore(action);
         continue;
       }
+      while (batch.gate?.isClosed() === true && broken === undefined) await batch.gate.opened();
       const cause = broken ?? findStopCause(action);
       if (cause !== undefined) {
         markSkipped(status, cause);

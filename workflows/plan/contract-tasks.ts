@@ -14,10 +14,12 @@ import type {
   ActionStatus,
   ActionType,
   ApprovalAction,
+  ParamOverride,
   Scalar,
 } from '../../api/plan/types.js';
 import type { DuplicateOutputField } from '../../api/plan/undo/lean-outputs.js';
 import type { EffectSeal, RunIdentity } from './contract.js';
+import type { SteerRequest } from '../../api/plan/steering/request.js';
 
 /** The input of every action activity. It describes one series of attempts at one action. */
 export interface ActionTask {
@@ -34,6 +36,8 @@ export interface ActionTask {
   /** Defaults to `DEFAULT_RETRY`. */
   retry?: Retry;
   body?: ActionBody;
+  /** The parameters that retries changed before the action started, oldest first. They override those in the body. */
+  overrides?: ParamOverride[];
   /** The outputs of other actions that this action reads, by action name. */
   outputs: OutputViews;
   /** The phases that `when` refers to, by action name. */
@@ -225,6 +229,14 @@ export interface VerifyAnswerTask {
   answer: ApprovalAnswer;
 }
 
+/** The input of the `verifyRequest` activity. */
+export interface VerifyRequestTask {
+  run: RunIdentity;
+  /** Index of the stage. Absent for the run's parent workflow. */
+  stage?: number | undefined;
+  request: SteerRequest;
+}
+
 export type VerifyAnswerOutcome = { kind: 'vouched' } | { kind: 'refused'; message: string };
 
 /** One activity for each action type that workflow code does not run itself. */
@@ -244,4 +256,6 @@ export interface WorkerActivities extends ActionActivities {
   evaluate: (task: EvaluateTask) => Promise<EvaluateOutcome>;
   /** Verifies that the bridge sent an answer. It is a local activity, so only a worker can supply the result. */
   vouch: (task: VerifyAnswerTask) => Promise<VerifyAnswerOutcome>;
+  /** Verifies that the bridge sent a request to steer the run. It is also a local activity. */
+  verifyRequest: (task: VerifyRequestTask) => Promise<VerifyAnswerOutcome>;
 }

@@ -1,5 +1,5 @@
 /** The status updates that plan runs send. Part of the plan contract. */
-import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
+import type { ActionStatus, DRPlanExecutionStatus, Intervention, StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import type { CancelRecord, MirrorEnvelope } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { ActionOutcome } from './contract-tasks.js';
@@ -54,6 +54,17 @@ export interface MirrorUpdate {
   /** Set while a stage waits for a user's decision. `reminder` increases with every reminder. */
   paused?: { stage: string; message: string; reminder: number };
   cancelRequest?: CancelRecord;
+  /** The results of requests since this source's last update. */
+  interventions?: Intervention[];
+  /** Sent by the parent workflow while a drill holds its result. */
+  holdUntil?: string;
+  preflight?: DRPlanExecutionStatus['preflight'];
+}
+
+/** The result of a drill's clean-up, as the reason and message of the `CleanedUp` condition (O4.7). */
+export interface CleanUpResult {
+  reason: 'Undone' | 'RequestsNotUndone' | 'DrillLeftovers';
+  message: string;
 }
 
 /** A run's final update. */
@@ -70,6 +81,11 @@ export interface FinishUpdate {
   /** Stages whose final state has not been mirrored yet. */
   stages: StageUpdate[];
   cancelRequest?: CancelRecord;
+  /** The results of all requests. */
+  interventions?: Intervention[];
+  preflight?: DRPlanExecutionStatus['preflight'];
+  /** For a fenced drill. */
+  cleanUp?: CleanUpResult;
   /** For a Revert: the stage/workflow/action positions that were and were not undone. */
   undone?: string[];
   unreverted?: string[];

@@ -5,7 +5,7 @@
  */
 import type { Nesting } from '../../api/plan/order/nesting.js';
 import type { StageInput, UndoStageInput } from '../../api/plan/snapshot/run.js';
-import type { StageStatus } from '../../api/plan/types.js';
+import type { DrillFence, Intervention, StageStatus } from '../../api/plan/types.js';
 import type { EffectTrace } from '../../api/plan/undo/trace.js';
 import type { CancelRecord, EffectBounds, MirrorOptions, MirrorPace } from '../core/contract.js';
 import type { RevertChoices } from '../../api/plan/undo/undo.js';
@@ -23,6 +23,8 @@ export const PLAN_SIGNALS = {
   retry: 'retry',
   skip: 'skip',
   abort: 'abort',
+  /** Sent to a run with a `SteerRequest`. The run forwards it to its stages. */
+  steer: 'steer',
   /** Sent to a stage with an `ApprovalAnswer`. */
   answer: 'answer',
   /** Sent with an `AttemptNote` to a stage, its rollback or the run that settles them. It is only displayed. */
@@ -69,6 +71,8 @@ export interface RunIdentity {
   /** Absent if the execution sets no mode. A Revert has mode Rollback. */
   mode?: string;
   runMode: string;
+  /** Set in a fenced drill and in the revert of its leftovers. No action may write outside it (O4.3). */
+  fence?: DrillFence;
   /** The requester, if admission verified it. */
   requestedBy?: string;
   /** The ServiceAccount in the plan's namespace that actions run as. If absent, they use the controller's identity. */
@@ -98,7 +102,7 @@ export interface RunIdentity {
    * the deadline.
    */
   inputDigest?: string;
-  /** Set if a failure is rolled back. Only then may an Execute undo anything. */
+  /** Set if a failure is rolled back, or a drill cleans up. Only then may an Execute undo anything. */
   rollsBack?: true;
   /** The bridge's seal over the other fields (docs/operate/security.md#seals). */
   seal?: string;
@@ -115,6 +119,31 @@ export const undoneUid = ({ uid, target }: Pick<RunIdentity, 'uid' | 'target'>):
 export interface RunMirrorOptions extends MirrorOptions {
   /** Set if the bridge that started the run accepts envelopes. Absent in runs started by an earlier release. */
   envelope?: true;
+}
+
+/** The rules for steering a run. */
+export interface SteeringRules {
+  /** Retries and skips from unverified users are ignored (O1.10). */
+  requireAuthorization?: true;
+  /**
+   * Each Wait has its own cancellation scope, so that a user can skip it. The scope delays a cancel by one microtask,
+   * which would reorder the commands in the histories of earlier releases.
+   */
+  skipsWaits?: true;
+}
+
+/** The state of steering when a stage starts. */
+export interface StageSteering extends SteeringRules {
+  /** IDs of the requests that the run has handled. The stage ignores them. */
+  handled?: string[];
+  /** The actions that a user has skipped in advance, with their messages, by position. */
+  skips?: Record<string, string>;
+}
+
+/** The time limits of a fenced drill, in milliseconds. */
+export interface DrillTimes {
+  holdMs: number;
+  timeoutMs: number;
 }
 
 /** Input of `drPlanExecution`. */
@@ -134,6 +163,10 @@ export interface RunInput {
    * others have only a name.
    */
   undoStatuses?: StageStatus[];
+  /** Absent in runs started by an earlier release. */
+  steering?: SteeringRules;
+  /** Set for the Execute of a fenced drill. */
+  drill?: DrillTimes;
   mirror: RunMirrorOptions;
   bounds: RunBounds;
   /** Whether the search attributes are registered. Upserting unregistered attributes would fail the workflow task. */
@@ -168,6 +201,7 @@ export interface StageRunInput {
    * number. Absent, meaning unlimited, in runs started by an earlier release.
    */
   clustersLeft?: number;
+  steering?: StageSteering;
   mirror: RunMirrorOptions;
   bounds: RunBounds;
 }
@@ -183,12 +217,15 @@ export interface StageResult {
   pace?: MirrorPace;
   /** In a run that rolls back on failure: the workers' seals over the stage's effects. */
   vouchers?: StageSeals;
+  /** The results of the requests that the stage handled. */
+  interventions?: Intervention[];
 }
 
 /** Input of `drStageRollback`. */
 export interface StageRollbackInput {
   run: RunIdentity;
   undo: UndoStageInput;
+  steering?: StageSteering;
   /** For a rollback within a run: the workers' seals over the stage's effects. */
   vouchers?: StageSeals;
   mirror: RunMirrorOptions;

@@ -13,9 +13,10 @@ import { openRun } from './open-run.js';
 import type { OpenRun } from './open-run.js';
 import { checkRunOrigin } from './origin.js';
 import type { RunContext, RunConclusion } from './run-context.js';
-import { runStages, stopsPlan } from './stage-scheduler.js';
+import { concludeStages, runStages, stopsPlan } from './stage-scheduler.js';
 import { revert, rollBack } from './undoing.js';
-import { concludeRun } from './run-conclusion.js';
+import { runDrill } from './drill.js';
+import { runPreview } from './preview.js';
 
 /**
  * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one
@@ -48,13 +49,13 @@ async function executeRun(context: RunContext, startTime: string): Promise<RunCo
     };
   }
   if (input.run.operation === 'Revert') return revert(context);
+  if (input.run.runMode === 'Preview') return runPreview(context);
+  if (input.drill !== undefined) return runDrill(context, input.drill);
   await runStages(context);
-  const conclusion = concludeRun(
-    stages,
-    context.isCancelled(),
-    (index) => input.stages[index]?.failurePolicy !== 'Continue',
-  );
+  const conclusion = concludeStages(context);
   if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
+    const { gate } = context.steering;
+    while (gate.isClosed()) await gate.opened();
     return { ...conclusion, ...(await rollBack(context)) };
   }
   return conclusion;
@@ -69,13 +70,13 @@ function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {
 
 /** Sends the remaining status updates and the run's result, which releases the plan. */
 async function finishRun(
-  { context, mirror, outbox, shown: runStatus }: OpenRun,
+  { context, mirror, outbox, trail, shown: runStatus }: OpenRun,
   conclusion: RunConclusion,
 ): Promise<RunResult> {
   const { input, stages } = context;
   const { run } = input;
   const { startTime } = runStatus;
-  const { phase, reason, message } = conclusion;
+  const { phase, reason, message, ...undoResults } = conclusion;
   mirror.close();
   runStatus.phase = phase;
   const completionTime = now();
@@ -93,10 +94,9 @@ async function finishRun(
     stages: outbox.rest(),
     ...(runStatus.cancelRequest !== undefined && { cancelRequest: runStatus.cancelRequest }),
     ...(run.operation === 'Revert' && buildRevertReport(stages)),
-    ...(conclusion.rolledBack !== undefined && {
-      rolledBack: conclusion.rolledBack,
-      undone: conclusion.undone,
-    }),
+    ...trail.all(),
+    ...(runStatus.preflight !== undefined && { preflight: runStatus.preflight }),
+    ...undoResults,
   };
   const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
   const sequence = mirror.nextSequence();

@@ -17,6 +17,9 @@ import { listenForRunNotes } from './notes.js';
 import type { RunContext } from './run-context.js';
 import { startRunMirror } from './run-mirror.js';
 import type { RunContent, RunMirror } from './run-mirror.js';
+import { createAuditTrail } from './audit-trail.js';
+import type { AuditTrail } from './audit-trail.js';
+import { createRunSteering } from './run-steering.js';
 
 export const progressQuery = defineQuery<RunProgress>(QUERIES.progress);
 
@@ -28,11 +31,12 @@ export interface OpenRun {
   outbox: Outbox<StageUpdate>;
   /** Workflow IDs of all children that the run tried to start. */
   begun: ReadonlySet<string>;
+  trail: AuditTrail;
   /** The run-level status fields. */
   shown: RunLevelStatus;
 }
 
-interface RunLevelStatus {
+interface RunLevelStatus extends Pick<RunContent, 'holdUntil' | 'preflight'> {
   phase: RunProgress['phase'];
   startTime: string;
   message: string | undefined;
@@ -57,24 +61,13 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
   };
   const forward = new CancellationScope();
   const rollback = new CancellationScope();
-  const mirror = startRunMirror({
-    run,
-    from: 'run',
-    options: input.mirror,
-    collect: () => {
-      const batch = outbox.take();
-      if (outbox.hasUnsent()) mirror.touch();
-      return { stages: batch, ...runLevelFields(runStatus) };
-    },
-    sent: (content) => {
-      outbox.acknowledge(content.stages);
-    },
-  });
+  const trail = createAuditTrail(() => mirror.touch());
+  const mirror = startParentMirror(input, { outbox, runStatus, trail });
   const announce = (message: string | undefined): void => {
     runStatus.message = message;
     mirror.touch();
   };
-  const { runChild, begun, force } = createChildren({
+  const { runChild, begun, force, steer } = createChildren({
     plan: run.plan.name,
     stages,
     onPace: mirror.setPace,
@@ -106,6 +99,13 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     forward,
     rollback,
     isCancelled: () => runStatus.cancelRequest !== undefined,
+    cancelRequest: () => runStatus.cancelRequest,
+    cancel: (reason, via) => cancellation.accept({ reason }, via),
+    steering: createRunSteering({ input, stages, scope: forward, trail, forward: steer }),
+    show: (fields) => {
+      Object.assign(runStatus, fields);
+      mirror.touch();
+    },
     vouchers: new Map(),
     nextOrder: () => (order += 1),
     announce,
@@ -117,7 +117,36 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     },
     runChild,
   };
-  return { context, mirror, outbox, begun, shown: runStatus };
+  return { context, mirror, outbox, begun, trail, shown: runStatus };
+}
+
+function startParentMirror(
+  input: RunInput,
+  { outbox, runStatus, trail }: { outbox: Outbox<StageUpdate>; runStatus: RunLevelStatus; trail: AuditTrail },
+): RunMirror {
+  let sentPreflight: RunContent['preflight'];
+  const mirror = startRunMirror({
+    run: input.run,
+    from: 'run',
+    options: input.mirror,
+    collect: () => {
+      const batch = outbox.take();
+      if (outbox.hasUnsent()) mirror.touch();
+      const { holdUntil, preflight } = runStatus;
+      return {
+        stages: batch,
+        ...runLevelFields(runStatus),
+        ...trail.takeNew(),
+        ...(holdUntil !== undefined && { holdUntil }),
+        ...(preflight !== sentPreflight && { preflight }),
+      };
+    },
+    sent: (content) => {
+      outbox.acknowledge(content.stages);
+      sentPreflight ??= content.preflight;
+    },
+  });
+  return mirror;
 }
 
 const runLevelFields = ({

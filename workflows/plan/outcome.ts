@@ -25,6 +25,9 @@ const INTENTIONAL_SKIPS = new Set([
   'OtherMode',
   'NoDelete',
   'NoItems',
+  'DryRun',
+  'SkippedInDrill',
+  'ToleratedInEmergency',
 ]);
 
 /** Whether a skip was intentional, so that the item's dependents still run (S4.10). */
@@ -60,6 +63,13 @@ export function checkDependencies(
 export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void {
   writeOutcome(status, outcome);
   if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined) status.outputs = outcome.outputs;
+}
+
+/** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */
+export function tolerateFailure(status: ActionStatus): void {
+  if (!failedOnItsOwn(status)) return;
+  const message = `the failure is tolerated in an emergency: ${status.reason ?? ''}: ${status.message ?? ''}`;
+  markSkipped(status, { reason: 'ToleratedInEmergency', message });
 }
 
 /** Skips a workflow and all its pending actions. */

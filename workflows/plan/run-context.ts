@@ -10,7 +10,8 @@ import type {
   StageRunInput,
   StageSeals,
 } from './contract.js';
-import type { FinishUpdate, SettledAction } from './contract-updates.js';
+import type { FinishUpdate, MirrorUpdate, SettledAction } from './contract-updates.js';
+import type { RunSteering } from './run-steering.js';
 
 export interface RunContext {
   input: RunInput;
@@ -21,6 +22,13 @@ export interface RunContext {
   /** The scope for a rollback within the run. Only a cancel with `force` cancels it. */
   rollback: CancellationScope;
   isCancelled: () => boolean;
+  /** The request that cancelled the run, if any. */
+  cancelRequest: () => MirrorUpdate['cancelRequest'];
+  /** Cancels the run on its own behalf. */
+  cancel: (reason: string, via: string) => void;
+  steering: RunSteering;
+  /** Sets run-level fields of status. */
+  show: (fields: Pick<MirrorUpdate, 'holdUntil' | 'preflight'>) => void;
   /** The workers' seals for finished stages, by index. A rollback within the run needs them. */
   vouchers: Map<number, StageSeals>;
   /** Allocates the next number in completion order. */
@@ -67,6 +75,7 @@ export interface RunConclusion {
   reason: string;
   message: string;
   rolledBack?: FinishUpdate['rolledBack'];
+  cleanUp?: FinishUpdate['cleanUp'];
   /** The positions that a rollback undid. A later revert skips them. */
   undone?: string[];
 }

@@ -7,12 +7,13 @@ import type { Refusal } from '../../api/core/refusal.js';
 import { rollbackOf } from '../../api/plan/actions/action-defaults.js';
 import type { ApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
 import type { ActionAddress, ActionBody } from '../../api/plan/snapshot/run.js';
-import type { ActionStatus } from '../../api/plan/types.js';
+import type { ActionStatus, ParamOverride } from '../../api/plan/types.js';
 import { extractEffectTrace } from '../../api/plan/undo/trace.js';
 import type { EffectTrace } from '../../api/plan/undo/trace.js';
 import { rollbackWorkflowId, settlementWorkflowId, stageWorkflowId } from './contract.js';
 import type { RunIdentity, SettlementInput } from './contract.js';
 import type { ActionTask, CleanupTask, ClusterTarget } from './contract-tasks.js';
+import type { SteerRequest } from '../../api/plan/steering/request.js';
 
 /** An action's position without its cluster. */
 const withoutCluster = ({ stage, workflow, action }: ActionAddress): ActionAddress => ({
@@ -68,6 +69,19 @@ export const sealedAnswer = (uid: string, { seal: _, ...answer }: ApprovalAnswer
   answer,
 });
 
+/** The seal of a request to steer a run is bound to that run. */
+export const sealedSteerRequest = (uid: string, { seal: _, ...request }: SteerRequest): unknown => ({
+  uid,
+  request,
+});
+
+/** The seal of changed parameters is bound to one use of a workflow in one run. */
+export const sealedOverride = (
+  uid: string,
+  { stage, workflow }: Pick<ActionAddress, 'stage' | 'workflow'>,
+  { params }: Pick<ParamOverride, 'params'>,
+): unknown => ({ uid, stage, workflow, params });
+
 /**
  * The value that the seal of an effect covers. It excludes nested executions and workspace runs, which an undo
  * identifies by their owner and key.
@@ -88,7 +102,7 @@ export const isEmptyEffect = (trace: EffectTrace | undefined): boolean =>
 
 /** Verifies a seal. */
 export type SealCheck = (
-  purpose: 'run' | 'run-2' | 'body' | 'undo' | 'cluster' | 'effect',
+  purpose: 'run' | 'run-2' | 'body' | 'undo' | 'cluster' | 'effect' | 'override',
   value: unknown,
   seal: unknown,
 ) => Promise<{ kind: 'sealed' } | { kind: 'unknownKey'; keyId: string } | { kind: 'wrong' }>;
@@ -156,6 +170,7 @@ export async function verifyTaskSeals(
   const { run, at } = task;
   const verification = await verifyRunSeal(run, { caller, stage: at.stage }, check);
   if (verification.kind !== 'vouched') return verification;
+  if (run.runMode === 'Preview') return refused('an action in a preview');
   const isUndo = task.direction === 'undo';
   // A forged task may violate its TypeScript type.
   if (!isUndo && task.direction !== 'forward') return refused('the direction of the task');
@@ -175,7 +190,12 @@ export async function verifyTaskSeals(
 function collectClaims(task: ActionTask | CleanupTask): Claim[] {
   const { run, at, direction, body, seals = {}, forward, outputs, clusterId } = task;
   const { uid } = run;
-  const claims: Claim[] = [];
+  const claims = (task.overrides ?? []).map((override): Claim => ({
+    purpose: 'override',
+    what: 'the changed parameters',
+    value: sealedOverride(uid, at, override),
+    seal: override.seal,
+  }));
   if (body !== undefined) {
     // A rollback within a run reuses the bodies that were sealed for the forward direction.
     const given = run.operation === 'Execute' ? 'forward' : direction;

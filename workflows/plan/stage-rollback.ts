@@ -21,11 +21,15 @@ import { buildStageResult } from './stage-result.js';
 import { undoStep } from './undo-step.js';
 import { createSealStore } from './seal-store.js';
 import type { SealStore } from './seal-store.js';
+import type { StartGate } from '../core/concurrency.js';
+import { isPauseOrResume, listenForRequests } from './steer-requests.js';
 
 interface RollbackContext {
   input: StageRollbackInput;
   /** Any cancel that reaches the rollback cancels this scope, which interrupts the current step and skips the rest. */
   steps: CancellationScope;
+  /** Closed while a user has paused a Revert. */
+  gate: StartGate;
   changes: StageChanges;
   mirror: RunMirror;
   refreshes: RefreshSignals;
@@ -89,9 +93,20 @@ function openRollback(input: StageRollbackInput, isMirrored: boolean): RollbackC
     changes.mark(workflow, action);
     mirror.touch();
   });
+  const steps = new CancellationScope();
+  const listener = listenForRequests({
+    run: input.run,
+    stage: undo.index,
+    handled: input.steering?.handled,
+    scope: steps,
+    handle: (request, isOutdated) => {
+      if (isMirrored && isPauseOrResume(request) && !isOutdated) listener.setPaused(request.verb === 'pause');
+    },
+  });
   return {
     input,
-    steps: new CancellationScope(),
+    steps,
+    gate: listener.gate,
     changes,
     mirror,
     refreshes,
@@ -102,12 +117,13 @@ function openRollback(input: StageRollbackInput, isMirrored: boolean): RollbackC
 
 /** Runs the undo steps in order. Returns the action whose undo failed, if any, and skips the steps after it. */
 async function undoSteps(rollback: RollbackContext): Promise<ActionStatus | undefined> {
-  const { input, steps, changes } = rollback;
+  const { input, steps, gate, changes } = rollback;
   const { undo } = input;
   let failed: ActionStatus | undefined;
   for (const planned of undo.steps) {
     const step = { ...planned, outputs: resolveStepViews(undo, planned) };
     const action = statusOf(undo.status, step);
+    while (failed === undefined && gate.isClosed()) await gate.opened();
     const cause = findSkipCause(failed, steps);
     if (cause === undefined) {
       const phase = await runStep(rollback, step, action);

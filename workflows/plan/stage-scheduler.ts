@@ -10,7 +10,8 @@ import { now } from '../core/outcome.js';
 import { stageWorkflowId, WORKFLOW_TYPES } from './contract.js';
 import type { RunInput } from './contract.js';
 import { checkDependencies } from './outcome.js';
-import type { RunContext } from './run-context.js';
+import type { RunConclusion, RunContext } from './run-context.js';
+import { concludeRun } from './run-conclusion.js';
 
 /** Runs stages in list order, or as a graph if any has a dependency, until each has ended or been skipped. */
 export function runStages(context: RunContext): Promise<void> {
@@ -21,6 +22,7 @@ export function runStages(context: RunContext): Promise<void> {
     : input.stages.map((_, index) => (index === 0 ? [] : [index - 1]));
   return runWhenReady({
     items: stages,
+    gate: context.steering.gate,
     limit: graph ? input.maxConcurrentStages : 1,
     createDecider: () => (index) => {
       if (forward.consideredCancelled) {
@@ -55,11 +57,13 @@ async function runStage(context: RunContext, index: number): Promise<void> {
         ...(hasClusters(stage) && {
           clustersLeft: MAX_ACTIONS - countActions(input.stages) - countExtraClusterActions(stages),
         }),
+        ...context.steering.inputFor(index),
         mirror: context.mirrorOptions(),
         bounds: input.bounds,
       },
     }),
   );
+  context.steering.stageEnded(index, 'interrupted' in outcome ? [] : outcome.interventions);
   if ('interrupted' in outcome) {
     const completionTime = now();
     const ended: StageStatus = {
@@ -91,3 +95,7 @@ export function stopsPlan(input: RunInput, stages: readonly StageStatus[]): bool
     (stage, index) => stage.phase === 'Failed' && input.stages[index]?.failurePolicy !== 'Continue',
   );
 }
+
+/** Determines a run's terminal phase after {@link runStages}. */
+export const concludeStages = ({ input, stages, isCancelled }: RunContext): RunConclusion =>
+  concludeRun(stages, isCancelled(), (index) => input.stages[index]?.failurePolicy !== 'Continue');

@@ -13,6 +13,8 @@ import { RUN_CANCELLED } from './stage-outcome.js';
 import type { SealStore } from './seal-store.js';
 import { runActions } from './workflow-runner.js';
 import type { WorkflowRunner } from './workflow-runner.js';
+import type { AuditTrail } from './audit-trail.js';
+import type { ActionSteering } from './stage-steering.js';
 
 const SIBLING_FAILED: Cause = {
   reason: 'StageFailed',
@@ -28,6 +30,8 @@ export interface StageContext {
   changes: StageChanges;
   mirror: RunMirror;
   pauses: Pauses;
+  steering: ActionSteering;
+  trail: AuditTrail;
   approvals: Approvals;
   refreshes: RefreshSignals;
   vouchers: SealStore;
@@ -68,6 +72,7 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
         wholeOutputs,
         bounds: input.bounds,
         approvals: stage.approvals,
+        steering: stage.steering,
         refreshes: stage.refreshes,
         vouchers: stage.vouchers,
         clustersLeft: () =>

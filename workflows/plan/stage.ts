@@ -20,6 +20,8 @@ import { buildStageResult } from './stage-result.js';
 import { runWorkflow } from './stage-workflow.js';
 import type { StageContext } from './stage-workflow.js';
 import { createSealStore } from './seal-store.js';
+import { createAuditTrail } from './audit-trail.js';
+import { createActionSteering } from './stage-steering.js';
 
 /**
  * Runs one stage: it runs the workflows sequentially or in parallel, applies the failure policy and mirrors the stage's
@@ -38,6 +40,7 @@ export async function drStage(input: StageRunInput): Promise<StageResult> {
     return {
       ...(await buildStageResult(status, changes, mirror)),
       ...(seals !== undefined && { vouchers: seals }),
+      ...stage.trail.all(),
       ...(cancellation.record !== undefined &&
         wasStageInterrupted(status) && { cancelled: cancellation.record }),
     };
@@ -49,7 +52,7 @@ export async function drStage(input: StageRunInput): Promise<StageResult> {
  * affected by a cancel.
  */
 function openStage(input: StageRunInput): StageContext {
-  const { stage, run, bounds } = input;
+  const { stage, run } = input;
   const status = pendingStage(stage);
   const changes = trackStageChanges(stage.index, status);
   const forward = new CancellationScope();
@@ -59,10 +62,11 @@ function openStage(input: StageRunInput): StageContext {
     options: input.mirror,
     collect: () => {
       const paused = pauses.current();
-      return { stages: [changes.take()], ...(paused !== undefined && { paused }) };
+      return { stages: [changes.take()], ...(paused !== undefined && { paused }), ...trail.takeNew() };
     },
   });
-  const pauses = createPauses({ stage: stage.name, bounds, scope: forward, touch: mirror.touch });
+  const trail = createAuditTrail(mirror.touch);
+  const pauses = createPauses({ input, status, trail, scope: forward, touch: mirror.touch });
   const approvals = createApprovals({ run, stage: stage.index });
   const refreshes = listenForRefresh();
   listenForNotes(status, ({ workflow, action }) => {
@@ -76,6 +80,8 @@ function openStage(input: StageRunInput): StageContext {
     changes,
     mirror,
     pauses,
+    trail,
+    steering: createActionSteering({ input, status, scope: forward, pauses, trail }),
     approvals,
     refreshes,
     vouchers: createSealStore(),

@@ -55,6 +55,7 @@ export function undoStep(
     ...(rule.totalTimeoutMs !== undefined && { totalTimeoutMs: rule.totalTimeoutMs }),
     ...(isDefaultRetry(rule.retry) ? {} : { retry: rule.retry }),
     ...(step.input.body !== undefined && { body: step.input.body }),
+    ...overridesOf(input, step),
     seals: sealsOf(step.at),
     outputs: step.outputs,
     phases: {},
@@ -65,6 +66,13 @@ export function undoStep(
   return rule.perCluster !== undefined && forward.clusterStatuses !== undefined
     ? undoInClusters({ input: rule, status, task, forward, bounds, totalMs, changed, sealsOf })
     : executeAction({ input: rule, task, bounds, totalMs, ...hooks });
+}
+
+/** An undo uses the parameters that its action ran with. A rollback hook uses the last ones. */
+function overridesOf({ undo }: StageRollbackInput, { at, forward, hook }: UndoStep): Pick<ActionTask, 'overrides'> {
+  const all = undo.status.workflowExecutions?.[at.workflow]?.paramOverrides ?? [];
+  const overrides = hook === true ? all : all.slice(0, forward.overrides ?? 0);
+  return overrides.length === 0 ? {} : { overrides };
 }
 
 /**
@@ -97,6 +105,7 @@ async function runHook(
     direction: 'forward',
     round: 0,
     ...part,
+    ...overridesOf(input, step),
     ...(step.seal !== undefined && { seals: { ...part.seals, step: step.seal } }),
     outputs,
     phases: phases ?? Object.fromEntries(Object.entries(outputs).map(([name, view]) => [name, view.phase])),

@@ -4,6 +4,7 @@ import { isTerminalItem } from '../../api/core/phase.js';
 import type { UndoStageInput } from '../../api/plan/snapshot/run.js';
 import type { StageStatus } from '../../api/plan/types.js';
 import {
+  listIrreversiblePositions,
   listUnrevertedPositions,
   planUndo,
   positionOf,
@@ -28,8 +29,11 @@ async function undoStages(
   ) => void,
 ): Promise<{ failed?: StageStatus; left: readonly UndoStageInput[] }> {
   const { run, bounds } = context.input;
+  const { gate, inputFor } = context.steering;
   for (const [position, undo] of plan.entries()) {
     if (undo.steps.length === 0) continue;
+    // Only a Revert can be paused.
+    while (run.operation === 'Revert' && gate.isClosed()) await gate.opened();
     if (scope.consideredCancelled) return { left: plan.slice(position) };
     const vouchers = context.vouchers.get(undo.index);
     const outcome = await scope.run(() =>
@@ -40,6 +44,7 @@ async function undoStages(
         input: {
           run,
           undo,
+          ...inputFor(undo.index),
           mirror: context.mirrorOptions(),
           bounds,
           ...(vouchers !== undefined && { vouchers }),
@@ -110,9 +115,24 @@ const hasSkippedUndo = ({ workflowExecutions = [] }: StageStatus): boolean =>
     actionStatuses.some(({ reason }) => reason === 'SkippedByUser' || reason === 'ConflictSkipped'),
   );
 
-/** Rolls back a failed run (`onFailure: Rollback`). Only a forced cancel stops it. */
-export async function rollBack(context: RunContext): Promise<Pick<RunConclusion, 'rolledBack' | 'undone'>> {
-  context.announce('rolling back');
+/** What an undo within a run has achieved. */
+export interface OwnUndo {
+  /** The positions that were undone. */
+  undone: string[];
+  /** The positions and stages whose effects remain. */
+  missing: string[];
+  /** The positions of actions that have neither an inverse nor a rollback. */
+  irreversible: string[];
+  /** The stage whose undo failed. */
+  failed: StageStatus | undefined;
+  /** Where removed workloads may still be running. */
+  unconfirmed: string[];
+}
+
+/** Undoes what the run has done. Only a forced cancel stops it. */
+export async function undoOwnEffects(context: RunContext, announcement: string): Promise<OwnUndo> {
+  context.steering.beginUndo();
+  context.announce(announcement);
   const plan = planUndo({ stages: context.input.stages, statuses: context.stages, undone: [] });
   // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo
   // them.
@@ -135,9 +155,21 @@ export async function rollBack(context: RunContext): Promise<Pick<RunConclusion,
       (workflow.actionStatuses ?? []).flatMap((action) => action.outputs?.stopUnconfirmed ?? []),
     ),
   );
-  const list = `not undone: ${missing.join(', ')}`;
   return {
     undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),
+    missing,
+    irreversible: plan.flatMap(({ index, status }) => listIrreversiblePositions(index, status)),
+    failed,
+    unconfirmed,
+  };
+}
+
+/** Rolls back a failed run (`onFailure: Rollback`). */
+export async function rollBack(context: RunContext): Promise<Pick<RunConclusion, 'rolledBack' | 'undone'>> {
+  const { undone, missing, failed, unconfirmed } = await undoOwnEffects(context, 'rolling back');
+  const list = `not undone: ${missing.join(', ')}`;
+  return {
+    undone,
     rolledBack: {
       complete: failed === undefined && missing.length === 0,
       message:

@@ -15,8 +15,10 @@ import type { Approvals } from './approvals.js';
 import { runClusterBatch } from './cluster-batch.js';
 import type { RunBounds, RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
-import { applyOutcome, failedOnItsOwn, checkDependencies, isIntentionalSkip } from './outcome.js';
+import { applyOutcome, failedOnItsOwn, checkDependencies, isIntentionalSkip, tolerateFailure } from './outcome.js';
 import type { SealStore } from './seal-store.js';
+import { positionOf } from '../../api/plan/undo/undo.js';
+import type { ActionSteering } from './stage-steering.js';
 
 /** The context for running one of a stage's workflows. */
 export interface WorkflowRunner {
@@ -32,6 +34,7 @@ export interface WorkflowRunner {
   /** Marks the workflow as changed, and optionally one of its actions. */
   changed: (action?: number) => void;
   approvals: Approvals;
+  steering: ActionSteering;
   refreshes: RefreshSignals;
   vouchers: SealStore;
   /** How many more actions the run can gain from clusters that are not resolved yet. */
@@ -83,6 +86,7 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
 
   return runWhenReady({
     items: statuses,
+    gate: runner.steering.gate,
     limit: MAX_PARALLEL_ACTIONS,
     createDecider: () => {
       /** The rank of the group (hooks or regular actions) that may run now. */
@@ -93,12 +97,13 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
         if (outer.consideredCancelled) return runner.stopCause();
         if (failedFast) return FAIL_FAST;
         const blocked = checkDependencies(needs[index] ?? [], statuses, { graph, what: 'action' });
-        return blocked ?? ((ranks[index] ?? 1) > currentRank ? 'wait' : 'start');
+        if (blocked !== undefined || (ranks[index] ?? 1) > currentRank) return blocked ?? 'wait';
+        return findUserSkip(runner, index) ?? 'start';
       };
     },
     start: (index) => {
       const batch = collectBatch(runner, index, graph);
-      return scope.run(() =>
+      return scopeOf(runner, index, scope).run(() =>
         batch.length === 0 ? runAction(runner, index, interruption) : runBatch(runner, batch, interruption),
       );
     },
@@ -111,11 +116,25 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
   });
 }
 
+const positionIn = ({ stage, index }: WorkflowRunner, action: number): string =>
+  positionOf({ stage, workflow: index, action });
+
+const findUserSkip = (runner: WorkflowRunner, index: number): Cause | undefined =>
+  runner.steering.findSkip(positionIn(runner, index));
+
+/** A Wait runs in its own scope, so that a user can skip it. */
+function scopeOf(runner: WorkflowRunner, index: number, shared: CancellationScope): CancellationScope {
+  const action = runner.input.actions[index];
+  const isSkippable = action?.type === 'Wait' && action.interruptible;
+  return isSkippable ? runner.steering.openWaitScope(positionIn(runner, index), shared) : shared;
+}
+
 /**
  * Returns the per-cluster actions that run as one batch: this one and the following ones, in list order, that read
  * nothing from the batch. It is empty if this is not a per-cluster action.
  */
-function collectBatch({ input, status }: WorkflowRunner, index: number, graph: boolean): number[] {
+function collectBatch(runner: WorkflowRunner, index: number, graph: boolean): number[] {
+  const { input, status } = runner;
   const batch: number[] = [];
   const names = new Set<string>();
   for (let next = index; next < input.actions.length; next += 1) {
@@ -125,10 +144,11 @@ function collectBatch({ input, status }: WorkflowRunner, index: number, graph: b
     if (action?.perCluster === undefined || own?.phase !== 'Pending') break;
     // A batch never mixes hooks with other actions, because each group waits for all clusters of the previous group.
     if (hookRankOf(action) !== hookRankOf(input.actions[index] ?? action)) break;
-    if (readsAnyAction(action, names)) break;
+    if (readsAnyAction(action, names) || findUserSkip(runner, next) !== undefined) break;
     batch.push(next);
     names.add(action.name);
-    if (graph) break;
+    // In a batch, a failure would stop the cluster's later actions, even if it is tolerated.
+    if (graph || action.emergency?.tolerateFailure === true) break;
   }
   return batch;
 }
@@ -144,6 +164,7 @@ async function runBatch(
     clustersLeft: runner.clustersLeft,
     failFast: runner.input.failurePolicy === 'FailFast',
     interruption,
+    gate: runner.steering.gate,
     actions: batch.map((index) => {
       const { action, own, task } = beginAction(runner, index);
       return {
@@ -180,9 +201,11 @@ function beginAction(
   index: number,
 ): { action: ActionInput; own: ActionStatus; task: ActionTask } {
   const { input, status } = runner;
-  const action = input.actions[index];
+  const written = input.actions[index];
   const own = status.actionStatuses?.[index];
-  if (action === undefined || own === undefined) throw new Error(`no action ${index}`);
+  if (written === undefined || own === undefined) throw new Error(`no action ${index}`);
+  const action = { ...written, ...written.emergency };
+  if (status.paramOverrides !== undefined) own.overrides = status.paramOverrides.length;
   own.phase = 'Running';
   own.startTime = now();
   delete own.completionTime;
@@ -204,6 +227,9 @@ function finishAction(
   applyOutcome(own, outcome);
   keepBodyOutOfStatus(runner, index, own);
   if (own.phase === 'Failed' && own.reason === 'Cancelled') own.reason = interruption().reason;
+  const userSkip = own.phase === 'Failed' ? findUserSkip(runner, index) : undefined;
+  if (userSkip !== undefined) markSkipped(own, userSkip);
+  if (runner.input.actions[index]?.emergency?.tolerateFailure === true) tolerateFailure(own);
   if (outcome.phase !== 'Skipped') own.order = runner.nextOrder();
   status.progress = progressOf(status.actionStatuses ?? []);
   status.currentAction = status.actionStatuses?.find((other) => other.phase === 'Running')?.name;
@@ -241,6 +267,7 @@ function buildTask(
     // A manual retry follows a definite failure, so it starts a new round (S3.8).
     round: own.round === undefined ? 0 : own.round + 1,
     ...actionTaskFields(action),
+    ...(runner.status.paramOverrides !== undefined && { overrides: runner.status.paramOverrides }),
     ...buildForwardViews(action, withWholeBodies(runner), index),
     lean: true,
   };

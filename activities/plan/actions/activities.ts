@@ -20,9 +20,10 @@ import { createPolicyCache } from '../attempt/policies.js';
 import type { AttemptDeps } from '../attempt/prepare.js';
 import { createSnapshotStore } from '../attempt/snapshots.js';
 import { createTargetConnector } from '../attempt/target.js';
-import { verifyApprovalAnswer } from '../attempt/verify-answer.js';
+import { verifyApprovalAnswer, verifySteerRequest } from '../attempt/verify-answer.js';
 import { createPriorStore } from '../objects/prior-store.js';
 import { createTaskVerifier } from '../attempt/task-verifier.js';
+import { createNamespaceLabelReader } from '../attempt/fence.js';
 
 /** There may be a thousand waits, and each heartbeat costs about 3 ms of CPU. */
 const WAIT_HEARTBEAT_MS = 10_000;
@@ -38,6 +39,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     controllerIdentity: deps.controllerIdentity,
     confirmIdentity: createIdentityCheck(),
     policies: createPolicyCache(deps.kube),
+    namespaceLabels: createNamespaceLabelReader(),
     heartbeats: createHeartbeats(),
     notes: deps.notes,
     verifier: createTaskVerifier(deps),
@@ -70,6 +72,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     settle: async (task) => toLeanOutcome(task, await settleAction(task, handlerOf(task), attemptDeps)),
     evaluate: (task) => evaluateStage(task, attemptDeps),
     vouch: (task) => verifyApprovalAnswer(task, attemptDeps.verifier),
+    verifyRequest: (task) => verifySteerRequest(task, attemptDeps.verifier),
   };
 }
 

@@ -32,6 +32,9 @@ import type { PriorStore } from '../objects/prior.js';
 import { SealRejected } from './task-verifier.js';
 import type { TaskVerifier } from './task-verifier.js';
 import { withDeclaredOutputs } from './declared-outputs.js';
+import type { Policy } from '../../../api/plan/policy.js';
+import { withFencedClient, withFencedPolicy } from './fence.js';
+import type { NamespaceLabelReader } from './fence.js';
 
 /** Dependencies shared by all attempts. */
 export interface AttemptDeps {
@@ -44,6 +47,7 @@ export interface AttemptDeps {
   controllerIdentity: boolean;
   confirmIdentity: ConfirmIdentity;
   policies: PolicyCache;
+  namespaceLabels: NamespaceLabelReader;
   heartbeats: Heartbeats;
   notes: NoteSender;
   verifier: TaskVerifier;
@@ -102,6 +106,7 @@ export async function prepareAttempt(
   if (refused !== undefined) return policyRefused(refused);
   let { kube } = identity;
   let who = runIdentityName(run);
+  let server: URL | undefined;
   if (run.serviceAccountName !== undefined) {
     kube = withIdentityCheck(kube, who, { confirm: deps.confirmIdentity, signal: monitor.signal });
   }
@@ -114,6 +119,7 @@ export async function prepareAttempt(
     if (unreachable !== undefined) return policyRefused(unreachable);
     kube = target.kube;
     who = target.identity;
+    server = target.server;
   }
   const attempt: Attempt = {
     task,
@@ -134,9 +140,8 @@ export async function prepareAttempt(
     round: inherited.round,
     signal: monitor.signal,
     deadline: monitor.deadline,
-    kube: withPolicyGuard(kube, policy),
+    ...confineAccess({ kube, server, policy }, task, deps),
     identity: who,
-    policy,
     management: deps.kube,
     priors: deps.priors,
     isRepeated: inherited.attempt > 1 || inherited.round > 0,
@@ -152,6 +157,23 @@ export async function prepareAttempt(
     remembered: inherited.memo,
   };
   return { attempt };
+}
+
+/** Applies the policy to a client and, in a fenced drill, the fence to both. */
+function confineAccess(
+  { kube, server, policy }: { kube: KubeClient; server: URL | undefined; policy: Policy },
+  { run: { fence }, type }: ActionTask,
+  deps: AttemptDeps,
+): Pick<Attempt, 'kube' | 'policy'> {
+  const guarded = withPolicyGuard(kube, policy);
+  if (fence === undefined) return { kube: guarded, policy };
+  // On a target cluster, the worker has no identity of its own.
+  const reader = server === undefined ? deps.kube : kube;
+  const readLabels = (name: string): ReturnType<NamespaceLabelReader> => deps.namespaceLabels(reader, name);
+  return {
+    kube: withFencedClient(guarded, { fence, actionType: type, target: server, readLabels }),
+    policy: withFencedPolicy(policy, fence, type),
+  };
 }
 
 /** Limits on the number and rate of progress messages per attempt. Each one adds to the workflow history. */

@@ -23,9 +23,11 @@ import {
   sealedAnswer,
   sealedCluster,
   sealedEffect,
+  sealedSteerRequest,
 } from '../../../workflows/plan/sealed.js';
 import type { TaskVerification } from '../../../workflows/plan/sealed.js';
 import { createRetryFailure } from './series.js';
+import type { SteerRequest } from '../../../api/plan/steering/request.js';
 
 /** The task cannot be verified yet. It is retried, without counting as a failure, until it is verified or abandoned. */
 export class SealNotYetVerified extends Error {
@@ -61,17 +63,23 @@ export interface TaskVerifier {
    */
   action(task: ActionTask, body: ActionBody): void;
   /**
-   * Verifies a run, for a caller that claims to be the stage with this index.
+   * Verifies a run, for a caller that claims to be the stage with this index, or without one the run itself.
    *
    * @throws {@link SealRejected}, {@link SealNotYetVerified}
    */
-  run(run: RunIdentity, stage: number): Promise<void>;
+  run(run: RunIdentity, stage: number | undefined): Promise<void>;
   /**
    * Verifies an answer to one of a run's approvals.
    *
    * @throws {@link SealRejected}, {@link SealNotYetVerified}
    */
   answer(run: RunIdentity, answer: ApprovalAnswer): Promise<void>;
+  /**
+   * Verifies a request to steer a run.
+   *
+   * @throws {@link SealRejected}, {@link SealNotYetVerified}
+   */
+  request(run: RunIdentity, request: SteerRequest): Promise<void>;
   /** Adds a seal over the task's effects to its outcome. */
   outcome(task: ActionTask, outcome: ActionOutcome): ActionOutcome;
   /** Seals a target cluster that was found for a task. */
@@ -114,13 +122,25 @@ export function createTaskVerifier(options: {
     assertVerified(await verifyAdoption(record?.data, { run, caller: caller(), isUndo }, sealer.verify), run);
   }
 
+  async function assertSentByBridge(
+    run: RunIdentity,
+    purpose: 'answer' | 'steer',
+    value: unknown,
+    seal: unknown,
+  ): Promise<void> {
+    const found = await sealer.verify(purpose, value, seal);
+    if (found.kind === 'unknownKey') assertVerified(found, run);
+    if (found.kind === 'wrong')
+      throw new SealRejected(`this ${purpose === 'answer' ? 'answer' : 'request'} was not sent by the bridge`);
+  }
+
   return {
     async task(task) {
       if (skipsChecks(task.run)) return task;
       if (task.run.seal === undefined) {
         await assertAdopted(task.run, task.direction !== 'forward');
         // No seal covers the body, so the action is read from the snapshot, whose digest the adoption covers.
-        const { body: _, ...withoutBody } = task;
+        const { body: _, overrides: __, ...withoutBody } = task;
         return withoutBody as typeof task;
       }
       const from = caller();
@@ -135,11 +155,8 @@ export function createTaskVerifier(options: {
       if (run.seal === undefined) return assertAdopted(run, false);
       assertVerified(await verifyRunSeal(run, { caller: caller(), stage }, sealer.verify), run);
     },
-    async answer(run, answer) {
-      const found = await sealer.verify('answer', sealedAnswer(run.uid, answer), answer.seal);
-      if (found.kind === 'unknownKey') assertVerified(found, run);
-      if (found.kind === 'wrong') throw new SealRejected('this answer was not sent by the bridge');
-    },
+    answer: (run, answer) => assertSentByBridge(run, 'answer', sealedAnswer(run.uid, answer), answer.seal),
+    request: (run, request) => assertSentByBridge(run, 'steer', sealedSteerRequest(run.uid, request), request.seal),
     outcome: (task, outcome) => {
       const trace = outcome.phase === 'Skipped' ? undefined : extractEffectTrace(outcome.outputs);
       if (task.direction === 'undo' || trace === undefined || isEmptyEffect(trace)) return outcome;

@@ -1,4 +1,4 @@
-import type { VerifyAnswerOutcome, VerifyAnswerTask } from '../../../workflows/plan/contract-tasks.js';
+import type { VerifyAnswerOutcome, VerifyAnswerTask, VerifyRequestTask } from '../../../workflows/plan/contract-tasks.js';
 import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 import type { TaskVerifier } from './task-verifier.js';
 
@@ -8,13 +8,28 @@ import type { TaskVerifier } from './task-verifier.js';
  *
  * @throws ApplicationFailure while the run or the answer cannot be verified yet
  */
-export async function verifyApprovalAnswer(
+export const verifyApprovalAnswer = (
   { run, stage, answer }: VerifyAnswerTask,
   verifier: TaskVerifier,
-): Promise<VerifyAnswerOutcome> {
-  try {
+): Promise<VerifyAnswerOutcome> =>
+  toVerifyOutcome(async () => {
     await verifier.run(run, stage);
     await verifier.answer(run, answer);
+  });
+
+/** Like {@link verifyApprovalAnswer}, for a request to steer the run. */
+export const verifySteerRequest = (
+  { run, stage, request }: VerifyRequestTask,
+  verifier: TaskVerifier,
+): Promise<VerifyAnswerOutcome> =>
+  toVerifyOutcome(async () => {
+    await verifier.run(run, stage);
+    await verifier.request(run, request);
+  });
+
+async function toVerifyOutcome(verify: () => Promise<void>): Promise<VerifyAnswerOutcome> {
+  try {
+    await verify();
     return { kind: 'vouched' };
   } catch (error) {
     if (error instanceof SealRejected) return { kind: 'refused', message: error.message };

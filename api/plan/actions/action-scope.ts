@@ -3,7 +3,7 @@ import { rollbackOf } from './action-defaults.js';
 import { modeText } from '../order/hooks.js';
 import type { RenderScope } from '../template/render.js';
 import type { ActionBody, OutputViews } from '../snapshot/run.js';
-import type { Action } from '../types.js';
+import type { Action, ParamOverride } from '../types.js';
 import { evaluateWhen } from '../when/when.js';
 
 /** The fields of a task that determine how its action is rendered. */
@@ -19,6 +19,7 @@ export interface ActionView {
   direction: 'forward' | 'undo';
   outputs: OutputViews;
   phases: Record<string, string>;
+  overrides?: readonly ParamOverride[];
 }
 
 /** An action and the values for its placeholders. */
@@ -35,7 +36,7 @@ export function resolveActionScope(view: ActionView, body: ActionBody): ActionIn
   const rollback = direction === 'undo' ? rollbackOf(body.action) : undefined;
   const inverse = direction === 'undo' && rollback === undefined;
   const mode = modeOf(view, inverse);
-  const { params, untyped } = body;
+  const { params, untyped } = withOverrides(body, view.overrides ?? []);
   const scope: RenderScope = {
     // The execution's mode is also a parameter. A custom rollback sees it as Rollback.
     params: rollback !== undefined && isModeGiven(view) ? { ...params, mode: modeText('Rollback') } : params,
@@ -50,6 +51,13 @@ export function resolveActionScope(view: ActionView, body: ActionBody): ActionIn
   };
   return { action: rollback ?? body.action, scope, custom: rollback !== undefined };
 }
+
+/** Applies the parameters that retries changed (O2.3). The bridge has converted them to their types. */
+const withOverrides = (body: ActionBody, overrides: readonly ParamOverride[]): ActionBody =>
+  overrides.reduce(
+    (merged, { params }): ActionBody => ({ ...merged, params: { ...merged.params, ...params } as ActionBody['params'] }),
+    body,
+  );
 
 /** The automatic inverse uses the mode that the action ran in. A custom rollback uses mode Rollback. */
 function modeOf({ run, direction }: ActionView, inverse: boolean): string | undefined {

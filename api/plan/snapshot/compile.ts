@@ -46,6 +46,7 @@ import type { Snapshot } from './snapshot-types.js';
 import type { Action, ActionType, Scalar, Stage } from '../types.js';
 import { checkForEach } from './copies.js';
 import { hasNoItems, referencePathAt, workflowKey } from './references.js';
+import { DRILL_SKIPS, drillModeOf, drillSpecOf } from '../drill/fenced.js';
 
 /** Maximum number of stages in a run (S6.9). */
 export const MAX_STAGES = 200;
@@ -194,10 +195,40 @@ function compileUse(
         const compiled = compileAction(action, action.type, used, body);
         const skip = skips[index];
         const storesBody = keptBodyAt(snapshot, { stage, workflow }, action)?.stored;
-        return [{ ...compiled, ...(skip !== undefined && { skip }), ...(storesBody && { storesBody }) }];
+        const inRunMode = compileRunMode(action, compiled, snapshot, skip);
+        return [{ ...compiled, ...inRunMode, ...(storesBody && { storesBody }) }];
       }),
     },
   ];
+}
+
+/**
+ * Compiles how a fenced drill or an emergency changes an action.
+ *
+ * @param skip why the action is skipped in every run mode, if it is
+ */
+function compileRunMode(
+  action: Action,
+  compiled: ActionInput,
+  snapshot: Snapshot,
+  skip: ActionInput['skip'],
+): Pick<ActionInput, 'skip' | 'notInDrill' | 'emergency'> {
+  const drill = drillSpecOf(snapshot);
+  const drillSkip = drill && DRILL_SKIPS[drillModeOf(action, drill)];
+  if (skip !== undefined) return { skip, ...(drillSkip !== undefined && { notInDrill: true }) };
+  if (drillSkip !== undefined) return { skip: drillSkip, notInDrill: true };
+  if (snapshot.runMode !== 'Emergency' || action.emergency === undefined) return {};
+  const { timeout = action.timeout, retryLimit = compiled.retry.limit, tolerateFailure } = action.emergency;
+  const hurried = { ...action, timeout };
+  const { step } = compileStep(hurried, compiled.type, compiled.body?.params ?? {});
+  return {
+    emergency: {
+      timeoutMs: timeoutOf(hurried),
+      retry: { ...compiled.retry, limit: retryLimit },
+      ...(step !== undefined && { step }),
+      ...(tolerateFailure === true && { tolerateFailure }),
+    },
+  };
 }
 
 const NO_ITEMS = { reason: 'NoItems', message: 'the list of forEach is empty' };

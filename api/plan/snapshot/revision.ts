@@ -7,11 +7,15 @@ import { blockOf, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
 import type { Action } from '../types.js';
 import type { Snapshot } from './snapshot-types.js';
+import { drillSpecOf } from '../drill/fenced.js';
 
 /** Whether a snapshot uses a field that a worker of release 0.1.0 would ignore. */
-export function needsRevision2({ plan, workflows }: Snapshot): boolean {
+export function needsRevision2({ plan, workflows, runMode }: Snapshot): boolean {
   const actions = Object.values(workflows).flatMap(({ spec }) => spec.actions);
   return (
+    plan.spec.steering !== undefined ||
+    drillSpecOf({ plan, runMode }) !== undefined ||
+    (runMode === 'Emergency' && actions.some(({ emergency }) => emergency !== undefined)) ||
     plan.spec.stages.some((stage) => stage.workflows.some(({ forEach }) => forEach !== undefined)) ||
     actions.some((action) => usesNewField(action) || usesNewField(rollbackOf(action)))
   );

@@ -156,7 +156,11 @@ export interface ActionInput {
   hookType?: string;
   /** When the objects of a hook are deleted. */
   cleanup?: { beforeCreate?: true; onSuccess?: true; onFailure?: true };
-  /** Set if the action is Skipped in this run: a hook for another mode, or an action that Delete mode omits. */
+  /** In an Emergency run: what replaces these fields when the action runs. Its undo uses the originals (O3.4). */
+  emergency?: Pick<ActionInput, 'timeoutMs' | 'retry' | 'step'> & { tolerateFailure?: true };
+  /** A rollback hook that the clean-up of a fenced drill leaves out. */
+  notInDrill?: true;
+  /** Set if the action is Skipped in this run, because of the run's mode, an empty `forEach` or a drill. */
   skip?: { reason: string; message: string };
   /** The action changes nothing (an HTTP read, a wait, a notification), so there is nothing to undo. */
   harmless?: true;

@@ -26,6 +26,7 @@ import { planKeptValues } from './kept-values.js';
 import type { ValuePlan } from './kept-values.js';
 import { listWrittenReferences, parameterLevelsOf, referencePathAt, workflowKey } from './references.js';
 import type { Snapshot, SnapshotReference, WorkflowSnapshot } from './snapshot-types.js';
+import { drillSpecOf, withDrillParams } from '../drill/fenced.js';
 
 /** Content of one ControllerRevision's `data`. */
 export type SnapshotPart =
@@ -68,6 +69,7 @@ export function takeSnapshot(input: {
       }
     }
   }
+  const { runMode = 'Planned', previewOf = 'Planned' } = execution.spec;
   const snapshot: Snapshot = {
     plan: {
       name: plan.metadata.name,
@@ -78,13 +80,14 @@ export function takeSnapshot(input: {
     },
     workflows,
     params: [
-      ...(execution.spec.params ?? []),
+      ...withDrillParams(execution.spec.params ?? [], drillSpecOf({ plan, runMode })),
       // As in bcs-drplan-controller, the mode is also a parameter.
       ...(execution.spec.mode === undefined ? [] : [{ name: 'mode', value: modeText(execution.spec.mode) }]),
     ],
     operation: execution.spec.operationType,
     ...(execution.spec.mode === undefined ? {} : { mode: execution.spec.mode }),
-    runMode: execution.spec.runMode ?? 'Planned',
+    // A preview checks the run that it stands for.
+    runMode: runMode === 'Preview' ? previewOf : runMode,
   };
   return { snapshot: expandForEach(snapshot), missing: [...missing] };
 }
@@ -210,7 +213,7 @@ export function buildActionBody(
   mentions: readonly FieldReferences[] = collectActionReferences(action, ''),
 ): ActionBody {
   const kept = keptBodyAt(snapshot, at, action);
-  const untyped = listUntypedParameters(mentions, merged);
+  const untyped = listUntypedParameters(mentions, merged, snapshot.plan.spec.steering?.changeableParams);
   const values = action.outputs && valuePlanOf(snapshot).rules[at.stage]?.[at.workflow]?.get(action.name);
   return {
     action,

@@ -7,15 +7,21 @@ import type { Refusal } from '../../core/refusal.js';
 import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../types.js';
 import { parsePosition, stateChanged } from './request.js';
 import type { SteerRequest } from './request.js';
+import { positionOf } from '../undo/undo.js';
 
 /** What a request applies to. */
 export type SteerTarget =
   /** The failed actions of a workflow that waits for a decision. */
   | { kind: 'failure'; workflow: WorkflowExecutionStatus }
   /** An action that has not started. */
-  | { kind: 'pending'; action: ActionStatus }
+  | { kind: 'pending'; action: ActionStatus; position: string }
   /** A running Wait action. */
-  | { kind: 'wait'; action: ActionStatus };
+  | { kind: 'wait'; action: ActionStatus; position: string };
+
+export const NOT_WHILE_UNDOING: Refusal = {
+  reason: 'NotWhileUndoing',
+  message: 'a rollback, and the hold and clean-up of a drill, cannot be paused',
+};
 
 /** Whether a workflow has failed and waits for a user's decision (S4.12). */
 export const isWaitingAfterFailure = ({ phase, actionStatuses = [] }: WorkflowExecutionStatus): boolean =>
@@ -59,23 +65,28 @@ export function findSteerTarget(
       checkAnswer(request, failed, rules.requireAuthorization === true) ?? { kind: 'failure', workflow }
     );
   }
-  if (action === undefined)
+  if (action === undefined || position?.action === undefined)
     return stateChanged(`the workflow at ${at} is ${workflow.phase} and does not wait for a decision`);
   const isPending = action.phase === 'Pending' || (isWaiting && BLOCKED_BY_FAILURE.has(action.reason));
+  const placed = { action, position: positionOf({ ...position, action: position.action }) };
   return (
-    (verb === 'skip' && request.round === undefined ? findSkipTarget(action, isPending) : undefined) ??
+    (verb === 'skip' && request.round === undefined ? findSkipTarget(placed, isPending) : undefined) ??
     stateChanged(`action "${action.name}" at ${at} is ${action.phase} and does not wait for a decision`)
   );
 }
 
-function findSkipTarget(action: ActionStatus, isPending: boolean): SteerTarget | Refusal | undefined {
+function findSkipTarget(
+  placed: { action: ActionStatus; position: string },
+  isPending: boolean,
+): SteerTarget | Refusal | undefined {
+  const { action } = placed;
   const isRunning = action.phase === 'Running';
   if (action.type === 'Approval' && (isPending || isRunning))
     return approvalNotSkippable(`approval "${action.name}" has not been answered; approve or reject it`);
-  if (isPending) return { kind: 'pending', action };
+  if (isPending) return { kind: 'pending', ...placed };
   if (!isRunning) return undefined;
   return action.type === 'Wait'
-    ? { kind: 'wait', action }
+    ? { kind: 'wait', ...placed }
     : stateChanged(
         `action "${action.name}" is running, and only a running Wait can be skipped; wait for its timeout or cancel the run`,
       );

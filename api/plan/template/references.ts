@@ -102,10 +102,12 @@ export function pickUsedParameters(
 export function listUntypedParameters(
   mentions: readonly FieldReferences[],
   { values, types }: Pick<MergedParameters, 'values' | 'types'>,
+  /** Parameters whose value may change during the run. */
+  changeable: readonly string[] = [],
 ): string[] {
   const conditions = mentions.filter(({ isCondition }) => isCondition);
   const names = Object.keys(pickUsedParameters(conditions, values));
-  return names.filter((name) => !types.has(name) && hasTwoForms(values[name]));
+  return names.filter((name) => !types.has(name) && (hasTwoForms(values[name]) || changeable.includes(name)));
 }
 
 /**

@@ -3,13 +3,14 @@ import type { ActionOutputs, ActionStatus, ClusterActionStatus } from '../types.
 
 /** Reduces an action's status to what its undo needs. A large run has thousands of these in one input. */
 export function buildUndoRecord(forward: ActionStatus): ActionStatus {
-  const { name, phase, effect, round, outputs, clusterStatuses } = forward;
+  const { name, phase, effect, round, overrides, outputs, clusterStatuses } = forward;
   const trace = extractEffectTrace(outputs);
   return {
     name,
     phase,
     ...(effect !== undefined && { effect }),
     ...(round !== undefined && { round }),
+    ...(overrides !== undefined && { overrides }),
     ...(clusterStatuses !== undefined && {
       clusterStatuses: clusterStatuses.map(
         ({ message: _m, startTime: _s, completionTime: _c, retryCount: _r, ...record }) => record,

@@ -106,7 +106,7 @@ function planWorkflow(
   place: { stage: number; workflow: number },
   {
     input,
-    done: { workflowRef, item, actionStatuses: done = [] },
+    done: { workflowRef, item, paramOverrides, actionStatuses: done = [] },
     exempt,
   }: { input: WorkflowInput | undefined; done: WorkflowExecutionStatus; exempt: Exempt },
 ): WorkflowUndo {
@@ -141,6 +141,7 @@ function planWorkflow(
       phase: isPending ? 'Pending' : 'Skipped',
       ...(!isPending && { reason: 'NothingToUndo' }),
       actionStatuses,
+      ...(paramOverrides !== undefined && { paramOverrides }),
     },
     steps,
     hooks,
@@ -205,7 +206,7 @@ function hookSteps(
 
 /** Strips the fields that decide when an action runs, because undo steps are already ordered. */
 function forUndo(action: ActionInput): ActionInput {
-  const { uses: _u, reads: _r, undoReads: _d, skip: _s, ...rest } = action;
+  const { uses: _u, reads: _r, undoReads: _d, skip: _s, emergency: _e, ...rest } = action;
   return { ...rest, dependsOn: [] };
 }
 
@@ -222,7 +223,7 @@ function rollbackHooks(actions: readonly ActionInput[], forward: readonly Action
     const action = actions[index];
     const status = forward[index];
     const neverRan = status?.phase === 'Skipped' && status.effect === undefined;
-    return action !== undefined && isRollbackHook(action) && neverRan;
+    return action !== undefined && isRollbackHook(action) && action.notInDrill !== true && neverRan;
   });
 }
 
@@ -276,6 +277,10 @@ export const listUndonePositions = (index: number, status: StageStatus): string[
 /** Positions in a stage whose effect remains. */
 export const listUnrevertedPositions = (index: number, status: StageStatus): string[] =>
   positions(index, status, (action) => !isUndone(action));
+
+/** Positions in a stage whose effect no undo can remove, such as an HTTP request without a rollback. */
+export const listIrreversiblePositions = (index: number, status: StageStatus): string[] =>
+  positions(index, status, ({ reason }) => reason === 'NoRollback');
 
 /** What a revert has undone and what it has not, as the bridge records it. */
 export const buildRevertReport = (

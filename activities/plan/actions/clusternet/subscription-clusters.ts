@@ -25,6 +25,7 @@ import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import type { ObjectHandler } from '../objects/object-handler.js';
 import { renderObjectOperation } from '../objects/operations.js';
 import { selectSubscriberClusters } from './subscription-targets.js';
+import { DRILL_TARGET_ALLOWED, refuseSubscribers } from '../../../../api/plan/drill/fence.js';
 
 /** Maximum number of clusters per action. Each one adds an entry to status. */
 export const MAX_CLUSTERS = 200;
@@ -72,7 +73,8 @@ function toClusterAttempt(attempt: Attempt): Attempt {
       ...action,
       subscription: buildChildBlock(block, {
         name: childSubscriptionName(subscription, cluster),
-        clusterId,
+        // In a fenced drill, the cluster must also be open to drills.
+        labels: { [CLUSTER_ID]: clusterId, ...(task.run.fence && { [LABELS.drillTarget]: DRILL_TARGET_ALLOWED }) },
         operation: renderString(block.operation || 'Create', scope),
       }),
     },
@@ -81,7 +83,7 @@ function toClusterAttempt(attempt: Attempt): Attempt {
 
 function buildChildBlock(
   block: SubscriptionAction,
-  child: { name: string; clusterId: string; operation: string },
+  child: { name: string; labels: Record<string, string>; operation: string },
 ): SubscriptionAction {
   const { operation, name: _, namespace, spec, ...flat } = block;
   // A spec given in both forms is rejected later, when the action runs.
@@ -92,7 +94,7 @@ function buildChildBlock(
     ([field, value]) => !MULTI_CLUSTER_FIELDS.has(field) && value !== undefined,
   );
   const one = {
-    subscribers: [{ clusterAffinity: { matchLabels: { [CLUSTER_ID]: child.clusterId } } }],
+    subscribers: [{ clusterAffinity: { matchLabels: child.labels } }],
     schedulingStrategy: 'Replication',
   };
   const isWhole = child.operation !== 'Patch' && child.operation !== 'Delete';
@@ -135,6 +137,8 @@ async function findTargets(attempt: Attempt): Promise<TargetsOutcome> {
       ? { kind: 'clusters', clusters, message: `no per-cluster Subscriptions exist for ${name}` }
       : toTargetsOutcome(clusters);
   }
+  const outside = task.run.fence && refuseSubscribers(renderString(block.name, scope), body);
+  if (outside !== undefined) return failed({ reason: 'PolicyRefused', message: outside });
   const targets = selectSubscriberClusters(subscribers, await listManagedClusters(kube, signal));
   if (!targets.ok) return failed(targets);
   const mislabeled = targets.matched.find(

@@ -103,10 +103,11 @@ async function sendAuthorized(
   mayRepeat = true,
 ): Promise<{ exchange: HttpExchange } | Unanswered> {
   const { auth } = request;
-  const granted = (await auth?.authorize(request, sender.signal)) ?? { headers: {} };
+  const marked = { ...request, headers: new Map([...request.headers, ...Object.entries(sender.policy.headers ?? {})]) };
+  const granted = (await auth?.authorize(marked, sender.signal)) ?? { headers: {} };
   if ('kind' in granted) return granted;
   sender.beforeEffect();
-  const headers = new Map([...request.headers, ...Object.entries(granted.headers)]);
+  const headers = new Map([...marked.headers, ...Object.entries(granted.headers)]);
   const exchange = await sendHttpRequest({ ...request, headers }, outgoing, sender.signal);
   const isRejected = exchange.kind === 'answered' && exchange.status === 401;
   if (!isRejected || !mayRepeat || auth?.discard === undefined) return { exchange };

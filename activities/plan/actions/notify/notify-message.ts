@@ -38,9 +38,10 @@ export function renderNotifyMessage(
   const values = escape === undefined ? scope : mapScopeValues(scope, escape);
   const subject = renderString(notify.subject || DEFAULT_SUBJECT, scope);
   const fallback = `${DEFAULT_SUBJECT} in namespace ${run.namespace} (${run.runMode})`;
+  const mark = run.fence === undefined ? '' : '[DRILL] ';
   return {
-    subject: cutText(subject.replace(/\s+/g, ' ').trim(), SUBJECT_CHARACTERS, '…'),
-    text: cutText(renderString(notify.template || fallback, values), TEXT_CHARACTERS, '…'),
+    subject: cutText(mark + subject.replace(/\s+/g, ' ').trim(), SUBJECT_CHARACTERS, '…'),
+    text: cutText(mark + renderString(notify.template || fallback, values), TEXT_CHARACTERS, '…'),
   };
 }
 

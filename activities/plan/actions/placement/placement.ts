@@ -80,7 +80,9 @@ function checkMoveAllowed(
   if (message !== undefined) return { reason: 'PolicyRefused', message };
   const progressing = findRamenCondition(control, 'Progressing');
   const busy = `${object.name} is busy with ${describeMove(moveOf(control.spec))}: ${progressing?.message ?? ''}`;
-  if (move.action === 'Relocate' && progressing?.status === 'True')
+  // A drill never interrupts a real move.
+  const mustWait = move.action === 'Relocate' || attempt.task.run.fence !== undefined;
+  if (mustWait && progressing?.status === 'True')
     return { reason: 'PlacementBusy', message: busy };
   // While paused, an edit would be treated as a user's decision (P13.4).
   if (progressing?.reason === 'Paused')
@@ -211,6 +213,9 @@ async function undo({ attempt, object }: MoveAttempt): Promise<AttemptResult> {
   if (!requestsMove(control.spec, back)) {
     const ready = await object.watch(control, (now) => checkCanMoveBack(now, forward));
     if (ready.kind === 'interrupted') return { kind: 'interrupted', effect: 'None' };
+    // A real move has replaced the test of a fenced drill, so nothing is left to end.
+    if (ready.kind === 'failed' && ready.reason === 'Superseded' && attempt.task.run.fence !== undefined)
+      return { ...nothing, message: ready.message };
     if (ready.kind === 'failed')
       return refusalResult({
         reason: ready.reason === 'Timeout' ? 'PeerNotReady' : ready.reason,
