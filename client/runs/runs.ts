@@ -43,6 +43,7 @@ import type {
   StageResult,
 } from '../../workflows/plan/contract.js';
 import type { UnfinishedWork } from '../../workflows/plan/contract-bridge.js';
+import type { SteerRequest } from '../../api/plan/steering/request.js';
 
 export type { Pollers } from './pollers.js';
 export type { RunBuild } from './run-build.js';
@@ -97,6 +98,8 @@ export interface Runs {
     signal: 'retry' | 'skip' | 'abort',
     resolution: Resolution,
   ): Promise<SignalResult>;
+  /** Sends a sealed request to the run's parent workflow. */
+  steer(workflowId: string, request: SteerRequest): Promise<SignalResult>;
   /** Sends a user's answer to the stage that is waiting for the approval. */
   answer(workflowId: string, answer: ApprovalAnswer): Promise<SignalResult>;
   /** Sends the refresh signal, which makes a stage or its rollback check its nested executions. */
@@ -190,6 +193,7 @@ export function createRuns(client: Client): Runs {
     pollers: (cluster) => findPollers(client, cluster),
     settlements: createSettlements(client, call),
     resolve: (workflowId, signal, resolution) => send(workflowId, PLAN_SIGNALS[signal], resolution),
+    steer: (workflowId, request) => send(workflowId, PLAN_SIGNALS.steer, request),
     answer: (workflowId, answer) =>
       send(stageWorkflowId(workflowId, Number(answer.at.split('/', 1)[0])), PLAN_SIGNALS.answer, answer),
     signalRefresh: (workflowId) => send(workflowId, SIGNALS.look, undefined),

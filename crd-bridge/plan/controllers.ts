@@ -18,7 +18,7 @@ import { createExecutionKind } from './kinds/dr-plan-execution.js';
 import { createPlanKind } from './kinds/dr-plan.js';
 import type { PlanKind } from './kinds/dr-plan.js';
 import { createWorkflowKind } from './kinds/dr-workflow.js';
-import { isPlanLockHeldBy } from './lock/plan-state.js';
+import { holdsPlanLock } from './lock/plan-state.js';
 import { withCompletionMetrics } from './metrics/counting-writer.js';
 import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
@@ -159,7 +159,7 @@ function planWatchHandlers(
         if (kind === 'set' && !isTerminalExecution(object.status?.phase)) return [];
         const { name, uid = '', namespace } = object.metadata;
         const plan = caches.plans.get(namespace, object.spec?.planRef);
-        const isHeld = plan !== undefined && isPlanLockHeldBy(plan.status?.currentExecution, { name, uid });
+        const isHeld = plan !== undefined && holdsPlanLock(plan.status, { name, uid });
         return isHeld ? [keyOf(plan)] : [];
       },
       { afterMs: LOCK_CHECK_DELAY_MS },

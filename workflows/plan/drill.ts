@@ -5,11 +5,11 @@ import { listPlacedInputs } from '../../api/plan/drill/placed-inputs.js';
 import type { DrillTimes } from './contract.js';
 import type { CleanUpResult } from './contract-updates.js';
 import { checkActions } from './preview.js';
-import type { CheckedActions } from './preview.js';
 import type { RunConclusion, RunContext } from './run-context.js';
 import { concludeStages, runStages } from './stage-scheduler.js';
 import { undoOwnEffects } from './undoing.js';
 import type { OwnUndo } from './undoing.js';
+import type { PreflightOutcome } from './contract-preflight.js';
 
 /** How the cancel of a drill that exceeds its timeout is recorded. */
 const VIA_TIMEOUT = 'DrillTimeout';
@@ -41,10 +41,10 @@ async function runStagesWithin(context: RunContext, timeoutMs: number): Promise<
 
 function findDryRunProblem(
   dryRuns: ReturnType<typeof listPlacedInputs>,
-  checked: CheckedActions,
+  checked: PreflightOutcome,
 ): string | undefined {
-  if (checked.kind === 'unchecked') return checked.message;
-  const positions = new Set(checked.problemPositions);
+  if (checked.kind === 'failed') return `no action was checked by dry run: ${checked.message}`;
+  const positions = new Set(checked.problemsAt);
   const failed = dryRuns.filter(({ position }) => positions.has(position));
   return failed.length === 0
     ? undefined

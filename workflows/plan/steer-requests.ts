@@ -47,6 +47,7 @@ export const isPauseOrResume = ({ verb }: SteerRequest): boolean => verb === 'pa
 export function listenForRequests(setup: RequestListenerSetup): RequestListener {
   const { run, stage, scope } = setup;
   const handled = new Set(setup.handled);
+  const seen = new Set<string>();
   const state = { isPaused: false, unverifiedPauses: 0, arrivals: 0, lastSwitch: 0 };
 
   async function receive(request: SteerRequest): Promise<void> {
@@ -69,7 +70,11 @@ export function listenForRequests(setup: RequestListenerSetup): RequestListener 
   setHandler(steerSignal, (request) => {
     // A forged signal can have any argument.
     if (!isObject(request) || handled.has(request.id)) return;
-    CancellationScope.nonCancellable(() => receive(request)).catch(() => undefined);
+    // Every replica of the bridge sends a request. The key includes the seal, so that a forgery cannot block it.
+    const key = `${request.id} ${request.seal ?? ''}`;
+    if (seen.has(key)) return;
+    seen.add(key);
+    CancellationScope.nonCancellable(() => receive(request)).catch(() => seen.delete(key));
   });
 
   const isClosed = (): boolean =>

@@ -40,8 +40,16 @@ export function checkAction(action: Action, path: string): Problem[] {
     ...(action.when === undefined ? [] : checkCondition(action.when, `${path}.when`)),
     ...checkHookType(action, `${path}.hookType`),
     ...checkHookCleanup(action, `${path}.hookCleanup`),
+    ...checkEmergency(action, `${path}.emergency`),
     ...checkRollback(action, path),
   ];
+}
+
+function checkEmergency({ emergency, type, name }: Action, path: string): Problem[] {
+  if (emergency === undefined) return [];
+  if (findDescriptor(type)?.asksUser !== true) return checkTimes({ name, type, timeout: emergency.timeout }, path);
+  const message = `is not allowed on an action of type ${type}; to leave it out in an emergency, use when: runMode != "Emergency"`;
+  return [error(path, 'UnsupportedField', message)];
 }
 
 function checkHookType({ hookType, type }: Action, path: string): Problem[] {
@@ -270,7 +278,7 @@ function checkRollback(action: Action, path: string): Problem[] {
     const message = `is ${rollback.type}; a rollback cannot wait for a user, because a revert must not stop halfway`;
     problems.push(error(`${where}.type`, 'UnsupportedField', message));
   }
-  for (const field of ['rollback', 'when', 'dependsOn', 'hookType', 'hookCleanup', 'outputs']) {
+  for (const field of ['rollback', 'when', 'dependsOn', 'hookType', 'hookCleanup', 'outputs', 'drill', 'emergency']) {
     if (!isObject(action.rollback) || isUnset(action.rollback[field])) continue;
     problems.push(warning(`${where}.${field}`, 'IgnoredField', 'has no effect inside a rollback'));
   }

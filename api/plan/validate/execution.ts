@@ -46,6 +46,7 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...warnAboutLiteralPlaceholders(spec.params ?? [], 'spec.params'),
     ...checkRequestedAt(spec),
     ...checkMode(spec),
+    ...checkRunMode(spec),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
   ];
 }
@@ -82,6 +83,20 @@ function checkMode({ mode, operationType, params = [] }: DRPlanExecutionSpec): P
     problems.push(warning('spec.mode', 'SuspectField', message));
   }
   return problems;
+}
+
+/** These are errors, because a user who sets such a field relies on the run to change nothing real. */
+function checkRunMode({ operationType, runMode = 'Planned', previewOf, requireFence }: DRPlanExecutionSpec): Problem[] {
+  const isExecute = operationType === 'Execute';
+  const needs = (field: string, mode: string): Problem =>
+    error(`spec.${field}`, 'InvalidField', `applies only to an Execute with runMode ${mode}, but this is ${isExecute ? `runMode ${runMode}` : 'a Revert'}`);
+  return [
+    ...(runMode === 'Preview' && !isExecute
+      ? [error('spec.runMode', 'InvalidField', 'is Preview, but only an Execute can be previewed')]
+      : []),
+    ...(previewOf !== undefined && runMode !== 'Preview' ? [needs('previewOf', 'Preview')] : []),
+    ...(requireFence === true && (runMode !== 'Drill' || !isExecute) ? [needs('requireFence', 'Drill')] : []),
+  ];
 }
 
 function checkRevert(spec: DRPlanExecutionSpec): Problem[] {

@@ -43,6 +43,8 @@ import { checkRenderedNames } from './rendered-names.js';
 import { checkComparisons, validateWorkflow } from './workflow.js';
 import { listCopyLevels, resolveForEachItems } from '../template/for-each.js';
 import { planKeptValues } from '../snapshot/kept-values.js';
+import { checkDrill } from './drill.js';
+import { checkChangeableParams } from './steering.js';
 
 export type WorkflowLookup = (namespace: string, name: string) => DRWorkflow | undefined;
 
@@ -158,9 +160,19 @@ class PlanCheck {
     } else {
       this.#problems.push(...planKeptValues(uses).problems);
     }
+    const actionsByWorkflow = new Map([...this.#workflows].map(([key, found]) => [key, found?.spec.actions ?? []]));
+    this.#problems.push(
+      ...checkDrill(this.#spec.drill, this.#namespace, actionsByWorkflow),
+      ...checkChangeableParams(this.#spec, [...actionsByWorkflow.values()].flat()),
+    );
     // If a workflow is missing, the parameters that it would declare are unknown.
     if (![...this.#workflows.values()].includes(undefined)) {
-      this.#problems.push(...warnAboutUnknownParameters(globalParams, this.#known, 'spec.globalParams'));
+      const changeable = (this.#spec.steering?.changeableParams ?? []).map((name) => ({ name }));
+      this.#problems.push(
+        ...warnAboutUnknownParameters(globalParams, this.#known, 'spec.globalParams'),
+        ...warnAboutUnknownParameters(this.#spec.drill?.params ?? [], this.#known, 'spec.drill.params'),
+        ...warnAboutUnknownParameters(changeable, this.#known, 'spec.steering.changeableParams'),
+      );
     }
     return dedupeProblems(this.#problems);
   }

@@ -14,6 +14,7 @@ import { reconcileOpenRun } from '../status/follow-run.js';
 import { setProgressing } from '../status/progressing.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { executionRunState, buildExecutionView, executionWorkflowId } from './execution-view.js';
+import { listLockHolders } from '../lock/drill-lock.js';
 
 /** Creates the handlers that the run controller uses for DRPlanExecutions. */
 export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunKind<CachedExecution> {
@@ -27,7 +28,7 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
     state: executionRunState,
     view: (execution) => buildExecutionView(deps, execution),
     prepareStart: (execution) => starts.prepare(execution),
-    isStarting: (execution) => holdsPlanLock(deps, execution),
+    isStarting: (execution) => hasAcquiredLock(deps, execution),
     cancelBeforeStart: (execution) => cancelBeforeStart(starts, execution),
     alive: (execution, run) => reconcileOpenRun(deps, execution, run),
     closed: (execution, run) => concludeClosedRun(deps, execution, run),
@@ -65,7 +66,7 @@ export function createExecutionKind(deps: DrDeps, starts: ExecutionStarts): RunK
 }
 
 /** Whether the execution holds the plan lock. Acquiring the lock is the first step of a start. */
-async function holdsPlanLock({ kube }: Pick<DrDeps, 'kube'>, execution: CachedExecution): Promise<boolean> {
+async function hasAcquiredLock({ kube }: Pick<DrDeps, 'kube'>, execution: CachedExecution): Promise<boolean> {
   const { uid, namespace } = executionIdentityOf(execution);
   const plan = await kube.get<DRPlan>({
     apiVersion: API_VERSION,
@@ -73,7 +74,7 @@ async function holdsPlanLock({ kube }: Pick<DrDeps, 'kube'>, execution: CachedEx
     namespace,
     name: execution.spec.planRef,
   });
-  return plan?.status?.currentExecution?.uid === uid;
+  return listLockHolders(plan?.status).some((holder) => holder.uid === uid);
 }
 
 async function cancelBeforeStart(starts: ExecutionStarts, execution: CachedExecution): Promise<void> {

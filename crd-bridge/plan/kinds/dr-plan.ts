@@ -14,6 +14,9 @@ import type { WorkflowKind } from './dr-workflow.js';
 import { createPlanChecks } from './plan-checks.js';
 import type { PlanChecks } from './plan-checks.js';
 import { listWorkflowRefs } from './plan-references.js';
+import type { ObjectReference } from '../../../api/core/schema.js';
+import { preemptDrill } from '../drill/preempt.js';
+import { listLockHolders } from '../lock/drill-lock.js';
 
 /** Validates plans and releases stale plan locks. */
 export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
@@ -57,7 +60,7 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
       );
       await labelWithWorkflow(deps, plan);
       warnAboutTriggerAnnotation(plan);
-      return releaseStaleLock(deps, caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan);
+      return reconcileLocks(deps, plan);
     },
   };
 }
@@ -77,14 +80,21 @@ async function labelWithWorkflow(
   });
 }
 
+/** @returns the requeue delay in milliseconds, or undefined for no requeue */
+async function reconcileLocks(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
+  const latest = (): DRPlan => deps.caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan;
+  const delays: (number | undefined)[] = [];
+  for (const holder of listLockHolders(latest().status)) delays.push(await releaseStaleLock(deps, latest(), holder));
+  const due = [...delays, await preemptDrill(deps, latest())].filter((ms) => ms !== undefined);
+  return due.length === 0 ? undefined : Math.min(...due);
+}
+
 /**
  * Releases the plan lock if its holder has finished.
  *
  * @returns the requeue delay in milliseconds, or undefined for no requeue
  */
-async function releaseStaleLock(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
-  const holder = plan.status?.currentExecution;
-  if (holder === undefined) return undefined;
+async function releaseStaleLock(deps: DrDeps, plan: DRPlan, holder: ObjectReference): Promise<number | undefined> {
   const state = await inspectLockHolder(deps, plan, holder, { isActing: true });
   if (state.kind === 'live') return state.isGone === true ? ORPHANED_LOCK_CHECK_MS : LOCK_CHECK_MS;
   deps.log.warn({ ...lockHolderLogFields(plan, holder), why: state.why }, 'releasing a stale plan lock');

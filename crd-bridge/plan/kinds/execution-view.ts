@@ -7,15 +7,16 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sealedAnswer } from '../../../workflows/plan/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
-import { isPlanLockHeldBy } from '../lock/plan-state.js';
+import { holdsPlanLock } from '../lock/plan-state.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { listOpenReverts } from '../start/revert-target.js';
 import { findApprovalAnswers } from '../status/answers.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { listRequestDeliveries } from '../steering/deliveries.js';
 
 export type ExecutionViewDeps = Pick<
   DrDeps,
-  'caches' | 'cluster' | 'events' | 'isAdmitted' | 'runs' | 'sealer' | 'settings'
+  'caches' | 'cluster' | 'events' | 'isAdmitted' | 'runs' | 'sealer' | 'settings' | 'snapshots' | 'writer'
 >;
 
 /** Recognized values of the cancel annotation. */
@@ -59,16 +60,19 @@ export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExe
     }),
     ...(cancelKind === 'temporalLost' && { isTemporalLost: true as const }),
     isContinuation:
-      isPlanLockHeldBy(plan?.status?.currentExecution, executionIdentityOf(execution)) ||
+      holdsPlanLock(plan?.status, executionIdentityOf(execution)) ||
       annotations[ANNOTATIONS.nestedIn] !== undefined,
     hasReported:
       status?.sequence !== undefined ||
       (status?.stageStatuses?.some(({ sequence }) => sequence !== undefined) ?? false),
-    deliveries: collectApprovalAnswers(deps, execution).map((answer) => ({
-      id: answer.id,
-      about: { answer: answer.at, user: answer.user },
-      send: (runId) => deps.runs.answer(runId, answer),
-    })),
+    deliveries: [
+      ...collectApprovalAnswers(deps, execution).map((answer) => ({
+        id: answer.id,
+        about: { answer: answer.at, user: answer.user },
+        send: (runId: string) => deps.runs.answer(runId, answer),
+      })),
+      ...listRequestDeliveries(deps, execution),
+    ],
     cancelKnown: status?.cancelRequest !== undefined,
     held: metadata.finalizers?.includes(FINALIZERS.execution) ?? false,
     ...findDeletionBlocker(deps, execution),

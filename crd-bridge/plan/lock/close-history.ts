@@ -8,6 +8,9 @@ import type { CachedExecution, DrDeps } from '../types.js';
 import { upsertHistoryEntry, findHistoryEntry } from './history.js';
 import { readExecutionEnd } from './lock-holder.js';
 import { recordEndOnPlan, isPlanLockHeldBy } from './plan-state.js';
+import { lockViewOf, updateLockOf } from './drill-lock.js';
+import type { DRPlanStatus } from '../../../api/plan/types.js';
+import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 
 /**
  * Closes the plan's history entry for an execution that is being deleted, because the entry outlives the execution. If
@@ -22,8 +25,9 @@ export async function closeHistoryEntry(
   const identity = executionIdentityOf(execution);
   const plan = await findPlan(deps, identity.namespace, execution.spec.planRef);
   if (plan === undefined) return;
-  const isHolder = isPlanLockHeldBy(plan.status?.currentExecution, identity);
-  const entry = findHistoryEntry(plan.status?.executionHistory, identity.uid);
+  const view = lockViewOf(plan.status, identity.uid);
+  const isHolder = isPlanLockHeldBy(view?.currentExecution, identity);
+  const entry = findHistoryEntry(view?.executionHistory, identity.uid);
   const mayStillRun =
     cause === 'late' ||
     cause === 'forced' ||
@@ -38,21 +42,19 @@ export async function closeHistoryEntry(
       ({ status }) => {
         if (status === undefined) return undefined;
         if (!mayStillRun) return recordEndOnPlan(status, identity, end);
-        const known = findHistoryEntry(status.executionHistory, identity.uid);
-        if (known === undefined && !isPlanLockHeldBy(status.currentExecution, identity)) return undefined;
-        if (isTerminalExecution(known?.phase)) return undefined;
-        return {
-          ...status,
-          executionHistory: upsertHistoryEntry(status.executionHistory, {
-            name: identity.name,
-            namespace: identity.namespace,
-            uid: identity.uid,
-            operationType: identity.operation,
-            ...end,
-          }),
-        };
+        return updateLockOf(status, identity.uid, (own) => closeEntryOnly(own, identity, end));
       },
       { confirm: true },
     ),
   );
+}
+
+/** Closes the entry but keeps the lock. */
+function closeEntryOnly(status: DRPlanStatus, identity: ExecutionIdentity, end: ExecutionEnd): DRPlanStatus | undefined {
+  const known = findHistoryEntry(status.executionHistory, identity.uid);
+  if (known === undefined && !isPlanLockHeldBy(status.currentExecution, identity)) return undefined;
+  if (isTerminalExecution(known?.phase)) return undefined;
+  const { name, namespace, uid, operation: operationType } = identity;
+  const entry = { name, namespace, uid, operationType, ...end };
+  return { ...status, executionHistory: upsertHistoryEntry(status.executionHistory, entry) };
 }

@@ -11,6 +11,8 @@ import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { inspectRunLeftovers } from './run-leftovers.js';
 import type { RunLeftoversDeps } from './run-leftovers.js';
+import { drillRecordOf } from '../drill/result.js';
+import { listLockHolders, lockViewOf, updateLockOf } from './drill-lock.js';
 
 /** Whether the holder of a plan lock still needs the lock. */
 export type LockHolderState =
@@ -64,11 +66,11 @@ export async function inspectLockHolder(
     };
   }
   if (uid === undefined) return { kind: 'over', why: `execution "${name}" does not exist` };
-  const recordedTemporal = findHistoryEntry(plan.status?.executionHistory, uid)?.temporal;
+  const recordedTemporal = findHistoryEntry(lockViewOf(plan.status, uid)?.executionHistory, uid)?.temporal;
   if (isInOtherTemporal(recordedTemporal, deps.temporal)) {
     return {
       kind: 'live',
-      why: `execution "${name}" was deleted, and its run is in ${formatTemporalIdentity(recordedTemporal)}, but the bridge is connected to ${formatTemporalIdentity(deps.temporal)}; connect the bridge to the recorded Temporal or, once you know that the run has finished, remove status.currentExecution from the plan`,
+      why: `execution "${name}" was deleted, and its run is in ${formatTemporalIdentity(recordedTemporal)}, but the bridge is connected to ${formatTemporalIdentity(deps.temporal)}; connect the bridge to the recorded Temporal or, once you know that the run has finished, remove status.${plan.status?.currentDrill?.uid === uid ? 'currentDrill' : 'currentExecution'} from the plan`,
     };
   }
   const run = await deps.runs.describe(runWorkflowId({ cluster: deps.cluster, namespace, name, uid }));
@@ -97,6 +99,7 @@ export function readExecutionEnd({ status }: DRPlanExecution): ExecutionEnd | un
     phase: phase as ExecutionEnd['phase'],
     ...(startTime !== undefined && { startTime }),
     completionTime: completionTime ?? new Date().toISOString(),
+    ...drillRecordOf(status),
   };
 }
 
@@ -110,9 +113,13 @@ export function releaseFinishedHolder(
   holder: ObjectReference,
   { ended }: Extract<LockHolderState, { kind: 'over' }>,
 ): DRPlanStatus {
-  const { uid } = holder;
-  if (status.currentExecution === undefined || status.currentExecution.uid !== uid) return status;
+  if (!listLockHolders(status).some(({ uid }) => uid === holder.uid)) return status;
   if (ended !== undefined) return recordEndOnPlan(status, ended.execution, ended.end);
+  return updateLockOf(status, holder.uid, (view) => releaseDeletedHolder(view, holder));
+}
+
+function releaseDeletedHolder(status: DRPlanStatus, holder: ObjectReference): DRPlanStatus {
+  const { uid } = holder;
   const entries = status.executionHistory ?? [];
   // History entries and locks written by bcs-drplan-controller have no UID.
   const open = entries.find(

@@ -4,10 +4,11 @@ import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
 import { inspectLockHolder, releaseFinishedHolder } from './lock-holder.js';
 import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
-import { recordAbandonedOnPlan, clearPlanLock, isPlanLockHeldBy, acquirePlanLock } from './plan-state.js';
+import { recordAbandonedOnPlan, clearPlanLock, findBlockingHolder, isPlanLockHeldBy, acquirePlanLock } from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
+import { updateLockOf } from './drill-lock.js';
 
 /** Acquires and releases plan locks for executions that are about to start. */
 export interface PlanLock {
@@ -48,9 +49,8 @@ export function createPlanLock(deps: DrDeps): PlanLock {
           changed = current.metadata.generation !== plan.metadata.generation;
           if (changed) return undefined;
           throwIfRejected(checkPlanPhase(execution, current, identity));
-          const taken = acquirePlanLock(current.status, identity, now(), deps.temporal);
-          if (taken === undefined) busy = current.status?.currentExecution;
-          return taken;
+          busy = findBlockingHolder(current.status, identity);
+          return acquirePlanLock(current.status, identity, now(), deps.temporal);
         });
         if (result.kind === 'gone')
           return rejectStart('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
@@ -83,7 +83,7 @@ export function createPlanLock(deps: DrDeps): PlanLock {
       deps.writer.status(
         caches.plans,
         refOf(plan),
-        ({ status }) => status && next(status),
+        ({ status }) => status && updateLockOf(status, identity.uid, next),
         // Another replica may have acquired the lock.
         { confirm: true },
       ),

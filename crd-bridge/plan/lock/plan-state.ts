@@ -5,10 +5,11 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
-import type { DRPlanStatus, ExecutionRecord } from '../../../api/plan/types.js';
+import type { DrillRecord, DRPlanStatus, ExecutionRecord } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import { upsertHistoryEntry, findHistoryEntry } from './history.js';
+import { listLockHolders, updateDrillLock, usesDrillLock } from './drill-lock.js';
 
 /** The condition that records whether a plan is executed, independently of its current phase. */
 export const EXECUTED_CONDITION = 'Executed';
@@ -23,6 +24,8 @@ export interface ExecutionIdentity {
   mode?: string;
   /** The execution that a Revert undoes. The UID is set once the target has been looked up. */
   target?: { name: string; uid?: string };
+  /** Set when a fenced drill, or the revert of one, acquires its lock. From then on, the plan's status shows it. */
+  isFenced?: true;
 }
 
 /**
@@ -34,6 +37,19 @@ export function isPlanLockHeldBy(
 ): boolean {
   if (holder === undefined) return false;
   return holder.uid === undefined ? holder.name === execution.name : holder.uid === execution.uid;
+}
+
+/** Whether the execution holds the plan's ordinary lock or that of drills. */
+export const holdsPlanLock = (status: DRPlanStatus | undefined, execution: { name: string; uid: string }): boolean =>
+  listLockHolders(status).some((holder) => isPlanLockHeldBy(holder, execution));
+
+/** Returns the holder of a lock that keeps the execution from starting. Only drills wait for a drill (O4.6). */
+export function findBlockingHolder(
+  status: DRPlanStatus | undefined,
+  execution: ExecutionIdentity,
+): ObjectReference | undefined {
+  if (holdsPlanLock(status, execution)) return undefined;
+  return status?.currentExecution ?? (execution.isFenced === true ? status?.currentDrill : undefined);
 }
 
 /**
@@ -50,8 +66,9 @@ export function acquirePlanLock(
   now: string,
   temporal?: TemporalIdentity,
 ): DRPlanStatus | undefined {
-  const holder = status?.currentExecution;
-  if (holder !== undefined && !isPlanLockHeldBy(holder, execution)) return undefined;
+  if (findBlockingHolder(status, execution) !== undefined) return undefined;
+  const { isFenced, ...plain } = execution;
+  if (isFenced === true) return updateDrillLock(status, (view) => acquirePlanLock(view, plain, now, temporal));
   return {
     ...status,
     currentExecution: {
@@ -81,7 +98,7 @@ export function acquirePlanLock(
 }
 
 /** How an execution ended. */
-export interface ExecutionEnd {
+export interface ExecutionEnd extends Pick<DrillRecord, 'cleanedUp' | 'coverage'> {
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
   startTime?: string;
   completionTime: string;
@@ -97,6 +114,7 @@ export function recordEndOnPlan(
   execution: ExecutionIdentity,
   end: ExecutionEnd,
 ): DRPlanStatus {
+  if (usesDrillLock(status, execution.uid)) return recordDrillEnd(status, execution, end);
   const entry = findHistoryEntry(status?.executionHistory, execution.uid);
   const isHolder = isPlanLockHeldBy(status?.currentExecution, execution);
   const isOpen = entry !== undefined && !isTerminalExecution(entry.phase);
@@ -149,6 +167,17 @@ export function recordEndOnPlan(
   );
   if (next.phase !== 'Invalid') next.phase = executed ? 'Executed' : 'Ready';
   return next;
+}
+
+function recordDrillEnd(status: DRPlanStatus | undefined, execution: ExecutionIdentity, end: ExecutionEnd): DRPlanStatus {
+  const next = updateDrillLock(status, (view) => recordEndOnPlan(view, execution, end));
+  const { phase, cleanedUp, coverage } = end;
+  const reverted = phase === 'Succeeded' ? findHistoryEntry(next.drillHistory, execution.uid)?.revertOf : undefined;
+  const drillHistory = (next.drillHistory ?? []).map((row) => {
+    if (reverted !== undefined && row.uid === reverted) return { ...row, cleanedUp: true };
+    return row.uid === execution.uid && coverage !== undefined ? { cleanedUp, coverage, ...row } : row;
+  });
+  return { ...next, drillHistory };
 }
 
 function describeOperation({ operation, mode }: ExecutionIdentity, restored: boolean): [string, string] {

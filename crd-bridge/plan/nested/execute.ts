@@ -46,7 +46,7 @@ export async function pollNestedExecute(
       stopOptions,
     );
   if (stop) return nestedFailedState({ reason: 'Cancelled', message: 'no execution was created' });
-  const refusal = checkPlanName(run, spec) ?? checkNesting(task, spec.planRef);
+  const refusal = checkPlanName(run, spec) ?? checkFenced(run, spec) ?? checkNesting(task, spec.planRef);
   if (refusal !== undefined) return nestedFailedState(refusal);
   const parent = await objects.find(run, run.name);
   // A Revert's own rerun is ignored, but that of a rollback action counts.
@@ -114,6 +114,7 @@ function buildExecutionSpec(
       })),
     }),
     ...modeOf(task),
+    ...(task.run.fence !== undefined && { requireFence: true }),
     runMode: runMode ?? (task.run.runMode as NonNullable<DRPlanExecutionSpec['runMode']>),
   };
 }
@@ -123,6 +124,15 @@ function modeOf({ run, direction }: NestedTask['task']): Pick<DRPlanExecutionSpe
   const given = (run.target === undefined ? run.mode : run.target.mode) as DRPlanExecutionSpec['mode'];
   const mode = direction === 'forward' ? (run.mode as typeof given) : given && 'Rollback';
   return mode === undefined ? {} : { mode };
+}
+
+/** A fenced drill starts only fenced drills (O4.5). */
+function checkFenced({ fence }: RunIdentity, { runMode }: DRPlanExecutionSpec): Refusal | undefined {
+  if (fence === undefined || runMode === 'Drill') return undefined;
+  return {
+    reason: 'DrillNotFenced',
+    message: `plan.runMode is ${runMode ?? ''}, which would leave the drill's fence; remove it, or set drill: Skip on the action`,
+  };
 }
 
 function checkPlanName(run: RunIdentity, { planRef }: DRPlanExecutionSpec): Refusal | undefined {

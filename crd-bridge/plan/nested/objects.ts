@@ -133,8 +133,8 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
     },
     async findUidInHistory(run, planName, name) {
       const plan = await findPlan(deps, run.namespace, planName);
-      const entry = plan?.status?.executionHistory?.find((candidate) => candidate.name === name);
-      return entry?.uid;
+      const { executionHistory = [], drillHistory = [] } = plan?.status ?? {};
+      return [...executionHistory, ...drillHistory].find((candidate) => candidate.name === name)?.uid;
     },
   };
 }

@@ -15,6 +15,7 @@ import {
   nestedExecutionRef,
   nestedWaitingState,
 } from './outcome.js';
+import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 
 /** The progress or result of undoing one nested execution. */
 type UndoResult =
@@ -72,6 +73,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
       const by = nested.status.revertedBy.name;
       return { kind: 'already', message: `${formatNestedExecution(nested)} was reverted by "${by}"` };
     }
+    if (isFencedDrill(nested.status) && !hasDrillLeftovers(nested.status)) return { kind: 'nothing' };
     if (!hasEffects(nested.status?.stageStatuses, nested.status?.undone)) return { kind: 'nothing' };
     if (stop) {
       return {

@@ -7,6 +7,8 @@ import type { DRPlan } from '../../../api/plan/types.js';
 import { findHistoryEntry } from '../lock/history.js';
 import { findExecutionInEffect } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';
+import { listLockHolders } from '../lock/drill-lock.js';
+import { isFencedDrill } from '../drill/result.js';
 
 /** The limits that apply if neither the execution nor the plan sets one. An absent limit keeps executions forever. */
 export interface RetentionDefaults {
@@ -40,11 +42,21 @@ export function findRemovableExecutions(
   defaults: RetentionDefaults,
   now: number,
 ): CachedExecution[] {
-  const due = findExpired(view.ofPlan(planKey), view.plan(planKey), defaults, now);
+  const executions = view.ofPlan(planKey);
+  const due = [
+    ...executions.filter((execution) => isPreview(execution) && hasPreviewExpired(execution, now)),
+    ...findExpired(executions.filter((execution) => !isPreview(execution)), view.plan(planKey), defaults, now),
+  ];
   if (due.length === 0) return due;
   const isNeeded = createIsNeeded(view);
   return due.filter((execution) => !isNeeded(execution));
 }
+
+/** A preview is no record of a recovery, so the plan's limits neither count nor keep it (O4.9). */
+const PREVIEW_TTL_SECONDS = 3600;
+const isPreview = ({ spec }: CachedExecution): boolean => spec.runMode === 'Preview';
+const hasPreviewExpired = (preview: CachedExecution, now: number): boolean =>
+  isFinished(preview) && completedAt(preview) + (preview.spec.ttlSecondsAfterFinished ?? PREVIEW_TTL_SECONDS) * 1000 <= now;
 
 function findExpired(
   executions: readonly CachedExecution[],
@@ -97,7 +109,7 @@ function createIsNeeded(view: RetentionView): (execution: CachedExecution) => bo
       // While an execution is running on the plan, none of the plan's executions are deleted, because it is not yet
       // known which ones it builds on or reverts.
       const isBusy =
-        view.plan(key)?.status?.currentExecution !== undefined ||
+        listLockHolders(view.plan(key)?.status).length > 0 ||
         executions.some(({ status }) => !isTerminalExecution(status?.phase));
       facts = { isBusy, inEffectUids: findExecutionsInEffect(executions) };
       plans.set(key, facts);
@@ -139,6 +151,7 @@ function findExecutionsInEffect(executions: readonly CachedExecution[]): Set<str
   const found = new Set<string>();
   const runs = executions
     .filter(({ spec, status }) => spec.operationType === 'Execute' && status?.revertedBy === undefined)
+    .filter((execution) => !isPreview(execution) && !isFencedDrill(execution.status))
     .sort((a, b) => startedAt(b) - startedAt(a));
   for (const { metadata, spec, status, stub } of runs) {
     const hasSucceeded = status?.phase === 'Succeeded';

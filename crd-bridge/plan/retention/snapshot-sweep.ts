@@ -8,6 +8,7 @@ import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
+import { listLockHolders } from '../lock/drill-lock.js';
 
 export interface SnapshotSweepOptions {
   /** How long an unreferenced snapshot is kept after its last use, in milliseconds. */
@@ -152,7 +153,7 @@ const listLockedPlans = (plans: readonly DRPlan[], namespace: string): Set<strin
   new Set(
     plans
       .filter(
-        ({ metadata, status }) => metadata.namespace === namespace && status?.currentExecution !== undefined,
+        ({ metadata, status }) => metadata.namespace === namespace && listLockHolders(status).length > 0,
       )
       .map(({ metadata }) => labelValue(metadata.name)),
   );

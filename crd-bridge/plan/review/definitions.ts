@@ -23,6 +23,7 @@ import type { ReviewLookups } from './lookups.js';
 import { findOverrideWarnings } from './override-warnings.js';
 import { forbiddenResponse, responseForProblems, warningsOf } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { listLockHolders } from '../lock/drill-lock.js';
 
 export interface DefinitionDeps {
   kube: DrDeps['kube'];
@@ -121,7 +122,7 @@ export async function reviewPlan(
   if (!response.allowed) return response;
   if (unauthorized === undefined)
     response.warnings.push(...warningsOf(await findOverrideWarnings(deps, plan)));
-  const holder = (request.oldObject as DRPlan | undefined)?.status?.currentExecution?.name;
+  const holder = listLockHolders((request.oldObject as DRPlan | undefined)?.status)[0]?.name;
   if (holder === undefined) return response;
   const busy = `execution "${holder}" continues with the plan as it was when it started; this change applies from the next execution`;
   return { ...response, warnings: [busy, ...response.warnings] };

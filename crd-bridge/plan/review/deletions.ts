@@ -10,6 +10,7 @@ import type { PlanKind } from '../kinds/dr-plan.js';
 import type { ReviewLookups } from './lookups.js';
 import { allowedResponse, forbiddenResponse } from '../../core/review.js';
 import type { ReviewedObject, ReviewResponse } from '../../core/review.js';
+import { listLockHolders } from '../lock/drill-lock.js';
 
 export interface DeletionDeps {
   dr: Pick<DrDeps, 'kube' | 'caches' | 'runs' | 'cluster' | 'temporal' | 'sealer' | 'settings' | 'log'>;
@@ -54,7 +55,7 @@ export async function reviewPlanDeletion(
   const plan = object as unknown as DRPlan;
   const nested = await checkNotNested(deps, object);
   if (nested !== undefined) return nested;
-  const holder = plan.status?.currentExecution;
+  const [holder] = listLockHolders(plan.status);
   if (holder === undefined) return allowedResponse();
   const state = await inspectLockHolder(deps.dr, plan, holder);
   const { name, namespace = '' } = plan.metadata;

@@ -18,7 +18,7 @@ import { checkNameReused, checkRequestedAt, checkRestored } from '../start/check
 import { lockHolderLogFields } from '../log-fields.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
 import { checkPlanPhase, nothingToUndo, planBusy, planInvalid, planNotFound } from '../start/plan-checks.js';
-import { isPlanLockHeldBy } from '../lock/plan-state.js';
+import { findBlockingHolder } from '../lock/plan-state.js';
 import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
@@ -33,6 +33,10 @@ import { allowedResponse, forbiddenResponse, responseForProblems, warningsOf } f
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal } from '../start/start-rejected.js';
+import { isFencedDrill } from '../drill/result.js';
+import { listLockHolders } from '../lock/drill-lock.js';
+import { checkRunMode, warnAboutUnfencedDrill } from '../start/run-mode-checks.js';
+import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -121,14 +125,17 @@ async function reviewStart(
 
   const plan = await awaitStatus(deps, known);
   if (plan === undefined) return forbiddenResponse(planNotFound(namespace, planName), warnings);
-  const refusal = checkPlan(deps, execution, plan) ?? (await checkBusy(deps, execution, plan));
+  const refusal =
+    checkPlan(deps, execution, plan) ??
+    (await checkBusy(deps, execution, plan)) ??
+    (await checkRunMode(deps.dr, execution, plan));
   if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {
     const target = await checkRevert(deps, execution, plan);
     return target === undefined ? checked : forbiddenResponse(target, warnings);
   }
   const response = checkRun(deps, execution, plan);
-  return { ...response, warnings: [...response.warnings, ...warnings] };
+  return { ...response, warnings: [...warnAboutUnfencedDrill(execution, plan), ...response.warnings, ...warnings] };
 }
 
 /** Checks that the requester may run this plan and use its service account. */
@@ -185,8 +192,7 @@ async function awaitStatus(deps: ExecutionReviewDeps, first: DRPlan): Promise<DR
     await sleep(PLAN_POLL_MS);
     plan = deps.dr.caches.plans.get(namespace, name) ?? plan;
   }
-  const { phase, currentExecution } = plan?.status ?? {};
-  return phase === 'Ready' && currentExecution === undefined ? plan : deps.lookups.livePlan(namespace, name);
+  return plan?.status?.phase === 'Ready' && listLockHolders(plan.status).length === 0 ? plan : deps.lookups.livePlan(namespace, name);
 }
 
 function checkPlan(deps: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): Refusal | undefined {
@@ -201,8 +207,14 @@ async function checkBusy(
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<Refusal | undefined> {
-  const holder = plan.status?.currentExecution;
-  if (holder === undefined || isPlanLockHeldBy(holder, executionIdentityOf(execution))) return undefined;
+  const { operationType, runMode, revertExecutionRef = '' } = execution.spec;
+  if (runMode === 'Preview') return undefined;
+  const isFenced =
+    operationType === 'Execute'
+      ? drillSpecOf({ plan, runMode }) !== undefined
+      : isFencedDrill(deps.dr.caches.executions.get(plan.metadata.namespace, revertExecutionRef)?.status);
+  const holder = findBlockingHolder(plan.status, { ...executionIdentityOf(execution), ...(isFenced && { isFenced }) });
+  if (holder === undefined) return undefined;
   try {
     const state = await inspectLockHolder(deps.dr, plan, holder);
     return state.kind === 'live' ? planBusy(plan.metadata.name, state.why) : undefined;

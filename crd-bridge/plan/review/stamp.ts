@@ -14,6 +14,7 @@ import type { ReviewLookups } from './lookups.js';
 import { writeRequester } from '../../core/requester.js';
 import { forbiddenResponse } from '../../core/review.js';
 import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { stampSteerRequests } from '../steering/review.js';
 
 export interface ExecutionStampDeps {
   dr: Pick<DrDeps, 'kube' | 'snapshots' | 'settings' | 'sealer'>;
@@ -50,6 +51,8 @@ export async function stampExecution(
   if ('refused' in answered) return answered.refused;
 
   const warnings: string[] = [];
+  const steered = await stampSteerRequests(deps, request, object, warnings);
+  if (steered.kind === 'refused') return steered.response;
   const needed = [
     // The user who requested a run may also cancel it.
     ...(!isCreate && isCancelNew && canceller !== undefined && before?.[ANNOTATIONS.requestedBy] !== user
@@ -78,6 +81,7 @@ export async function stampExecution(
   const admitted = isCreate ? buildAdmissionStamp(deps, request, object, requester) : undefined;
   const wanted: Record<string, string | undefined> = {
     ...answered.stamps,
+    ...steered.stamps,
     ...requester,
     [ANNOTATIONS.admission]: isCreate ? admitted?.stamp : before?.[ANNOTATIONS.admission],
     // The bridge writes this when the execution ends, or when it starts if admission is not in use.

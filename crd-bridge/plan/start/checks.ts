@@ -152,7 +152,7 @@ export function checkNameReused(
 ): Refusal | undefined {
   const tracked = findGitOpsTrackingKey(metadata);
   if (tracked === undefined) return undefined;
-  const earlier = plan?.executionHistory?.find(
+  const earlier = [...(plan?.executionHistory ?? []), ...(plan?.drillHistory ?? [])].find(
     (entry) => entry.name === metadata.name && entry.uid !== metadata.uid,
   );
   if (earlier === undefined) return undefined;

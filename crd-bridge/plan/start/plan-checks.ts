@@ -2,8 +2,9 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
-import { findExecutionInEffect, isPlanLockHeldBy } from '../lock/plan-state.js';
+import { findExecutionInEffect, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
+import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 
 /** The plan's phase must allow the operation (S5.6). A Revert is allowed in every phase. */
 export function checkPlanPhase(
@@ -12,7 +13,7 @@ export function checkPlanPhase(
   identity: ExecutionIdentity,
 ): Refusal | undefined {
   // If this execution already holds the lock, the phase may be out of date and the lock decides.
-  if (execution.spec.operationType === 'Revert' || isPlanLockHeldBy(plan.status?.currentExecution, identity))
+  if (execution.spec.operationType === 'Revert' || holdsPlanLock(plan.status, identity))
     return undefined;
   const { phase } = plan.status ?? {};
   const name = plan.metadata.name;
@@ -20,6 +21,9 @@ export function checkPlanPhase(
     const why = findCondition(plan.status?.conditions, 'Ready');
     return planInvalid(name, why?.reason ?? 'unknown', why?.message ?? 'see its status');
   }
+  const { runMode } = execution.spec;
+  // These change nothing that the plan's phase describes.
+  if (runMode === 'Preview' || drillSpecOf({ plan, runMode }) !== undefined) return undefined;
   if (phase === 'Executed' && execution.spec.rerun !== 'Allowed' && !actsOnExecutedPlan(execution)) {
     return {
       reason: 'PlanExecuted',

@@ -4,6 +4,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
+import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
 export function checkRevertTarget(
@@ -47,6 +48,10 @@ export function checkRevertTarget(
       reason: 'AlreadyReverted',
       message: `execution "${name}" was already reverted by "${status.revertedBy.name}"`,
     };
+  }
+  if (spec.runMode === 'Preview' || (isFencedDrill(status) && !hasDrillLeftovers(status))) {
+    const what = spec.runMode === 'Preview' ? 'a preview, which changes nothing' : 'a fenced drill that has cleaned up';
+    return { reason: 'NothingToUndo', message: `execution "${name}" is ${what}` };
   }
   if (status?.snapshotRef === undefined) {
     return {
@@ -92,7 +97,7 @@ export function checkTargetIsNewest(
   executions: readonly CachedExecution[],
   history: readonly ExecutionRecord[] = [],
 ): Refusal | undefined {
-  if (revert.spec.force === true) return undefined;
+  if (revert.spec.force === true || isFencedDrill(target.status)) return undefined;
   const since = startedAt(target);
   const known = new Set(executions.map(({ metadata }) => metadata.uid));
   const present = executions

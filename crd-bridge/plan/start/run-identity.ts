@@ -43,11 +43,13 @@ export function buildRunIdentity(
     },
     operation,
     ...modeOf(execution),
-    runMode: execution.spec.runMode ?? 'Planned',
+    // The revert of a fenced drill stays inside the fence, regardless of its own spec.
+    ...(work.fence === undefined ? { runMode: execution.spec.runMode ?? 'Planned' } : { runMode: 'Drill', fence: work.fence }),
     ...(requester !== undefined && { requestedBy: requester }),
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.target !== undefined && { target: work.target }),
-    ...(work.revision !== undefined && { revision: work.revision }),
+    // An older worker would run the actions of a preview.
+    ...((work.revision !== undefined || execution.spec.runMode === 'Preview') && { revision: 2 }),
     ...(nesting !== undefined && { nesting }),
     snapshot,
   };

@@ -5,7 +5,7 @@ import { resolveStepViews } from '../../../api/plan/undo/shared-views.js';
 import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { digestText } from '../../../workflows/plan/run-digest.js';
-import { runSealPurpose, sealedBody, sealedRun, sealedStep } from '../../../workflows/plan/sealed.js';
+import { runSealPurpose, sealedBody, sealedOverride, sealedRun, sealedStep } from '../../../workflows/plan/sealed.js';
 
 /**
  * Adds the bridge's seals to a run's input (docs/operate/security.md#seals): one for the run's identity and its whole
@@ -29,6 +29,7 @@ export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<S
     })),
     undo: input.undo.map((stage) => ({
       ...stage,
+      status: withSealedOverrides(stage, uid, sealer),
       steps: stage.steps.map((step) => sealStep(stage, step, uid, sealer)),
     })),
   };
@@ -36,7 +37,7 @@ export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<S
     ...input.run,
     workflowId,
     inputDigest: createHash('sha256').update(digestText(sealed)).digest('hex'),
-    ...(input.run.operation === 'Execute' && input.onFailure === 'Rollback' && { rollsBack: true }),
+    ...(input.run.operation === 'Execute' && (input.onFailure === 'Rollback' || input.drill !== undefined) && { rollsBack: true }),
   };
   return { ...sealed, run: { ...run, seal: sealer.seal(runSealPurpose(run), sealedRun(run)) } };
 }
@@ -55,6 +56,22 @@ export function estimateSealBytes({ stages, undo }: Pick<RunInput, 'stages' | 'u
   const parts = steps.flatMap(({ forward }) => (forward.clusterStatuses ?? []).map(({ cluster }) => cluster));
   const names = parts.reduce((sum, cluster) => sum + Buffer.byteLength(cluster), 0);
   return (bodies.length + steps.length + parts.length) * SEAL_BYTES + names;
+}
+
+/** The parameters that retries changed were sealed for the run that this one undoes. */
+function withSealedOverrides(
+  { index: stage, status }: UndoStageInput,
+  uid: string,
+  sealer: Pick<Sealer, 'seal'>,
+): UndoStageInput['status'] {
+  const workflowExecutions = status.workflowExecutions?.map((use, workflow) => {
+    const paramOverrides = use.paramOverrides?.map(({ params }) => ({
+      params,
+      seal: sealer.seal('override', sealedOverride(uid, { stage, workflow }, { params })),
+    }));
+    return paramOverrides === undefined ? use : { ...use, paramOverrides };
+  });
+  return workflowExecutions === undefined ? status : { ...status, workflowExecutions };
 }
 
 function withBodySeal(

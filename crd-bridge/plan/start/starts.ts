@@ -12,7 +12,7 @@ import type { RunMemo } from '../../../client/runs/runs.js';
 import type { StartDecision } from '../../core/kind.js';
 import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';
-import { isPlanLockHeldBy } from '../lock/plan-state.js';
+import { holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -38,6 +38,7 @@ import { readVerifiedMemo } from './run-memo.js';
 import { awaitAdmission, awaitTemporal, createPlanWait } from './waits.js';
 import type { PlanWait } from './waits.js';
 import { areWorkflowsOutdated, checkRunInputSize, findWorkSource, compileWork } from './work.js';
+import { checkRunMode } from './run-mode-checks.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -106,8 +107,9 @@ async function decideStart(context: StartContext, execution: CachedExecution): P
   const identity = executionIdentityOf(execution);
   const candidate = { execution, identity, plan: await requirePlan(deps, execution) };
   // If the execution holds the lock, an earlier attempt got at least this far and may have started the run.
-  const isHolder = isPlanLockHeldBy(candidate.plan.status?.currentExecution, identity);
-  const existingMemo = isHolder ? await findStartedRunMemo(deps, identity) : undefined;
+  const isHolder = holdsPlanLock(candidate.plan.status, identity);
+  // A preview has no lock that would show it.
+  const existingMemo = isHolder || isPreview(execution) ? await findStartedRunMemo(deps, identity) : undefined;
   if (existingMemo !== undefined) return resumeStart(context, candidate, existingMemo);
   const wait = isHolder ? await awaitTemporal(deps, execution, candidate.plan) : undefined;
   return wait ?? startNewRun(context, candidate);
@@ -125,6 +127,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
   throwIfRejected(checkPlanPhase(execution, plan, identity));
+  throwIfRejected(await checkRunMode(deps, execution, plan));
   const { snapshot: found, target } = await findWorkSource(deps, execution, plan, undefined);
   const account = accountFor(deps, plan, { snapshot: found, target });
   const { namespace = identity.namespace } = plan.metadata;
@@ -191,8 +194,13 @@ async function lockAndPrepare(
   if (stamped === undefined) return { kind: 'refused' };
   if (outdated) return { kind: 'wait', ms: 0 };
   if (target !== undefined) throwIfRejected(await holdRevertTarget(deps, execution, target));
-  const holder = work.target === undefined ? identity : { ...identity, target: work.target };
-  const [locked] = await Promise.all([plans.take(execution, plan, holder), located.write()]);
+  const holder: ExecutionIdentity = {
+    ...identity,
+    ...(work.target !== undefined && { target: work.target }),
+    ...(work.fence !== undefined && { isFenced: true }),
+  };
+  const locking = isPreview(execution) ? Promise.resolve(true) : plans.take(execution, plan, holder);
+  const [locked] = await Promise.all([locking, located.write()]);
   // The plan was edited between the snapshot and the lock. Retry with the edited plan.
   if (!locked) return { kind: 'wait', ms: 0 };
   const run = buildRunIdentity(deps, { execution, plan, identity, account, work, snapshot: located.ref });
@@ -208,6 +216,8 @@ async function lockAndPrepare(
     }),
   };
 }
+
+const isPreview = ({ spec }: DRPlanExecution): boolean => spec.runMode === 'Preview';
 
 /** Uses the API server's clock, which also sets an execution's creation time. */
 const serverNow = ({ kube }: Pick<DrDeps, 'kube'>): Date => new Date(kube.now());

@@ -11,6 +11,7 @@ import { holdExecutionAndRequeue } from './hold.js';
 import { refOf } from '../../core/object-ref.js';
 import { formatTemporalIdentity } from './identity.js';
 import { rejectStart, StartRejectedError } from './start-rejected.js';
+import { lockViewOf } from '../lock/drill-lock.js';
 
 /** Interval between checks of whether the bridge is connected to the right Temporal again. */
 const TEMPORAL_POLL_MS = 15_000;
@@ -26,7 +27,8 @@ export async function awaitTemporal(
   execution: CachedExecution,
   plan: DRPlan,
 ): Promise<StartDecision | undefined> {
-  const locked = findHistoryEntry(plan.status?.executionHistory, execution.metadata.uid ?? '')?.temporal;
+  const { uid = '' } = execution.metadata;
+  const locked = findHistoryEntry(lockViewOf(plan.status, uid)?.executionHistory, uid)?.temporal;
   const connected = await deps.runs.readIdentity();
   if (!isInOtherTemporal(locked, connected)) return undefined;
   const message = `the run may have been started in ${formatTemporalIdentity(locked)}, but the bridge is connected to ${formatTemporalIdentity(connected)}; connect the bridge to the recorded Temporal, or delete this execution and create a new one`;

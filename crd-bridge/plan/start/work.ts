@@ -21,17 +21,20 @@ import { expandStages, hasLostOutputs } from '../status/size-guard.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { needsRevision2 } from '../../../api/plan/snapshot/revision.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
+import { compileRunControls } from './run-controls.js';
+import { withoutOverridesOf } from '../../../api/plan/steering/params.js';
 
 /** The stages to execute or undo, and their initial statuses. */
 export interface RunWork {
   input: Pick<
     RunInput,
-    'stages' | 'undo' | 'undoStatuses' | 'failurePolicy' | 'onFailure' | 'maxConcurrentStages'
+    'stages' | 'undo' | 'undoStatuses' | 'failurePolicy' | 'onFailure' | 'maxConcurrentStages' | 'steering' | 'drill'
   >;
   statuses: StageStatus[];
   actions: number;
   target?: RunIdentity['target'];
   revision?: RunIdentity['revision'];
+  fence?: RunIdentity['fence'];
   /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
 }
@@ -164,7 +167,7 @@ async function findTarget(
 export function compileWork(
   snapshot: Snapshot,
   target: DRPlanExecution | undefined,
-  request: Parameters<typeof resolveRevertChoices>[0] = {},
+  request: Pick<DRPlanExecution['spec'], 'skipActions' | 'overwriteActions' | 'params'> = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -172,14 +175,15 @@ export function compileWork(
   const plan = { failurePolicy, onFailure, maxConcurrentStages };
   const actions = countActions(stages);
   const revision = needsRevision2(snapshot) ? 2 : undefined;
+  const { fence, ...controls } = compileRunControls(snapshot);
   if (target === undefined) {
     const statuses = stages.map(pendingStage);
-    return { input: { ...plan, stages, undo: [] }, statuses, actions, revision };
+    return { input: { ...plan, ...controls, stages, undo: [] }, statuses, actions, revision, fence };
   }
   const { undone = [], phase, temporal } = target.status ?? {};
   const sealKey = temporal?.sealKey;
   const origin = findOriginalExecutionUid(target);
-  const stageStatuses = expandStages(target);
+  const stageStatuses = withoutOverridesOf(request.params ?? [], expandStages(target));
   const { choices, problems } = resolveRevertChoices(request, stageStatuses);
   if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
   const undo = planUndo({ stages, statuses: stageStatuses, undone, skip: choices.skip }).map((stage) =>
@@ -208,6 +212,7 @@ export function compileWork(
     ...fitRevertInput(input),
     statuses,
     actions,
+    fence,
     revision: choices.overwrite === undefined ? revision : 2,
     target: {
       ...choices,

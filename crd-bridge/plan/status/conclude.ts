@@ -13,10 +13,12 @@ import { applyFinish } from './projection.js';
 import { applyRevertToTarget } from './revert-end.js';
 import { smallestStatus } from './size-guard.js';
 import { listUnconfirmedLocations } from './stop-unconfirmed.js';
-import { recordActionFailureEvents } from './failure-events.js';
+import { recordProgressEvents } from './failure-events.js';
 import { executionLogFields } from '../log-fields.js';
+import { assertNoNewRequests, withUnansweredRequests } from '../steering/records.js';
+import { toExecutionEnd } from './finish-run.js';
 
-export type ConcludeDeps = Pick<DrDeps, 'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'writer'>;
+export type ConcludeDeps = Pick<DrDeps, 'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'sealer' | 'writer'>;
 
 /** Ends an execution on behalf of a run that can no longer do so. As always, the plan is updated first. */
 export async function concludeExecution(
@@ -29,22 +31,23 @@ export async function concludeExecution(
   const plan = await findPlan(deps, identity.namespace, execution.spec.planRef);
   if (plan !== undefined) {
     await deps.mutex.run(`DRPlan ${identity.namespace}/${plan.metadata.name}`, () =>
-      writer.status(caches.plans, refOf(plan), ({ status }) => recordEndOnPlan(status, identity, end), {
+      writer.status(caches.plans, refOf(plan), ({ status }) => recordEndOnPlan(status, identity, toExecutionEnd(execution, end)), {
         confirm: true,
       }),
     );
   }
   const update =
     identity.operation === 'Revert' ? { ...end, ...(await recordRevertOnTarget(deps, execution, end)) } : end;
+  const answered = await withUnansweredRequests(deps, execution, update);
   let before: DRPlanExecutionStatus | undefined;
   const result = await writer.status(
     caches.executions,
     refOf(execution),
-    ({ status }) => {
+    ({ status, metadata }) => {
       before = status;
-      return status === undefined || isTerminalExecution(status.phase)
-        ? undefined
-        : applyFinish(status, update);
+      if (status === undefined || isTerminalExecution(status.phase)) return undefined;
+      assertNoNewRequests(execution, metadata);
+      return applyFinish(status, answered);
     },
     // Only the live object, not the cache, shows whether the run has written its final status after all.
     { live: true, smaller: smallestStatus },
@@ -57,7 +60,7 @@ export async function concludeExecution(
     { ...executionLogFields(execution), phase, reason, message },
     'run ended without a final update',
   );
-  recordActionFailureEvents(deps.events, execution, { before, after: result.object.status });
+  recordProgressEvents(deps.events, execution, { before, after: result.object.status });
   deps.events.record(execution, {
     type: end.phase === 'Failed' ? 'Warning' : 'Normal',
     reason: `${identity.operation === 'Revert' ? 'Revert' : 'Execution'}${end.phase}`,

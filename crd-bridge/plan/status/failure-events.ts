@@ -2,9 +2,10 @@ import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Cacheable } from '../../../kube/informer.js';
 import type { EventRecorder } from '../../core/events.js';
 import { findNewFailures } from './projection.js';
+import { listInterventionEvents } from '../steering/projection.js';
 
-/** Records an Event for each action that is failed in `after` but not in `before`. */
-export function recordActionFailureEvents(
+/** Records an Event for each failed action and each result of a request that is in `after` but not in `before`. */
+export function recordProgressEvents(
   events: EventRecorder,
   execution: Cacheable,
   { before, after }: { before: DRPlanExecutionStatus | undefined; after: DRPlanExecutionStatus | undefined },
@@ -12,10 +13,11 @@ export function recordActionFailureEvents(
   for (const { key, stage, workflow, action } of findNewFailures(before, after ?? {})) {
     events.record(execution, {
       type: 'Warning',
-      reason: 'ActionFailed',
+      reason: action.phase === 'Failed' ? 'ActionFailed' : 'FailureTolerated',
       action: 'Execute',
       message: `action "${action.name}" of workflow "${workflow}" in stage "${stage}" failed: ${action.reason ?? ''}: ${action.message ?? ''}`,
       key,
     });
   }
+  for (const note of listInterventionEvents(before, after)) events.record(execution, note);
 }

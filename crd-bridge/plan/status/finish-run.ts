@@ -2,8 +2,8 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
-import { recordEndOnPlan, isPlanLockHeldBy } from '../lock/plan-state.js';
-import type { ExecutionIdentity } from '../lock/plan-state.js';
+import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
+import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
 import { planRunLogFields } from '../log-fields.js';
 import type { CachedExecution } from '../types.js';
 import { releaseFinishedExecution } from './finalizer.js';
@@ -13,6 +13,8 @@ import { projectRun } from './project-run.js';
 import { applyFinish } from './projection.js';
 import { applyRevertToTarget } from './revert-end.js';
 import { listUnconfirmedLocations } from './stop-unconfirmed.js';
+import { drillRecordOf, isFencedDrill } from '../drill/result.js';
+import { assertNoNewRequests, withUnansweredRequests } from '../steering/records.js';
 
 /**
  * Records the end of a run: first on the plan, then on the target of a revert, then on the execution itself, so that a
@@ -37,14 +39,18 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
       caches.plans,
       ref,
       ({ status }) =>
-        hasEnded && !isPlanLockHeldBy(status?.currentExecution, identity)
+        hasEnded && !holdsPlanLock(status, identity)
           ? undefined
-          : recordEndOnPlan(status, identity, update),
+          : recordEndOnPlan(status, identity, toExecutionEnd(found, update)),
       { confirm: true },
     ),
   );
   if (!hasEnded) await recordRevertOnTarget(deps, update);
-  const result = await projectRun(deps, run, (status) => applyFinish(status, update));
+  const answered = await withUnansweredRequests(deps, found, update);
+  const result = await projectRun(deps, run, (status, metadata) => {
+    assertNoNewRequests(found, metadata);
+    return applyFinish(status, answered);
+  });
   if (result.kind === 'gone') return;
   await releaseFinalizers(deps, update, result.object);
   if (result.kind !== 'written') return;
@@ -55,6 +61,12 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
     action: 'Finish',
     message: update.message === '' ? update.reason : update.message,
   });
+}
+
+/** The end as the plan records it. For a fenced drill, it includes what the execution's status will show. */
+export function toExecutionEnd(execution: CachedExecution | undefined, update: FinishUpdate): ExecutionEnd {
+  const status = execution?.status;
+  return status !== undefined && isFencedDrill(status) ? { ...update, ...drillRecordOf(applyFinish(status, update)) } : update;
 }
 
 /** Records in the status of a revert's target what has been undone. */

@@ -2,6 +2,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import { setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { withWaitingState } from '../steering/projection.js';
 
 /** Sets only the Progressing condition, unless the execution has ended. */
 export async function setProgressing(
@@ -16,6 +17,9 @@ export async function setProgressing(
       ...condition,
       ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
     };
-    return { ...known, conditions: setCondition(known?.conditions, update, new Date().toISOString()) };
+    const now = new Date().toISOString();
+    const next = { ...known, conditions: setCondition(known?.conditions, update, now) };
+    // A run that is no longer stalled may still be paused.
+    return condition.reason === 'Running' ? withWaitingState(next, now) : next;
   });
 }

@@ -7,13 +7,13 @@ import { NotRecordedError } from './mirror-deps.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { smallestStatus } from './size-guard.js';
 import { findChangedStopUnconfirmed, STOP_UNCONFIRMED } from './stop-unconfirmed.js';
-import { recordActionFailureEvents } from './failure-events.js';
+import { recordProgressEvents } from './failure-events.js';
 
 /** Writes a projection of the execution's status and records events for failed actions. */
 export async function projectRun(
   { caches, events, writer }: Pick<MirrorDeps, 'caches' | 'events' | 'writer'>,
   run: RunIdentity,
-  apply: (status: DRPlanExecutionStatus) => DRPlanExecutionStatus | undefined,
+  apply: (status: DRPlanExecutionStatus, metadata: CachedExecution['metadata']) => DRPlanExecutionStatus | undefined,
 ): Promise<WriteResult<CachedExecution>> {
   let before: DRPlanExecutionStatus | undefined;
   const result = await writer.status(
@@ -27,12 +27,12 @@ export async function projectRun(
         if (metadata.deletionTimestamp !== undefined) return undefined;
         throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
       }
-      return apply(status);
+      return apply(status, metadata);
     },
     { smaller: smallestStatus },
   );
   if (result.kind === 'written') {
-    recordActionFailureEvents(events, result.object, { before, after: result.object.status });
+    recordProgressEvents(events, result.object, { before, after: result.object.status });
     const unconfirmed = findChangedStopUnconfirmed(before, result.object.status ?? {});
     if (unconfirmed !== undefined) {
       events.record(result.object, {

@@ -26,6 +26,9 @@ import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-e
 import { fitStatus } from './size-guard.js';
 import { REASONS_CLEARED_BY_UPDATE } from './stall.js';
 import { buildStopUnconfirmedCondition, listUnconfirmedLocations } from './stop-unconfirmed.js';
+import { countDrillCoverage } from '../../../api/plan/drill/fenced.js';
+import { withDrillResult } from '../drill/result.js';
+import { withInterventions, withWaitingState } from '../steering/projection.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -88,6 +91,7 @@ export function startedStatus(
       ...(input.generation !== undefined && { observedGeneration: input.generation }),
       temporal,
       snapshotRef: { name: run.snapshot.name, digest: run.snapshot.digest },
+      ...(run.fence !== undefined && run.operation === 'Execute' && { drillCoverage: countDrillCoverage([]) }),
     },
     [
       { type: 'Succeeded', status: 'Unknown', reason: 'Running', message },
@@ -134,7 +138,10 @@ interface Ending {
 /**
  * In a terminal status, every item has ended, the counters add up, and all timestamps and conditions are set (S5.22).
  */
-function endedStatus(status: DRPlanExecutionStatus, ending: Ending): DRPlanExecutionStatus {
+function endedStatus(
+  { waitingFor: _, holdUntil: __, ...status }: DRPlanExecutionStatus,
+  ending: Ending,
+): DRPlanExecutionStatus {
   const { phase, reason, message, completionTime } = ending;
   const startTime = status.startTime ?? ending.startTime;
   const stages = (status.stageStatuses ?? []).map((stage) =>
@@ -182,6 +189,18 @@ export function applyMirror(
   now: string,
 ): DRPlanExecutionStatus | undefined {
   if (isTerminalExecution(status.phase)) return undefined;
+  // The results of requests count even in an update that is otherwise out of date.
+  const audited = withInterventions(status, update.interventions);
+  const next = applyProgress(audited, update, now) ?? audited;
+  return next === status ? undefined : fitStatus(withWaitingState(next, now));
+}
+
+function applyProgress(
+  { holdUntil: heldUntil, ...status }: DRPlanExecutionStatus,
+  update: MirrorUpdate,
+  now: string,
+): DRPlanExecutionStatus | undefined {
+  const holdUntil = update.from === 'run' ? update.holdUntil : heldUntil;
   if (update.from === 'run' && update.sequence <= (status.sequence ?? 0)) return undefined;
   const stages = mergeStages(status.stageStatuses ?? [], update, now);
   if (update.from !== 'run' && stages === undefined) return undefined;
@@ -193,10 +212,13 @@ export function applyMirror(
     ...(update.from === 'run' && { sequence: update.sequence }),
     ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
     ...(update.message !== undefined && { message: update.message }),
+    ...(holdUntil !== undefined && { holdUntil }),
+    ...(update.preflight !== undefined && { preflight: update.preflight }),
+    ...(status.drillCoverage !== undefined && { drillCoverage: countDrillCoverage(stageStatuses) }),
   };
   const unconfirmed = buildStopUnconfirmedCondition(next, stageStatuses);
   const withUnconfirmed = unconfirmed === undefined ? next : withConditions(next, [unconfirmed], now);
-  return fitStatus(mirrorConditions(withUnconfirmed, update, now));
+  return mirrorConditions(withUnconfirmed, update, now);
 }
 
 function mirrorConditions(
@@ -304,7 +326,8 @@ export function applyFinish(
   const undone = [...new Set([...(status.undone ?? []), ...rolledBackPositions(update, stages)])];
   const ended = endedStatus(
     {
-      ...status,
+      ...withInterventions(status, update.interventions),
+      ...(update.preflight !== undefined && { preflight: update.preflight }),
       stageStatuses: [...stages],
       sequence: update.sequence,
       snapshotRef: { name: update.run.snapshot.name, digest: update.run.snapshot.digest },
@@ -336,7 +359,7 @@ export function applyFinish(
       message: `${message}${complete ? formatUnconfirmedSuffix(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
     });
   }
-  return fitStatus(withConditions(ended, conditions, update.completionTime));
+  return fitStatus(withDrillResult(withConditions(ended, conditions, update.completionTime), update.cleanUp));
 }
 
 function rolledBackPositions(update: FinishUpdate, stages: readonly StageStatus[]): string[] {
@@ -363,6 +386,9 @@ export interface FailedAction {
   action: ActionStatus;
 }
 
+const hasFailed = (action: ActionStatus | undefined): boolean =>
+  action?.phase === 'Failed' || action?.reason === 'ToleratedInEmergency';
+
 /** Returns the actions that failed between two versions of a status. */
 export function findNewFailures(
   before: DRPlanExecutionStatus | undefined,
@@ -375,8 +401,7 @@ export function findNewFailures(
     stage.workflowExecutions?.forEach((workflow, w) => {
       workflow.actionStatuses?.forEach((action, a) => {
         const previous = old?.workflowExecutions?.[w]?.actionStatuses?.[a];
-        if (action.phase !== 'Failed' || (previous?.phase === 'Failed' && previous.round === action.round))
-          return;
+        if (!hasFailed(action) || (hasFailed(previous) && previous?.round === action.round)) return;
         failures.push({
           key: `${positionOf({ stage: s, workflow: w, action: a })}/${action.round ?? 0}`,
           stage: stage.name,

@@ -10,6 +10,7 @@ import { findCondition } from '../../core/conditions.js';
 import { findGitOpsTrackingKey } from '../../core/foreign-marks.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import type { CachedExecution, RetentionReason } from '../types.js';
+import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_ANNOTATIONS: ReadonlySet<string> = new Set([
@@ -36,7 +37,8 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
     spec: stubSpec(spec),
     status: stubStatus(status),
     stub: {
-      hasEffects: hasEffects(status.stageStatuses, status.undone),
+      // What a fenced drill leaves behind is no part of the plan's state.
+      hasEffects: !isFencedDrill(status) && hasEffects(status.stageStatuses, status.undone),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(kept !== undefined && { kept }),
     },
@@ -70,6 +72,7 @@ function stubSpec(spec: DRPlanExecution['spec']): DRPlanExecution['spec'] {
     operationType,
     ...(revertExecutionRef !== undefined && { revertExecutionRef }),
     ...(mode !== undefined && { mode }),
+    ...(spec.runMode === 'Preview' && { runMode: spec.runMode }),
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
   };
 }
@@ -79,12 +82,14 @@ function stubStatus({
   startTime,
   completionTime,
   revertedBy,
+  drillCoverage,
 }: DRPlanExecutionStatus): DRPlanExecutionStatus {
   return {
     ...(phase !== undefined && { phase }),
     ...(startTime !== undefined && { startTime }),
     ...(completionTime !== undefined && { completionTime }),
     ...(revertedBy !== undefined && { revertedBy }),
+    ...(drillCoverage !== undefined && { drillCoverage }),
   };
 }
 
@@ -93,6 +98,7 @@ function findRetentionReason(
   status: DRPlanExecutionStatus,
 ): RetentionReason | undefined {
   if (findCondition(status.conditions, 'Finished')?.status !== 'True') return 'Foreign';
+  if (hasDrillLeftovers(status)) return 'DrillLeftovers';
   if (findCondition(status.conditions, STOP_UNCONFIRMED)?.status === 'True') return 'StopUnconfirmed';
   const managers = (metadata.managedFields ?? []) as ManagedFields[];
   const isApplied =

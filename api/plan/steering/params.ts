@@ -1,0 +1,59 @@
+/** Validates the parameters that a retry changes (O2.3). */
+import { errorsOf } from '../../core/problem.js';
+import type { Refusal } from '../../core/refusal.js';
+import { formatList } from '../policy.js';
+import { workflowSpecOf } from '../snapshot/references.js';
+import { parametersAt } from '../snapshot/snapshot.js';
+import type { Snapshot } from '../snapshot/snapshot-types.js';
+import { collectActionReferences } from '../template/references.js';
+import type { Parameter, Scalar, StageStatus, WorkflowExecutionStatus } from '../types.js';
+
+const notChangeable = (message: string): Refusal => ({ reason: 'ParameterNotChangeable', message });
+
+/** Returns the new values with their declared types, or why they are refused. */
+export function resolveParamChanges(
+  snapshot: Snapshot,
+  at: { stage: number; workflow: number },
+  changes: Readonly<Record<string, Scalar>>,
+): { params: Record<string, Scalar> } | Refusal {
+  const names = Object.keys(changes);
+  const allowed = snapshot.plan.spec.steering?.changeableParams ?? [];
+  const fixed = names.find((name) => !allowed.includes(name));
+  if (fixed !== undefined) {
+    return notChangeable(
+      `params: parameter ${JSON.stringify(fixed)} may not change; spec.steering.changeableParams of the plan allowed ${formatList(allowed)} when the run started`,
+    );
+  }
+  const unused = names.find((name) => !isUsedAt(snapshot, at, name));
+  if (unused !== undefined)
+    return notChangeable(`params: the workflow at ${at.stage}/${at.workflow} does not use parameter "${unused}"`);
+  const entries = Object.entries(changes).map(([name, value]) => ({ name, value }));
+  const { values, problems } = parametersAt({ ...snapshot, params: [...snapshot.params, ...entries] }, at);
+  const [invalid] = errorsOf(problems);
+  if (invalid !== undefined) return notChangeable(`params: ${invalid.message}`);
+  return { params: Object.fromEntries(Object.entries(values).filter(([name]) => names.includes(name))) };
+}
+
+function isUsedAt(snapshot: Snapshot, at: { stage: number; workflow: number }, name: string): boolean {
+  const reference = snapshot.plan.spec.stages[at.stage]?.workflows[at.workflow];
+  const actions = (reference && workflowSpecOf(snapshot, reference)?.actions) ?? [];
+  return actions
+    .flatMap((action) => collectActionReferences(action, ''))
+    .some(({ params, dynamic }) => params.has(name) || dynamic.has('params'));
+}
+
+/** Removes a revert's own parameters from those that retries changed, because the revert's take precedence. */
+export function withoutOverridesOf(own: readonly Parameter[], stages: StageStatus[]): StageStatus[] {
+  if (own.length === 0) return stages;
+  const isKept = ([changed]: [string, unknown]): boolean => !own.some(({ name }) => name === changed);
+  const reduce = (use: WorkflowExecutionStatus): WorkflowExecutionStatus => ({
+    ...use,
+    ...(use.paramOverrides && {
+      paramOverrides: use.paramOverrides.map((override) => ({
+        ...override,
+        params: Object.fromEntries(Object.entries(override.params).filter(isKept)),
+      })),
+    }),
+  });
+  return stages.map((stage) => ({ ...stage, workflowExecutions: stage.workflowExecutions?.map(reduce) }));
+}

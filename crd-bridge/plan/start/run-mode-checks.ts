@@ -1,0 +1,83 @@
+/** The checks that only drills and previews have to pass. Admission and the start share them. */
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
+import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import type { CachedExecution, DrDeps } from '../types.js';
+
+export const MAX_CONCURRENT_PREVIEWS = 3;
+
+type RunModeDeps = Pick<DrDeps, 'caches' | 'kube'>;
+
+export async function checkRunMode(deps: RunModeDeps, execution: DRPlanExecution, plan: DRPlan): Promise<Refusal | undefined> {
+  const { operationType, runMode, requireFence } = execution.spec;
+  if (operationType !== 'Execute') return undefined;
+  if (runMode === 'Preview') return checkPreviewCount(execution, listSiblings(deps, execution, plan));
+  if (runMode !== 'Drill') return undefined;
+  const { drill } = plan.spec;
+  if (drill === undefined) return requireFence === true ? drillNotFenced(plan) : undefined;
+  return checkNoLeftovers(plan, listSiblings(deps, execution, plan)) ?? checkDrillTargets(deps, drill.fence);
+}
+
+/** The warning for a drill that really executes its actions (O3.3). */
+export function warnAboutUnfencedDrill({ spec }: DRPlanExecution, plan: DRPlan): string[] {
+  if (spec.operationType !== 'Execute' || spec.runMode !== 'Drill' || plan.spec.drill !== undefined) return [];
+  const { reason, message } = drillNotFenced(plan);
+  return [`${reason}: ${message}`];
+}
+
+const drillNotFenced = ({ metadata }: DRPlan): Refusal => ({
+  reason: 'DrillNotFenced',
+  message: `plan "${metadata.name}" has no spec.drill, so a drill executes its actions against the real targets; add spec.drill with a fence`,
+});
+
+const listSiblings = ({ caches }: RunModeDeps, execution: DRPlanExecution, plan: DRPlan): CachedExecution[] =>
+  caches.executions
+    .list()
+    .filter(
+      ({ metadata, spec }) =>
+        spec.planRef === plan.metadata.name &&
+        metadata.namespace === plan.metadata.namespace &&
+        metadata.name !== execution.metadata.name &&
+        metadata.deletionTimestamp === undefined,
+    );
+
+/** Only earlier previews count, so that of several that were admitted together, the first ones start. */
+function checkPreviewCount(preview: DRPlanExecution, siblings: readonly CachedExecution[]): Refusal | undefined {
+  const orderOf = ({ metadata }: DRPlanExecution): string => `${metadata.creationTimestamp ?? 'new'} ${metadata.name}`;
+  const earlier = siblings.filter(
+    (other) =>
+      other.spec.runMode === 'Preview' &&
+      !isTerminalExecution(other.status?.phase) &&
+      (other.status?.temporal !== undefined || orderOf(other) < orderOf(preview)),
+  );
+  if (earlier.length < MAX_CONCURRENT_PREVIEWS) return undefined;
+  return {
+    reason: 'PreviewBusy',
+    message: `plan "${preview.spec.planRef}" already has ${earlier.length} running previews, and at most ${MAX_CONCURRENT_PREVIEWS} are allowed; wait for one to finish`,
+  };
+}
+
+function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution[]): Refusal | undefined {
+  // The plan's history is written before the drill's own status.
+  const recorded = new Set(status?.drillHistory?.filter(({ cleanedUp }) => cleanedUp === false).map(({ uid }) => uid));
+  const drill = siblings.find(({ metadata, stub }) =>
+    stub === undefined ? recorded.has(metadata.uid) : stub.kept === 'DrillLeftovers',
+  );
+  if (drill === undefined) return undefined;
+  const { name } = drill.metadata;
+  return {
+    reason: 'DrillLeftovers',
+    message: `drill "${name}" has not cleaned up; run "drover revert ${name}", or remove its leftovers by hand and delete that execution`,
+  };
+}
+
+/** Reports early what the worker would refuse. With target clusters, a namespace may exist only on one of those. */
+async function checkDrillTargets({ kube }: RunModeDeps, { namespaces = [], clusters = [] }: DrillFence): Promise<Refusal | undefined> {
+  for (const name of clusters.length === 0 ? namespaces : []) {
+    const found = await kube.get({ apiVersion: 'v1', kind: 'Namespace', name });
+    const message = refuseUnlabelledNamespace(name, found && (found.metadata.labels ?? {}));
+    if (message !== undefined) return { reason: 'DrillTargetNotAllowed', message };
+  }
+  return undefined;
+}
