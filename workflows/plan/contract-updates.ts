@@ -1,5 +1,11 @@
 /** The status updates that plan runs send. Part of the plan contract. */
-import type { ActionStatus, DRPlanExecutionStatus, Intervention, StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
+import type {
+  ActionStatus,
+  DRPlanExecutionStatus,
+  Intervention,
+  StageStatus,
+  WorkflowExecutionStatus,
+} from '../../api/plan/types.js';
 import type { CancelRecord, MirrorEnvelope } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { ActionOutcome } from './contract-tasks.js';

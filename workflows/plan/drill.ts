@@ -15,8 +15,13 @@ import type { PreflightOutcome } from './contract-preflight.js';
 const VIA_TIMEOUT = 'DrillTimeout';
 const MAX_LISTED = 20;
 
-export async function runDrill(context: RunContext, { holdMs, timeoutMs }: DrillTimes): Promise<RunConclusion> {
-  const dryRuns = listPlacedInputs(context.input.stages).filter(({ action }) => action.skip?.reason === 'DryRun');
+export async function runDrill(
+  context: RunContext,
+  { holdMs, timeoutMs }: DrillTimes,
+): Promise<RunConclusion> {
+  const dryRuns = listPlacedInputs(context.input.stages).filter(
+    ({ action }) => action.skip?.reason === 'DryRun',
+  );
   const checked = dryRuns.length === 0 ? undefined : await checkActions(context);
   await runStagesWithin(context, timeoutMs);
   const conclusion = concludeDrill(context, checked && findDryRunProblem(dryRuns, checked));
@@ -34,8 +39,11 @@ async function runStagesWithin(context: RunContext, timeoutMs: number): Promise<
   const { gate } = context.steering;
   let haveEnded = false;
   const stages = runStages(context).finally(() => (haveEnded = true));
-  const isInTime = await condition(() => haveEnded && !gate.isClosed(), timeoutMs, { summary: 'drill timeout' });
-  if (!isInTime) context.cancel(`the drill exceeded its timeout of ${formatDuration(timeoutMs)}`, VIA_TIMEOUT);
+  const isInTime = await condition(() => haveEnded && !gate.isClosed(), timeoutMs, {
+    summary: 'drill timeout',
+  });
+  if (!isInTime)
+    context.cancel(`the drill exceeded its timeout of ${formatDuration(timeoutMs)}`, VIA_TIMEOUT);
   await stages;
 }
 
@@ -76,7 +84,9 @@ async function holdResult(context: RunContext, holdMs: number): Promise<void> {
 
 function describeCleanUp({ input }: RunContext, undo: OwnUndo): CleanUpResult {
   const { missing, irreversible, failed, unconfirmed } = undo;
-  const names = new Map(listPlacedInputs(input.stages).map(({ position, action }) => [position, action.name]));
+  const names = new Map(
+    listPlacedInputs(input.stages).map(({ position, action }) => [position, action.name]),
+  );
   const formatActions = (positions: readonly string[]): string =>
     formatList(positions.map((at) => (names.has(at) ? `${at} (${names.get(at)})` : at)));
   const leftovers = missing.filter((position) => !irreversible.includes(position));

@@ -73,7 +73,9 @@ export function createRunSteering(setup: RunSteeringSetup): RunSteering {
     stageEnded(stage, results = []) {
       for (const entry of results) trail.record(entry);
       for (const request of state.forwarded.get(stage) ?? [])
-        trail.record(buildIntervention(request, stateChanged('the stage ended before it received the request')));
+        trail.record(
+          buildIntervention(request, stateChanged('the stage ended before it received the request')),
+        );
     },
     beginHold() {
       state.activity = { kind: 'holding', since: new Date().toISOString() };
@@ -144,7 +146,11 @@ function endHold(state: SteeringState): SteerResult {
 }
 
 /** In a stage that is not running, only a pending action can be the target of a request. */
-function skipInLaterStage({ stages, skips }: SteeringState, request: SteerRequest, stage: number): SteerResult {
+function skipInLaterStage(
+  { stages, skips }: SteeringState,
+  request: SteerRequest,
+  stage: number,
+): SteerResult {
   const target = findSteerTarget(stages[stage], request);
   if ('reason' in target) return target;
   if (target.kind !== 'pending') return stateChanged('the stage has ended');

@@ -31,7 +31,13 @@ export interface StageSteeringSetup {
   trail: AuditTrail;
 }
 
-export function createActionSteering({ input, status, scope, pauses, trail }: StageSteeringSetup): ActionSteering {
+export function createActionSteering({
+  input,
+  status,
+  scope,
+  pauses,
+  trail,
+}: StageSteeringSetup): ActionSteering {
   const { run, stage, steering = {} } = input;
   const skips = new Map(Object.entries(steering.skips ?? {}));
   const waits = new Map<string, CancellationScope>();
@@ -73,7 +79,7 @@ export function createActionSteering({ input, status, scope, pauses, trail }: St
     },
     openWaitScope: (position, parent) => {
       if (steering.skipsWaits !== true) return parent;
-      const own = new CancellationScope({ parent });
+      const own = new CancellationScope({ parent, cancellable: true });
       waits.set(position, own);
       return own;
     },

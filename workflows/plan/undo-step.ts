@@ -69,7 +69,10 @@ export function undoStep(
 }
 
 /** An undo uses the parameters that its action ran with. A rollback hook uses the last ones. */
-function overridesOf({ undo }: StageRollbackInput, { at, forward, hook }: UndoStep): Pick<ActionTask, 'overrides'> {
+function overridesOf(
+  { undo }: StageRollbackInput,
+  { at, forward, hook }: UndoStep,
+): Pick<ActionTask, 'overrides'> {
   const all = undo.status.workflowExecutions?.[at.workflow]?.paramOverrides ?? [];
   const overrides = hook === true ? all : all.slice(0, forward.overrides ?? 0);
   return overrides.length === 0 ? {} : { overrides };

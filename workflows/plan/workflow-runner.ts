@@ -15,7 +15,13 @@ import type { Approvals } from './approvals.js';
 import { runClusterBatch } from './cluster-batch.js';
 import type { RunBounds, RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
-import { applyOutcome, failedOnItsOwn, checkDependencies, isIntentionalSkip, tolerateFailure } from './outcome.js';
+import {
+  applyOutcome,
+  failedOnItsOwn,
+  checkDependencies,
+  isIntentionalSkip,
+  tolerateFailure,
+} from './outcome.js';
 import type { SealStore } from './seal-store.js';
 import { positionOf } from '../../api/plan/undo/undo.js';
 import type { ActionSteering } from './stage-steering.js';

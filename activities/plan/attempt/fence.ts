@@ -18,7 +18,10 @@ import { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 /** Reads the labels of a namespace. Undefined if it does not exist. */
-export type NamespaceLabelReader = (kube: KubeClient, name: string) => Promise<Record<string, string> | undefined>;
+export type NamespaceLabelReader = (
+  kube: KubeClient,
+  name: string,
+) => Promise<Record<string, string> | undefined>;
 
 /** Maximum time before the removal of a label takes effect. */
 const LABEL_TTL_MS = 5000;
@@ -72,7 +75,7 @@ function throwIfRefused(why: string | undefined): void {
   if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
 }
 
-const keyOf = ({ apiVersion, kind, metadata: { name = '', namespace } }: KubeObject): ObjectKey => ({
+const keyOf = ({ apiVersion = '', kind = '', metadata: { name = '', namespace } }: KubeObject): ObjectKey => ({
   apiVersion,
   kind,
   name,

@@ -131,7 +131,9 @@ export function createTaskVerifier(options: {
     const found = await sealer.verify(purpose, value, seal);
     if (found.kind === 'unknownKey') assertVerified(found, run);
     if (found.kind === 'wrong')
-      throw new SealRejected(`this ${purpose === 'answer' ? 'answer' : 'request'} was not sent by the bridge`);
+      throw new SealRejected(
+        `this ${purpose === 'answer' ? 'answer' : 'request'} was not sent by the bridge`,
+      );
   }
 
   return {
@@ -156,7 +158,8 @@ export function createTaskVerifier(options: {
       assertVerified(await verifyRunSeal(run, { caller: caller(), stage }, sealer.verify), run);
     },
     answer: (run, answer) => assertSentByBridge(run, 'answer', sealedAnswer(run.uid, answer), answer.seal),
-    request: (run, request) => assertSentByBridge(run, 'steer', sealedSteerRequest(run.uid, request), request.seal),
+    request: (run, request) =>
+      assertSentByBridge(run, 'steer', sealedSteerRequest(run.uid, request), request.seal),
     outcome: (task, outcome) => {
       const trace = outcome.phase === 'Skipped' ? undefined : extractEffectTrace(outcome.outputs);
       if (task.direction === 'undo' || trace === undefined || isEmptyEffect(trace)) return outcome;

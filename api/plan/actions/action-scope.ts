@@ -55,7 +55,10 @@ export function resolveActionScope(view: ActionView, body: ActionBody): ActionIn
 /** Applies the parameters that retries changed (O2.3). The bridge has converted them to their types. */
 const withOverrides = (body: ActionBody, overrides: readonly ParamOverride[]): ActionBody =>
   overrides.reduce(
-    (merged, { params }): ActionBody => ({ ...merged, params: { ...merged.params, ...params } as ActionBody['params'] }),
+    (merged, { params }): ActionBody => ({
+      ...merged,
+      params: { ...merged.params, ...params } as ActionBody['params'],
+    }),
     body,
   );
 

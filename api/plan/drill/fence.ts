@@ -78,7 +78,8 @@ export function refuseSubscribers(name: string, subscription: Record<string, unk
   const subscribers = fieldOf(subscription.spec, 'subscribers');
   const index = (Array.isArray(subscribers) ? subscribers : [undefined]).findIndex(
     (subscriber) =>
-      ['clusterAffinity', 'matchLabels', LABELS.drillTarget].reduce(fieldOf, subscriber) !== DRILL_TARGET_ALLOWED,
+      ['clusterAffinity', 'matchLabels', LABELS.drillTarget].reduce(fieldOf, subscriber) !==
+      DRILL_TARGET_ALLOWED,
   );
   return index < 0
     ? undefined

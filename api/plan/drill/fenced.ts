@@ -12,7 +12,10 @@ export const drillSpecOf = (run: {
 
 /** These types write nothing to Kubernetes themselves, and a nested plan has a fence of its own. */
 const runsByDefault = ({ type, wait }: Action): boolean =>
-  type === 'Approval' || type === 'Notify' || type === 'Plan' || (type === 'Wait' && wait?.duration !== undefined);
+  type === 'Approval' ||
+  type === 'Notify' ||
+  type === 'Plan' ||
+  (type === 'Wait' && wait?.duration !== undefined);
 
 export const drillModeOf = (action: Action, drill: DrillSpec): DrillMode =>
   action.drill ?? (runsByDefault(action) ? 'Run' : (drill.default ?? 'DryRun'));

@@ -18,7 +18,12 @@ export const REPORT_KIND: KindDescriptor = {
     specColumn('Execution', 'executionName', 'The execution'),
     specColumn('Run-Mode', 'runMode', 'Planned, Emergency or Drill'),
     specColumn('Phase', 'phase', 'Succeeded, Failed or Cancelled'),
-    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp', description: 'Time since creation' },
+    {
+      name: 'Age',
+      type: 'date',
+      jsonPath: '.metadata.creationTimestamp',
+      description: 'Time since creation',
+    },
     { ...specColumn('Key', 'keyId', 'ID of the signing key'), priority: 1 },
   ],
   reviewed: false,

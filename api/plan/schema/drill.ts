@@ -37,7 +37,9 @@ export const drillSchema = z
     holdFor: duration('How long the result stays before the clean-up (default 0s, at most 24h).').optional(),
     timeout: duration('Time limit of the stages (default 4h).').optional(),
   })
-  .describe('Makes every Drill of this plan a fenced drill, which cannot write outside its fence and cleans up.');
+  .describe(
+    'Makes every Drill of this plan a fenced drill, which cannot write outside its fence and cleans up.',
+  );
 /** A plan's settings for fenced drills. */
 export type DrillSpec = z.infer<typeof drillSchema>;
 

@@ -204,7 +204,10 @@ export const actionStatusSchema = z
       .optional()
       .describe('Whether the action took effect. A revert undoes Unknown, never None.'),
     order: z.int().optional().describe('Completion order of the action within its stage.'),
-    overrides: z.int().optional().describe("How many of the workflow's paramOverrides applied to the action."),
+    overrides: z
+      .int()
+      .optional()
+      .describe("How many of the workflow's paramOverrides applied to the action."),
     outputs: actionOutputsSchema.optional(),
     clusterStatuses: z
       .array(clusterActionStatusSchema)
@@ -342,7 +345,10 @@ export const executionStatusSchema = z
       .object({
         requestedBy: z.string().optional().describe('Who requested it (self-reported, not verified).'),
         reason: z.string().optional().describe('The reason given.'),
-        via: z.string().optional().describe('Annotation, Signal, CancelRequest, Delete, Preemption or DrillTimeout.'),
+        via: z
+          .string()
+          .optional()
+          .describe('Annotation, Signal, CancelRequest, Delete, Preemption or DrillTimeout.'),
         time: time('Time of the request.'),
       })
       .optional()

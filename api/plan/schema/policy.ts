@@ -15,12 +15,16 @@ const namespacePattern = z
   .max(64)
   .regex(PATTERN, 'must be a namespace name, such as shop, or a prefix followed by *, such as shop-*');
 /** A host with an optional port. It may begin with `*.`. */
-export const HOST_PATTERN = /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?(:[0-9]{1,5})?$|^\[?[0-9a-f:.]+\]?(:[0-9]{1,5})?$/;
+export const HOST_PATTERN =
+  /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?(:[0-9]{1,5})?$|^\[?[0-9a-f:.]+\]?(:[0-9]{1,5})?$/;
 const host = z
   .string()
   .min(1)
   .max(260)
-  .regex(HOST_PATTERN, 'must be a host such as gslb.example.com, *.example.com, 10.1.2.3 or gslb.example.com:8443');
+  .regex(
+    HOST_PATTERN,
+    'must be a host such as gslb.example.com, *.example.com, 10.1.2.3 or gslb.example.com:8443',
+  );
 
 export const kindRuleSchema = z
   .object({

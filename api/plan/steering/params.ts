@@ -26,7 +26,9 @@ export function resolveParamChanges(
   }
   const unused = names.find((name) => !isUsedAt(snapshot, at, name));
   if (unused !== undefined)
-    return notChangeable(`params: the workflow at ${at.stage}/${at.workflow} does not use parameter "${unused}"`);
+    return notChangeable(
+      `params: the workflow at ${at.stage}/${at.workflow} does not use parameter "${unused}"`,
+    );
   const entries = Object.entries(changes).map(([name, value]) => ({ name, value }));
   const { values, problems } = parametersAt({ ...snapshot, params: [...snapshot.params, ...entries] }, at);
   const [invalid] = errorsOf(problems);

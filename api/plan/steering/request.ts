@@ -75,7 +75,8 @@ const FIELDS: Record<Field, { expected: string; accepts: (value: unknown) => boo
   },
   params: {
     expected: 'a map from at least one name to a string, a number or a boolean',
-    accepts: (value) => isObject(value) && Object.keys(value).length > 0 && Object.values(value).every(isScalar),
+    accepts: (value) =>
+      isObject(value) && Object.keys(value).length > 0 && Object.values(value).every(isScalar),
   },
   force: { expected: 'true or false', accepts: (value) => typeof value === 'boolean' },
 };
@@ -118,8 +119,10 @@ function findInvalidField(verb: SteerVerb, value: Record<string, unknown>): stri
   const allowed = FIELDS_BY_VERB[verb];
   for (const [name, given] of Object.entries(value)) {
     const field = allowed.find((one) => one === name);
-    if (field === undefined) return `${verb} has no field ${quote(name)}; its fields are ${allowed.join(', ')}`;
-    if (!FIELDS[field].accepts(given)) return `${field} is ${quote(given)}; must be ${FIELDS[field].expected}`;
+    if (field === undefined)
+      return `${verb} has no field ${quote(name)}; its fields are ${allowed.join(', ')}`;
+    if (!FIELDS[field].accepts(given))
+      return `${field} is ${quote(given)}; must be ${FIELDS[field].expected}`;
   }
   return undefined;
 }

@@ -47,7 +47,8 @@ export function checkAction(action: Action, path: string): Problem[] {
 
 function checkEmergency({ emergency, type, name }: Action, path: string): Problem[] {
   if (emergency === undefined) return [];
-  if (findDescriptor(type)?.asksUser !== true) return checkTimes({ name, type, timeout: emergency.timeout }, path);
+  if (findDescriptor(type)?.asksUser !== true)
+    return checkTimes({ name, type, timeout: emergency.timeout }, path);
   const message = `is not allowed on an action of type ${type}; to leave it out in an emergency, use when: runMode != "Emergency"`;
   return [error(path, 'UnsupportedField', message)];
 }
@@ -278,7 +279,16 @@ function checkRollback(action: Action, path: string): Problem[] {
     const message = `is ${rollback.type}; a rollback cannot wait for a user, because a revert must not stop halfway`;
     problems.push(error(`${where}.type`, 'UnsupportedField', message));
   }
-  for (const field of ['rollback', 'when', 'dependsOn', 'hookType', 'hookCleanup', 'outputs', 'drill', 'emergency']) {
+  for (const field of [
+    'rollback',
+    'when',
+    'dependsOn',
+    'hookType',
+    'hookCleanup',
+    'outputs',
+    'drill',
+    'emergency',
+  ]) {
     if (!isObject(action.rollback) || isUnset(action.rollback[field])) continue;
     problems.push(warning(`${where}.${field}`, 'IgnoredField', 'has no effect inside a rollback'));
   }

@@ -33,7 +33,10 @@ const isExactHost = (entry: string): boolean => HOST_PATTERN.test(entry) && !ent
 
 const ENTRY_RULES: Record<keyof DrillFence, { accepts: (entry: string) => boolean; example: string }> = {
   namespaces: { accepts: isLabel, example: 'a namespace, such as shop-drill' },
-  hosts: { accepts: isExactHost, example: 'a host in lower case, such as gslb-test.example.com or 10.1.2.3:8443' },
+  hosts: {
+    accepts: isExactHost,
+    example: 'a host in lower case, such as gslb-test.example.com or 10.1.2.3:8443',
+  },
   clusters: { accepts: isExactHost, example: 'an API server in lower case, such as test.example.com:6443' },
   placements: {
     accepts: (entry) => /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(entry),
@@ -49,7 +52,9 @@ function checkFence(fence: DrillFence, planNamespace: string): Problem[] {
       ];
       if (!accepts(entry)) return problem(`; must be the exact name of ${example}, without wildcards`);
       return field === 'namespaces' && entry === planNamespace
-        ? problem(", the plan's own namespace, which holds its Secrets and undo data; use a separate namespace")
+        ? problem(
+            ", the plan's own namespace, which holds its Secrets and undo data; use a separate namespace",
+          )
         : [];
     }),
   );
@@ -70,14 +75,23 @@ function checkParams({ params = [] }: DrillSpec): Problem[] {
   ];
 }
 
-function checkDuration(text: string | undefined, field: string, [min, max]: [number, number], range: string): Problem[] {
+function checkDuration(
+  text: string | undefined,
+  field: string,
+  [min, max]: [number, number],
+  range: string,
+): Problem[] {
   const ms = parseDuration(text ?? '');
   if (text === undefined || (ms !== undefined && ms >= min && ms <= max)) return [];
-  return [error(`${PATH}.${field}`, 'InvalidField', `is ${formatFieldValue(text)}; must be a duration ${range}`)];
+  return [
+    error(`${PATH}.${field}`, 'InvalidField', `is ${formatFieldValue(text)}; must be a duration ${range}`),
+  ];
 }
 
 function warnAboutMissingOutputs(drill: DrillSpec, key: string, actions: readonly Action[]): Problem[] {
-  const leftOut = new Set(actions.filter((action) => drillModeOf(action, drill) !== 'Run').map(({ name }) => name));
+  const leftOut = new Set(
+    actions.filter((action) => drillModeOf(action, drill) !== 'Run').map(({ name }) => name),
+  );
   return actions.flatMap((action) => {
     if (leftOut.has(action.name)) return [];
     const read = collectActionReferences(action, '').flatMap(({ outputs }) => [...outputs]);

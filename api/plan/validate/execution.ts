@@ -86,10 +86,19 @@ function checkMode({ mode, operationType, params = [] }: DRPlanExecutionSpec): P
 }
 
 /** These are errors, because a user who sets such a field relies on the run to change nothing real. */
-function checkRunMode({ operationType, runMode = 'Planned', previewOf, requireFence }: DRPlanExecutionSpec): Problem[] {
+function checkRunMode({
+  operationType,
+  runMode = 'Planned',
+  previewOf,
+  requireFence,
+}: DRPlanExecutionSpec): Problem[] {
   const isExecute = operationType === 'Execute';
   const needs = (field: string, mode: string): Problem =>
-    error(`spec.${field}`, 'InvalidField', `applies only to an Execute with runMode ${mode}, but this is ${isExecute ? `runMode ${runMode}` : 'a Revert'}`);
+    error(
+      `spec.${field}`,
+      'InvalidField',
+      `applies only to an Execute with runMode ${mode}, but this is ${isExecute ? `runMode ${runMode}` : 'a Revert'}`,
+    );
   return [
     ...(runMode === 'Preview' && !isExecute
       ? [error('spec.runMode', 'InvalidField', 'is Preview, but only an Execute can be previewed')]

@@ -160,7 +160,9 @@ class PlanCheck {
     } else {
       this.#problems.push(...planKeptValues(uses).problems);
     }
-    const actionsByWorkflow = new Map([...this.#workflows].map(([key, found]) => [key, found?.spec.actions ?? []]));
+    const actionsByWorkflow = new Map(
+      [...this.#workflows].map(([key, found]) => [key, found?.spec.actions ?? []]),
+    );
     this.#problems.push(
       ...checkDrill(this.#spec.drill, this.#namespace, actionsByWorkflow),
       ...checkChangeableParams(this.#spec, [...actionsByWorkflow.values()].flat()),

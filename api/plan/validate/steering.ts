@@ -16,16 +16,23 @@ export function checkChangeableParams(spec: DRPlanSpec, actions: readonly Action
   const problems = names.flatMap((name, index) => {
     const why = findReasonToStayFixed(name, spec, actions);
     const path = `spec.steering.changeableParams[${index}]`;
-    return why === undefined ? [] : [error(path, 'InvalidField', `is ${formatFieldValue(name)}, ${why}; remove it`)];
+    return why === undefined
+      ? []
+      : [error(path, 'InvalidField', `is ${formatFieldValue(name)}, ${why}; remove it`)];
   });
   if (names.length === 0 || spec.onFailure === 'Pause') return problems;
   const message = 'applies only with onFailure: Pause, because only a retry changes parameters';
   return [...problems, warning('spec.steering.changeableParams', 'IgnoredField', message)];
 }
 
-function findReasonToStayFixed(name: string, { stages }: DRPlanSpec, actions: readonly Action[]): string | undefined {
+function findReasonToStayFixed(
+  name: string,
+  { stages }: DRPlanSpec,
+  actions: readonly Action[],
+): string | undefined {
   if (name === 'mode') return 'which is reserved for spec.mode';
-  if (SECRET_NAME.test(name)) return 'which suggests a secret, and a changed value appears in the audit trail';
+  if (SECRET_NAME.test(name))
+    return 'which suggests a secret, and a changed value appears in the audit trail';
   const stage = stages.find(({ when }) => when !== undefined && reads(collectWhenReferences(when, ''), name));
   if (stage !== undefined) return `which the condition of stage "${stage.name}" reads`;
   const uses = stages.flatMap(({ workflows }) => workflows);

@@ -8,7 +8,8 @@ import { findCondition, setCondition } from '../../core/conditions.js';
 const CLEANED_UP = 'CleanedUp';
 
 /** Only a fenced drill has a coverage, and it has one from its start. */
-export const isFencedDrill = (status: DRPlanExecutionStatus | undefined): boolean => status?.drillCoverage !== undefined;
+export const isFencedDrill = (status: DRPlanExecutionStatus | undefined): boolean =>
+  status?.drillCoverage !== undefined;
 
 /** Whether a finished drill has left changes that no revert has undone. */
 export const hasDrillLeftovers = (status: DRPlanExecutionStatus | undefined): boolean =>
@@ -19,13 +20,19 @@ export const hasDrillLeftovers = (status: DRPlanExecutionStatus | undefined): bo
  *
  * @param reported undefined if the run did not reach the end of its clean-up
  */
-export function withDrillResult(status: DRPlanExecutionStatus, reported: CleanUpResult | undefined): DRPlanExecutionStatus {
+export function withDrillResult(
+  status: DRPlanExecutionStatus,
+  reported: CleanUpResult | undefined,
+): DRPlanExecutionStatus {
   if (!isFencedDrill(status)) return status;
   const { stageStatuses = [], undone, observedGeneration, completionTime = '' } = status;
   const result: CleanUpResult =
     reported ??
     (hasEffects(stageStatuses, undone)
-      ? { reason: 'DrillLeftovers', message: 'the run ended before its clean-up; revert this execution to clean up' }
+      ? {
+          reason: 'DrillLeftovers',
+          message: 'the run ended before its clean-up; revert this execution to clean up',
+        }
       : { reason: 'Undone', message: 'the drill changed nothing' });
   const condition = {
     type: CLEANED_UP,
@@ -41,5 +48,9 @@ export function withDrillResult(status: DRPlanExecutionStatus, reported: CleanUp
 }
 
 /** The fields that a finished drill adds to its row in the plan's history. Empty for other executions. */
-export const drillRecordOf = (status: DRPlanExecutionStatus | undefined): Pick<DrillRecord, 'cleanedUp' | 'coverage'> =>
-  status?.drillCoverage === undefined ? {} : { cleanedUp: !hasDrillLeftovers(status), coverage: status.drillCoverage };
+export const drillRecordOf = (
+  status: DRPlanExecutionStatus | undefined,
+): Pick<DrillRecord, 'cleanedUp' | 'coverage'> =>
+  status?.drillCoverage === undefined
+    ? {}
+    : { cleanedUp: !hasDrillLeftovers(status), coverage: status.drillCoverage };

@@ -84,7 +84,8 @@ async function labelWithWorkflow(
 async function reconcileLocks(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
   const latest = (): DRPlan => deps.caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan;
   const delays: (number | undefined)[] = [];
-  for (const holder of listLockHolders(latest().status)) delays.push(await releaseStaleLock(deps, latest(), holder));
+  for (const holder of listLockHolders(latest().status))
+    delays.push(await releaseStaleLock(deps, latest(), holder));
   const due = [...delays, await preemptDrill(deps, latest())].filter((ms) => ms !== undefined);
   return due.length === 0 ? undefined : Math.min(...due);
 }
@@ -94,7 +95,11 @@ async function reconcileLocks(deps: DrDeps, plan: DRPlan): Promise<number | unde
  *
  * @returns the requeue delay in milliseconds, or undefined for no requeue
  */
-async function releaseStaleLock(deps: DrDeps, plan: DRPlan, holder: ObjectReference): Promise<number | undefined> {
+async function releaseStaleLock(
+  deps: DrDeps,
+  plan: DRPlan,
+  holder: ObjectReference,
+): Promise<number | undefined> {
   const state = await inspectLockHolder(deps, plan, holder, { isActing: true });
   if (state.kind === 'live') return state.isGone === true ? ORPHANED_LOCK_CHECK_MS : LOCK_CHECK_MS;
   deps.log.warn({ ...lockHolderLogFields(plan, holder), why: state.why }, 'releasing a stale plan lock');

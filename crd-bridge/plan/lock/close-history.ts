@@ -50,7 +50,11 @@ export async function closeHistoryEntry(
 }
 
 /** Closes the entry but keeps the lock. */
-function closeEntryOnly(status: DRPlanStatus, identity: ExecutionIdentity, end: ExecutionEnd): DRPlanStatus | undefined {
+function closeEntryOnly(
+  status: DRPlanStatus,
+  identity: ExecutionIdentity,
+  end: ExecutionEnd,
+): DRPlanStatus | undefined {
   const known = findHistoryEntry(status.executionHistory, identity.uid);
   if (known === undefined && !isPlanLockHeldBy(status.currentExecution, identity)) return undefined;
   if (isTerminalExecution(known?.phase)) return undefined;

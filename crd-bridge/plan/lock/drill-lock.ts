@@ -7,7 +7,8 @@ import type { DRPlanStatus } from '../../../api/plan/types.js';
 
 /** Whether the plan knows the execution as a fenced drill, or as the revert of one. */
 export const usesDrillLock = (status: DRPlanStatus | undefined, uid: string | undefined): boolean =>
-  uid !== undefined && (status?.currentDrill?.uid === uid || (status?.drillHistory?.some((row) => row.uid === uid) ?? false));
+  uid !== undefined &&
+  (status?.currentDrill?.uid === uid || (status?.drillHistory?.some((row) => row.uid === uid) ?? false));
 
 function toDrillView({ currentDrill, drillHistory }: DRPlanStatus): DRPlanStatus {
   return {
@@ -36,7 +37,10 @@ export const updateLockOf = <Result extends DRPlanStatus | undefined>(
 ): DRPlanStatus | Result => (usesDrillLock(status, uid) ? updateDrillLock(status, change) : change(status));
 
 /** Returns the lock and history that an execution uses, as `currentExecution` and `executionHistory`. */
-export const lockViewOf = (status: DRPlanStatus | undefined, uid: string | undefined): DRPlanStatus | undefined =>
+export const lockViewOf = (
+  status: DRPlanStatus | undefined,
+  uid: string | undefined,
+): DRPlanStatus | undefined =>
   status !== undefined && usesDrillLock(status, uid) ? toDrillView(status) : status;
 
 /** The holders of a plan's two locks. */

@@ -4,7 +4,13 @@ import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
 import { inspectLockHolder, releaseFinishedHolder } from './lock-holder.js';
 import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
-import { recordAbandonedOnPlan, clearPlanLock, findBlockingHolder, isPlanLockHeldBy, acquirePlanLock } from './plan-state.js';
+import {
+  recordAbandonedOnPlan,
+  clearPlanLock,
+  findBlockingHolder,
+  isPlanLockHeldBy,
+  acquirePlanLock,
+} from './plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';

@@ -40,8 +40,10 @@ export function isPlanLockHeldBy(
 }
 
 /** Whether the execution holds the plan's ordinary lock or that of drills. */
-export const holdsPlanLock = (status: DRPlanStatus | undefined, execution: { name: string; uid: string }): boolean =>
-  listLockHolders(status).some((holder) => isPlanLockHeldBy(holder, execution));
+export const holdsPlanLock = (
+  status: DRPlanStatus | undefined,
+  execution: { name: string; uid: string },
+): boolean => listLockHolders(status).some((holder) => isPlanLockHeldBy(holder, execution));
 
 /** Returns the holder of a lock that keeps the execution from starting. Only drills wait for a drill (O4.6). */
 export function findBlockingHolder(
@@ -68,7 +70,8 @@ export function acquirePlanLock(
 ): DRPlanStatus | undefined {
   if (findBlockingHolder(status, execution) !== undefined) return undefined;
   const { isFenced, ...plain } = execution;
-  if (isFenced === true) return updateDrillLock(status, (view) => acquirePlanLock(view, plain, now, temporal));
+  if (isFenced === true)
+    return updateDrillLock(status, (view) => acquirePlanLock(view, plain, now, temporal));
   return {
     ...status,
     currentExecution: {
@@ -169,10 +172,15 @@ export function recordEndOnPlan(
   return next;
 }
 
-function recordDrillEnd(status: DRPlanStatus | undefined, execution: ExecutionIdentity, end: ExecutionEnd): DRPlanStatus {
+function recordDrillEnd(
+  status: DRPlanStatus | undefined,
+  execution: ExecutionIdentity,
+  end: ExecutionEnd,
+): DRPlanStatus {
   const next = updateDrillLock(status, (view) => recordEndOnPlan(view, execution, end));
   const { phase, cleanedUp, coverage } = end;
-  const reverted = phase === 'Succeeded' ? findHistoryEntry(next.drillHistory, execution.uid)?.revertOf : undefined;
+  const reverted =
+    phase === 'Succeeded' ? findHistoryEntry(next.drillHistory, execution.uid)?.revertOf : undefined;
   const drillHistory = (next.drillHistory ?? []).map((row) => {
     if (reverted !== undefined && row.uid === reverted) return { ...row, cleanedUp: true };
     return row.uid === execution.uid && coverage !== undefined ? { cleanedUp, coverage, ...row } : row;

@@ -45,7 +45,12 @@ export function findRemovableExecutions(
   const executions = view.ofPlan(planKey);
   const due = [
     ...executions.filter((execution) => isPreview(execution) && hasPreviewExpired(execution, now)),
-    ...findExpired(executions.filter((execution) => !isPreview(execution)), view.plan(planKey), defaults, now),
+    ...findExpired(
+      executions.filter((execution) => !isPreview(execution)),
+      view.plan(planKey),
+      defaults,
+      now,
+    ),
   ];
   if (due.length === 0) return due;
   const isNeeded = createIsNeeded(view);
@@ -56,7 +61,8 @@ export function findRemovableExecutions(
 const PREVIEW_TTL_SECONDS = 3600;
 const isPreview = ({ spec }: CachedExecution): boolean => spec.runMode === 'Preview';
 const hasPreviewExpired = (preview: CachedExecution, now: number): boolean =>
-  isFinished(preview) && completedAt(preview) + (preview.spec.ttlSecondsAfterFinished ?? PREVIEW_TTL_SECONDS) * 1000 <= now;
+  isFinished(preview) &&
+  completedAt(preview) + (preview.spec.ttlSecondsAfterFinished ?? PREVIEW_TTL_SECONDS) * 1000 <= now;
 
 function findExpired(
   executions: readonly CachedExecution[],

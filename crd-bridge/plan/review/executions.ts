@@ -135,7 +135,10 @@ async function reviewStart(
     return target === undefined ? checked : forbiddenResponse(target, warnings);
   }
   const response = checkRun(deps, execution, plan);
-  return { ...response, warnings: [...warnAboutUnfencedDrill(execution, plan), ...response.warnings, ...warnings] };
+  return {
+    ...response,
+    warnings: [...warnAboutUnfencedDrill(execution, plan), ...response.warnings, ...warnings],
+  };
 }
 
 /** Checks that the requester may run this plan and use its service account. */
@@ -192,7 +195,9 @@ async function awaitStatus(deps: ExecutionReviewDeps, first: DRPlan): Promise<DR
     await sleep(PLAN_POLL_MS);
     plan = deps.dr.caches.plans.get(namespace, name) ?? plan;
   }
-  return plan?.status?.phase === 'Ready' && listLockHolders(plan.status).length === 0 ? plan : deps.lookups.livePlan(namespace, name);
+  return plan?.status?.phase === 'Ready' && listLockHolders(plan.status).length === 0
+    ? plan
+    : deps.lookups.livePlan(namespace, name);
 }
 
 function checkPlan(deps: ExecutionReviewDeps, execution: DRPlanExecution, plan: DRPlan): Refusal | undefined {
@@ -213,7 +218,10 @@ async function checkBusy(
     operationType === 'Execute'
       ? drillSpecOf({ plan, runMode }) !== undefined
       : isFencedDrill(deps.dr.caches.executions.get(plan.metadata.namespace, revertExecutionRef)?.status);
-  const holder = findBlockingHolder(plan.status, { ...executionIdentityOf(execution), ...(isFenced && { isFenced }) });
+  const holder = findBlockingHolder(plan.status, {
+    ...executionIdentityOf(execution),
+    ...(isFenced && { isFenced }),
+  });
   if (holder === undefined) return undefined;
   try {
     const state = await inspectLockHolder(deps.dr, plan, holder);

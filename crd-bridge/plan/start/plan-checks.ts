@@ -13,8 +13,7 @@ export function checkPlanPhase(
   identity: ExecutionIdentity,
 ): Refusal | undefined {
   // If this execution already holds the lock, the phase may be out of date and the lock decides.
-  if (execution.spec.operationType === 'Revert' || holdsPlanLock(plan.status, identity))
-    return undefined;
+  if (execution.spec.operationType === 'Revert' || holdsPlanLock(plan.status, identity)) return undefined;
   const { phase } = plan.status ?? {};
   const name = plan.metadata.name;
   if (phase === 'Invalid') {

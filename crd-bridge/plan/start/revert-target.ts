@@ -50,7 +50,8 @@ export function checkRevertTarget(
     };
   }
   if (spec.runMode === 'Preview' || (isFencedDrill(status) && !hasDrillLeftovers(status))) {
-    const what = spec.runMode === 'Preview' ? 'a preview, which changes nothing' : 'a fenced drill that has cleaned up';
+    const what =
+      spec.runMode === 'Preview' ? 'a preview, which changes nothing' : 'a fenced drill that has cleaned up';
     return { reason: 'NothingToUndo', message: `execution "${name}" is ${what}` };
   }
   if (status?.snapshotRef === undefined) {

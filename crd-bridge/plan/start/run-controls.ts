@@ -4,9 +4,14 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 
 /** Compiles a plan's settings for steering and fenced drills. */
-export function compileRunControls(snapshot: Snapshot): Pick<RunInput, 'steering' | 'drill'> & Pick<RunIdentity, 'fence'> {
+export function compileRunControls(
+  snapshot: Snapshot,
+): Pick<RunInput, 'steering' | 'drill'> & Pick<RunIdentity, 'fence'> {
   const { requireAuthorization } = snapshot.plan.spec.steering ?? {};
-  const steering = { skipsWaits: true, ...(requireAuthorization === true && { requireAuthorization }) } as const;
+  const steering = {
+    skipsWaits: true,
+    ...(requireAuthorization === true && { requireAuthorization }),
+  } as const;
   const drill = drillSpecOf(snapshot);
   if (drill === undefined) return { steering };
   const holdMs = parseDuration(drill.holdFor ?? '') ?? 0;

@@ -44,7 +44,9 @@ export function buildRunIdentity(
     operation,
     ...modeOf(execution),
     // The revert of a fenced drill stays inside the fence, regardless of its own spec.
-    ...(work.fence === undefined ? { runMode: execution.spec.runMode ?? 'Planned' } : { runMode: 'Drill', fence: work.fence }),
+    ...(work.fence === undefined
+      ? { runMode: execution.spec.runMode ?? 'Planned' }
+      : { runMode: 'Drill', fence: work.fence }),
     ...(requester !== undefined && { requestedBy: requester }),
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.target !== undefined && { target: work.target }),

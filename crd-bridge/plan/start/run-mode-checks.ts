@@ -9,7 +9,11 @@ export const MAX_CONCURRENT_PREVIEWS = 3;
 
 type RunModeDeps = Pick<DrDeps, 'caches' | 'kube'>;
 
-export async function checkRunMode(deps: RunModeDeps, execution: DRPlanExecution, plan: DRPlan): Promise<Refusal | undefined> {
+export async function checkRunMode(
+  deps: RunModeDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+): Promise<Refusal | undefined> {
   const { operationType, runMode, requireFence } = execution.spec;
   if (operationType !== 'Execute') return undefined;
   if (runMode === 'Preview') return checkPreviewCount(execution, listSiblings(deps, execution, plan));
@@ -21,7 +25,8 @@ export async function checkRunMode(deps: RunModeDeps, execution: DRPlanExecution
 
 /** The warning for a drill that really executes its actions (O3.3). */
 export function warnAboutUnfencedDrill({ spec }: DRPlanExecution, plan: DRPlan): string[] {
-  if (spec.operationType !== 'Execute' || spec.runMode !== 'Drill' || plan.spec.drill !== undefined) return [];
+  if (spec.operationType !== 'Execute' || spec.runMode !== 'Drill' || plan.spec.drill !== undefined)
+    return [];
   const { reason, message } = drillNotFenced(plan);
   return [`${reason}: ${message}`];
 }
@@ -43,8 +48,12 @@ const listSiblings = ({ caches }: RunModeDeps, execution: DRPlanExecution, plan:
     );
 
 /** Only earlier previews count, so that of several that were admitted together, the first ones start. */
-function checkPreviewCount(preview: DRPlanExecution, siblings: readonly CachedExecution[]): Refusal | undefined {
-  const orderOf = ({ metadata }: DRPlanExecution): string => `${metadata.creationTimestamp ?? 'new'} ${metadata.name}`;
+function checkPreviewCount(
+  preview: DRPlanExecution,
+  siblings: readonly CachedExecution[],
+): Refusal | undefined {
+  const orderOf = ({ metadata }: DRPlanExecution): string =>
+    `${metadata.creationTimestamp ?? 'new'} ${metadata.name}`;
   const earlier = siblings.filter(
     (other) =>
       other.spec.runMode === 'Preview' &&
@@ -60,7 +69,9 @@ function checkPreviewCount(preview: DRPlanExecution, siblings: readonly CachedEx
 
 function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution[]): Refusal | undefined {
   // The plan's history is written before the drill's own status.
-  const recorded = new Set(status?.drillHistory?.filter(({ cleanedUp }) => cleanedUp === false).map(({ uid }) => uid));
+  const recorded = new Set(
+    status?.drillHistory?.filter(({ cleanedUp }) => cleanedUp === false).map(({ uid }) => uid),
+  );
   const drill = siblings.find(({ metadata, stub }) =>
     stub === undefined ? recorded.has(metadata.uid) : stub.kept === 'DrillLeftovers',
   );
@@ -73,7 +84,10 @@ function checkNoLeftovers({ status }: DRPlan, siblings: readonly CachedExecution
 }
 
 /** Reports early what the worker would refuse. With target clusters, a namespace may exist only on one of those. */
-async function checkDrillTargets({ kube }: RunModeDeps, { namespaces = [], clusters = [] }: DrillFence): Promise<Refusal | undefined> {
+async function checkDrillTargets(
+  { kube }: RunModeDeps,
+  { namespaces = [], clusters = [] }: DrillFence,
+): Promise<Refusal | undefined> {
   for (const name of clusters.length === 0 ? namespaces : []) {
     const found = await kube.get({ apiVersion: 'v1', kind: 'Namespace', name });
     const message = refuseUnlabelledNamespace(name, found && (found.metadata.labels ?? {}));

@@ -5,7 +5,13 @@ import { resolveStepViews } from '../../../api/plan/undo/shared-views.js';
 import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
 import { digestText } from '../../../workflows/plan/run-digest.js';
-import { runSealPurpose, sealedBody, sealedOverride, sealedRun, sealedStep } from '../../../workflows/plan/sealed.js';
+import {
+  runSealPurpose,
+  sealedBody,
+  sealedOverride,
+  sealedRun,
+  sealedStep,
+} from '../../../workflows/plan/sealed.js';
 
 /**
  * Adds the bridge's seals to a run's input (docs/operate/security.md#seals): one for the run's identity and its whole
@@ -37,7 +43,8 @@ export function sealRunInput(input: RunInput, workflowId: string, sealer: Pick<S
     ...input.run,
     workflowId,
     inputDigest: createHash('sha256').update(digestText(sealed)).digest('hex'),
-    ...(input.run.operation === 'Execute' && (input.onFailure === 'Rollback' || input.drill !== undefined) && { rollsBack: true }),
+    ...(input.run.operation === 'Execute' &&
+      (input.onFailure === 'Rollback' || input.drill !== undefined) && { rollsBack: true }),
   };
   return { ...sealed, run: { ...run, seal: sealer.seal(runSealPurpose(run), sealedRun(run)) } };
 }

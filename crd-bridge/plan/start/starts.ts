@@ -109,7 +109,8 @@ async function decideStart(context: StartContext, execution: CachedExecution): P
   // If the execution holds the lock, an earlier attempt got at least this far and may have started the run.
   const isHolder = holdsPlanLock(candidate.plan.status, identity);
   // A preview has no lock that would show it.
-  const existingMemo = isHolder || isPreview(execution) ? await findStartedRunMemo(deps, identity) : undefined;
+  const existingMemo =
+    isHolder || isPreview(execution) ? await findStartedRunMemo(deps, identity) : undefined;
   if (existingMemo !== undefined) return resumeStart(context, candidate, existingMemo);
   const wait = isHolder ? await awaitTemporal(deps, execution, candidate.plan) : undefined;
   return wait ?? startNewRun(context, candidate);

@@ -28,7 +28,14 @@ import { withoutOverridesOf } from '../../../api/plan/steering/params.js';
 export interface RunWork {
   input: Pick<
     RunInput,
-    'stages' | 'undo' | 'undoStatuses' | 'failurePolicy' | 'onFailure' | 'maxConcurrentStages' | 'steering' | 'drill'
+    | 'stages'
+    | 'undo'
+    | 'undoStatuses'
+    | 'failurePolicy'
+    | 'onFailure'
+    | 'maxConcurrentStages'
+    | 'steering'
+    | 'drill'
   >;
   statuses: StageStatus[];
   actions: number;

@@ -31,9 +31,14 @@ export async function concludeExecution(
   const plan = await findPlan(deps, identity.namespace, execution.spec.planRef);
   if (plan !== undefined) {
     await deps.mutex.run(`DRPlan ${identity.namespace}/${plan.metadata.name}`, () =>
-      writer.status(caches.plans, refOf(plan), ({ status }) => recordEndOnPlan(status, identity, toExecutionEnd(execution, end)), {
-        confirm: true,
-      }),
+      writer.status(
+        caches.plans,
+        refOf(plan),
+        ({ status }) => recordEndOnPlan(status, identity, toExecutionEnd(execution, end)),
+        {
+          confirm: true,
+        },
+      ),
     );
   }
   const update =

@@ -66,7 +66,9 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
 /** The end as the plan records it. For a fenced drill, it includes what the execution's status will show. */
 export function toExecutionEnd(execution: CachedExecution | undefined, update: FinishUpdate): ExecutionEnd {
   const status = execution?.status;
-  return status !== undefined && isFencedDrill(status) ? { ...update, ...drillRecordOf(applyFinish(status, update)) } : update;
+  return status !== undefined && isFencedDrill(status)
+    ? { ...update, ...drillRecordOf(applyFinish(status, update)) }
+    : update;
 }
 
 /** Records in the status of a revert's target what has been undone. */

@@ -13,7 +13,10 @@ import { recordProgressEvents } from './failure-events.js';
 export async function projectRun(
   { caches, events, writer }: Pick<MirrorDeps, 'caches' | 'events' | 'writer'>,
   run: RunIdentity,
-  apply: (status: DRPlanExecutionStatus, metadata: CachedExecution['metadata']) => DRPlanExecutionStatus | undefined,
+  apply: (
+    status: DRPlanExecutionStatus,
+    metadata: CachedExecution['metadata'],
+  ) => DRPlanExecutionStatus | undefined,
 ): Promise<WriteResult<CachedExecution>> {
   let before: DRPlanExecutionStatus | undefined;
   const result = await writer.status(

@@ -91,7 +91,8 @@ export function startedStatus(
       ...(input.generation !== undefined && { observedGeneration: input.generation }),
       temporal,
       snapshotRef: { name: run.snapshot.name, digest: run.snapshot.digest },
-      ...(run.fence !== undefined && run.operation === 'Execute' && { drillCoverage: countDrillCoverage([]) }),
+      ...(run.fence !== undefined &&
+        run.operation === 'Execute' && { drillCoverage: countDrillCoverage([]) }),
     },
     [
       { type: 'Succeeded', status: 'Unknown', reason: 'Running', message },

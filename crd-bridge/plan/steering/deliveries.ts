@@ -14,7 +14,10 @@ import type { RequestRecord } from '../../core/requests.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { listOpenRequests, STEERING_RULES, toSteerRequest } from './records.js';
 
-export type DeliveryDeps = Pick<DrDeps, 'caches' | 'events' | 'runs' | 'sealer' | 'settings' | 'snapshots' | 'writer'>;
+export type DeliveryDeps = Pick<
+  DrDeps,
+  'caches' | 'events' | 'runs' | 'sealer' | 'settings' | 'snapshots' | 'writer'
+>;
 
 /** Returns one delivery for each request without a result. Records a Warning Event for a request that is ignored. */
 export function listRequestDeliveries(deps: DeliveryDeps, execution: CachedExecution): Delivery[] {
@@ -22,7 +25,8 @@ export function listRequestDeliveries(deps: DeliveryDeps, execution: CachedExecu
   if (metadata.deletionTimestamp !== undefined || isTerminalExecution(status?.phase)) return [];
   const { allowUnverified } = deps.settings.answers;
   for (const annotation of allowUnverified ? [] : STEER_VERBS.map(steerAnnotation)) {
-    if (metadata.annotations?.[annotation] !== undefined) reportUnverified(deps, execution, `annotation ${annotation}`);
+    if (metadata.annotations?.[annotation] !== undefined)
+      reportUnverified(deps, execution, `annotation ${annotation}`);
   }
   return listOpenRequests(execution, allowUnverified).map(({ id, verb, user }) => ({
     id,
@@ -54,7 +58,10 @@ async function sendRequest(
     return 'accepted';
   }
   const changes = await sealParamChanges(deps, execution, parsed);
-  const request: SteerRequest = { ...parsed, ...(changes && ('reason' in changes ? { refusal: changes } : { override: changes })) };
+  const request: SteerRequest = {
+    ...parsed,
+    ...(changes && ('reason' in changes ? { refusal: changes } : { override: changes })),
+  };
   const seal = deps.sealer.seal('steer', sealedSteerRequest(execution.metadata.uid ?? '', request));
   return deps.runs.steer(workflowId, { ...request, seal });
 }
@@ -85,8 +92,14 @@ export async function sealParamChanges(
   const position = parsePosition(at);
   if (params === undefined || position === undefined || status?.snapshotRef === undefined) return undefined;
   try {
-    const changes = resolveParamChanges(await snapshots.read({ ...status.snapshotRef, namespace }), position, params);
-    return 'reason' in changes ? changes : { ...changes, seal: sealer.seal('override', sealedOverride(uid, position, changes)) };
+    const changes = resolveParamChanges(
+      await snapshots.read({ ...status.snapshotRef, namespace }),
+      position,
+      params,
+    );
+    return 'reason' in changes
+      ? changes
+      : { ...changes, seal: sealer.seal('override', sealedOverride(uid, position, changes)) };
   } catch (error) {
     if (!(error instanceof Error) || error.name === 'KubeError') throw error;
     return { reason: 'SnapshotUnreadable', message: `${error.message}; retry without changing parameters` };

@@ -6,7 +6,10 @@ import { findCondition, setCondition } from '../../core/conditions.js';
 import type { EventNote } from '../../core/events.js';
 
 /** Adds results to the audit trail. The first result of a request is final. Returns `status` itself if none is new. */
-export function withInterventions(status: DRPlanExecutionStatus, results: readonly Intervention[] = []): DRPlanExecutionStatus {
+export function withInterventions(
+  status: DRPlanExecutionStatus,
+  results: readonly Intervention[] = [],
+): DRPlanExecutionStatus {
   const { interventions: known = [] } = status;
   const entries = new Map(known.map((entry) => [entry.id, entry]));
   for (const entry of results) if (!entries.has(entry.id)) entries.set(entry.id, entry);
@@ -37,7 +40,9 @@ export function withWaitingState(given: DRPlanExecutionStatus, now: string): DRP
   return { ...status, conditions: setCondition(status.conditions, condition, now) };
 }
 
-function describeWait(status: DRPlanExecutionStatus): { status: 'False'; reason: string; message: string } | undefined {
+function describeWait(
+  status: DRPlanExecutionStatus,
+): { status: 'False'; reason: string; message: string } | undefined {
   const pause = findActivePause(status);
   if (pause !== undefined) {
     const message = `paused by ${pause.user}${pause.reason === undefined ? '' : `: ${pause.reason}`}; no action starts until a resume`;
@@ -57,7 +62,18 @@ export function listInterventionEvents(
   return (after?.interventions ?? []).filter(({ id }) => !known.has(id)).map(toEvent);
 }
 
-function toEvent({ id, verb, at, user, verified, reason, params, result, refusal, message = '' }: Intervention): EventNote {
+function toEvent({
+  id,
+  verb,
+  at,
+  user,
+  verified,
+  reason,
+  params,
+  result,
+  refusal,
+  message = '',
+}: Intervention): EventNote {
   const request = [
     verb,
     ...(at === undefined ? [] : [`at ${at}`]),

@@ -22,7 +22,9 @@ export function listOpenRequests(
   allowUnverified = false,
 ): ReturnType<typeof requestIds> {
   const answered = new Set(status?.interventions?.map(({ id }) => id));
-  return requestIds(metadata, { rules: STEERING_RULES, allowUnverified }).filter(({ id }) => !answered.has(id));
+  return requestIds(metadata, { rules: STEERING_RULES, allowUnverified }).filter(
+    ({ id }) => !answered.has(id),
+  );
 }
 
 /** Converts a record. Admission has checked its value, unless the bridge accepts unverified requests. */
@@ -40,7 +42,11 @@ export async function withUnansweredRequests(
   update: FinishUpdate,
 ): Promise<FinishUpdate> {
   if (execution?.metadata.annotations?.[REQUESTS_ANNOTATION] === undefined) return update;
-  const { requests } = await readRequests(execution.metadata, { rules: STEERING_RULES, sealer, allowUnverified: false });
+  const { requests } = await readRequests(execution.metadata, {
+    rules: STEERING_RULES,
+    sealer,
+    allowUnverified: false,
+  });
   const open = new Set(listOpenRequests(execution).map(({ id }) => id));
   const ended = { reason: 'RunEnded', message: 'the run ended before it reported a result' };
   const refused = requests
@@ -51,7 +57,10 @@ export async function withUnansweredRequests(
 }
 
 /** @throws if a request was admitted after `read` was read, so that the caller is retried and answers it too */
-export function assertNoNewRequests(read: DRPlanExecution | undefined, { annotations }: DRPlanExecution['metadata']): void {
+export function assertNoNewRequests(
+  read: DRPlanExecution | undefined,
+  { annotations }: DRPlanExecution['metadata'],
+): void {
   if (annotations?.[REQUESTS_ANNOTATION] === read?.metadata.annotations?.[REQUESTS_ANNOTATION]) return;
   throw new Error('a request arrived while the end of the run was being recorded');
 }

@@ -1,9 +1,19 @@
 /** Admits the requests that steer an execution (O1.3, O1.4, O1.8). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { PlanVerb } from '../../../api/plan/plan-verbs.js';
-import { isOverride, isSteerVerb, parsePosition, parseSteerArguments, stateChanged } from '../../../api/plan/steering/request.js';
+import {
+  isOverride,
+  isSteerVerb,
+  parsePosition,
+  parseSteerArguments,
+  stateChanged,
+} from '../../../api/plan/steering/request.js';
 import type { SteerArguments, SteerVerb } from '../../../api/plan/steering/request.js';
-import { findSteerTarget, listWaitingWorkflows, NOT_WHILE_UNDOING } from '../../../api/plan/steering/targets.js';
+import {
+  findSteerTarget,
+  listWaitingWorkflows,
+  NOT_WHILE_UNDOING,
+} from '../../../api/plan/steering/targets.js';
 import { findActivePause } from '../../../api/plan/steering/waiting.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Subject } from '../../core/access.js';
@@ -36,7 +46,7 @@ export function stampSteerRequests(
   object: ReviewedObject,
   warnings: string[],
 ): Promise<RequestStamps> {
-  const execution = request.oldObject as DRPlanExecution;
+  const execution = request.oldObject as unknown as DRPlanExecution;
   const check = async ({ verb, text }: RequestedAction, subject: Subject): Promise<Refusal | undefined> => {
     if (!isSteerVerb(verb)) throw new Error(`unknown request ${verb}`);
     const parsed = parseSteerArguments(verb, text);
@@ -45,7 +55,8 @@ export function stampSteerRequests(
     const plan = { namespace: request.namespace, name: execution.spec.planRef };
     const unauthorized = await deps.authority.onPlan(subject, verbsFor(execution, verb, args), plan);
     if (unauthorized !== undefined && deps.authority.mode === 'Enforce') return unauthorized;
-    if (unauthorized !== undefined) warnings.push(`would be refused with --authorization=Enforce: ${unauthorized.message}`);
+    if (unauthorized !== undefined)
+      warnings.push(`would be refused with --authorization=Enforce: ${unauthorized.message}`);
     const refusal = checkLimits(execution, verb) ?? checkState(execution, verb, args);
     if (refusal !== undefined) return refusal;
     const changes = await sealParamChanges(deps.dr, execution, args);
@@ -63,20 +74,36 @@ const verbsFor = ({ status }: DRPlanExecution, verb: SteerVerb, args: SteerArgum
 function checkLimits(execution: DRPlanExecution, verb: SteerVerb): Refusal | undefined {
   const tooMany = (message: string): Refusal => ({ reason: 'TooManyRequests', message });
   if (listOpenRequests(execution).length >= MAX_OPEN_REQUESTS)
-    return tooMany(`${MAX_OPEN_REQUESTS} requests have no result yet; check that the bridge and a worker are running`);
+    return tooMany(
+      `${MAX_OPEN_REQUESTS} requests have no result yet; check that the bridge and a worker are running`,
+    );
   const answered = execution.status?.interventions?.length ?? 0;
   return answered >= MAX_ANSWERED_REQUESTS && !ALWAYS_POSSIBLE.has(verb)
-    ? tooMany(`the execution has had ${answered} requests; only ${[...ALWAYS_POSSIBLE].join(', ')} and a cancel are still possible`)
+    ? tooMany(
+        `the execution has had ${answered} requests; only ${[...ALWAYS_POSSIBLE].join(', ')} and a cancel are still possible`,
+      )
     : undefined;
 }
 
-function checkState({ metadata, spec, status = {} }: DRPlanExecution, verb: SteerVerb, args: SteerArguments): Refusal | undefined {
+function checkState(
+  { metadata, spec, status = {} }: DRPlanExecution,
+  verb: SteerVerb,
+  args: SteerArguments,
+): Refusal | undefined {
   const state = metadata.deletionTimestamp === undefined ? (status.phase ?? 'Pending') : 'being deleted';
   if (state !== 'Running')
-    return stateChanged(`execution "${metadata.name}" is ${state}; only a running execution accepts requests`);
-  if (spec.runMode === 'Preview') return stateChanged('a preview runs no action, so it can only be cancelled');
+    return stateChanged(
+      `execution "${metadata.name}" is ${state}; only a running execution accepts requests`,
+    );
+  if (spec.runMode === 'Preview')
+    return stateChanged('a preview runs no action, so it can only be cancelled');
   const refusal = checkTarget(spec.operationType, status, verb, args);
-  return refusal && { ...refusal, message: `${refusal.message}; possible now: ${describePossibleRequests(status)}` };
+  return (
+    refusal && {
+      ...refusal,
+      message: `${refusal.message}; possible now: ${describePossibleRequests(status)}`,
+    }
+  );
 }
 
 function checkTarget(
@@ -86,7 +113,8 @@ function checkTarget(
   args: SteerArguments,
 ): Refusal | undefined {
   if (verb === 'pause' && holdUntil !== undefined) return NOT_WHILE_UNDOING;
-  if (verb === 'clean-up' && holdUntil === undefined) return stateChanged('the run is not holding the result of a drill');
+  if (verb === 'clean-up' && holdUntil === undefined)
+    return stateChanged('the run is not holding the result of a drill');
   const position = parsePosition(args.at);
   if (position === undefined) return undefined;
   if (operation === 'Revert') return stateChanged(`${verb} does not apply to an undo`);

@@ -74,7 +74,10 @@ function toClusterAttempt(attempt: Attempt): Attempt {
       subscription: buildChildBlock(block, {
         name: childSubscriptionName(subscription, cluster),
         // In a fenced drill, the cluster must also be open to drills.
-        labels: { [CLUSTER_ID]: clusterId, ...(task.run.fence && { [LABELS.drillTarget]: DRILL_TARGET_ALLOWED }) },
+        labels: {
+          [CLUSTER_ID]: clusterId,
+          ...(task.run.fence && { [LABELS.drillTarget]: DRILL_TARGET_ALLOWED }),
+        },
         operation: renderString(block.operation || 'Create', scope),
       }),
     },

@@ -103,7 +103,10 @@ async function sendAuthorized(
   mayRepeat = true,
 ): Promise<{ exchange: HttpExchange } | Unanswered> {
   const { auth } = request;
-  const marked = { ...request, headers: new Map([...request.headers, ...Object.entries(sender.policy.headers ?? {})]) };
+  const marked = {
+    ...request,
+    headers: new Map([...request.headers, ...Object.entries(sender.policy.headers ?? {})]),
+  };
   const granted = (await auth?.authorize(marked, sender.signal)) ?? { headers: {} };
   if ('kind' in granted) return granted;
   sender.beforeEffect();

@@ -82,8 +82,7 @@ function checkMoveAllowed(
   const busy = `${object.name} is busy with ${describeMove(moveOf(control.spec))}: ${progressing?.message ?? ''}`;
   // A drill never interrupts a real move.
   const mustWait = move.action === 'Relocate' || attempt.task.run.fence !== undefined;
-  if (mustWait && progressing?.status === 'True')
-    return { reason: 'PlacementBusy', message: busy };
+  if (mustWait && progressing?.status === 'True') return { reason: 'PlacementBusy', message: busy };
   // While paused, an edit would be treated as a user's decision (P13.4).
   if (progressing?.reason === 'Paused')
     return {
