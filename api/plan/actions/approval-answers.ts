@@ -2,8 +2,8 @@
  * Approval rules shared by the run, the webhook and the CLI (S3.57). Everything here must be able to run in Temporal's
  * workflow sandbox.
  */
-import { isTerminalItem } from '../../core/phase.js';
-import type { ActionOutputs, ActionStatus, StageStatus } from '../types.js';
+import { isTerminalExecution, isTerminalItem } from '../../core/phase.js';
+import type { ActionOutputs, ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 
 /** The approval request and the answers so far. Part of an action's outputs. */
 export type ApprovalState = NonNullable<ActionOutputs['approval']>;
@@ -12,7 +12,7 @@ export type ApprovalState = NonNullable<ActionOutputs['approval']>;
 export interface ApprovalAnswer {
   /** Deduplication key: an answer with an ID that was already received is ignored. */
   id: string;
-  /** Position of the action, `stage/workflow/action`. */
+  /** Position of the action, `stage/workflow/action`, or {@link PROPOSAL_POSITION}. */
   at: string;
   decision: 'Approve' | 'Reject';
   user: string;
@@ -30,6 +30,13 @@ export interface ApprovalAnswer {
 /** Maximum length of a stored comment, in characters. */
 export const MAX_COMMENT = 500;
 
+/** Stands for the position in an answer to a proposal, which belongs to no action (O8.4). */
+export const PROPOSAL_POSITION = 'proposal';
+
+/** Lists the approvers for a message: `bob, group ops`. */
+export const formatApprovers = ({ users = [], groups = [] }: ApprovalState['approvers']): string =>
+  [...users, ...groups.map((group) => `group ${group}`)].join(', ');
+
 /** Returns the reason why an answer is not accepted, or undefined if it is. */
 export function validateApprovalAnswer(
   state: ApprovalState,
@@ -41,7 +48,7 @@ export function validateApprovalAnswer(
   if (verified) {
     const { users = [], groups: allowed = [] } = state.approvers;
     if (!users.includes(user) && !groups.some((group) => allowed.includes(group))) {
-      return `${user} is not among the approvers (${[...users, ...allowed.map((group) => `group ${group}`)].join(', ')})`;
+      return `${user} is not among the approvers (${formatApprovers(state.approvers)})`;
     }
     if (state.excludeRequester && answer.decision === 'Approve') {
       if (requester === undefined) {
@@ -58,6 +65,29 @@ export function validateApprovalAnswer(
 export function approvalOutcomeOf(state: ApprovalState): 'Approved' | 'Rejected' | undefined {
   if (state.answers.some(({ decision }) => decision === 'Reject')) return 'Rejected';
   return state.answers.length >= state.quorum ? 'Approved' : undefined;
+}
+
+/** Adds the acceptable answers in order, until there is an outcome. Answers that the state already has are ignored. */
+export function withAnswers<State extends ApprovalState>(
+  initial: State,
+  answers: readonly ApprovalAnswer[],
+  requester: string | undefined,
+): State {
+  return answers.reduce((state, answer) => {
+    if (approvalOutcomeOf(state) !== undefined) return state;
+    if (validateApprovalAnswer(state, answer, requester) !== undefined) return state;
+    const { user, decision, comment, time, verified } = answer;
+    const accepted = { user, decision, ...(comment !== undefined && { comment }), time, verified };
+    return { ...state, answers: [...state.answers, accepted] };
+  }, initial);
+}
+
+/** Returns the request for approval of a proposal that is waiting for answers. */
+export function findOpenProposal(status: DRPlanExecutionStatus | undefined): ApprovalState | undefined {
+  const state = status?.approval;
+  const isOpen =
+    state !== undefined && approvalOutcomeOf(state) === undefined && !isTerminalExecution(status?.phase);
+  return isOpen ? state : undefined;
 }
 
 export interface PendingApproval {

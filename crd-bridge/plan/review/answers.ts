@@ -1,13 +1,17 @@
 import { randomUUID } from 'node:crypto';
 import {
+  approvalOutcomeOf,
   findPendingApproval,
   parseApprovalAnnotation,
+  PROPOSAL_POSITION,
   validateApprovalAnswer,
+  withAnswers,
 } from '../../../api/plan/actions/approval-answers.js';
-import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
+import type { ApprovalAnswer, ApprovalState } from '../../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
-import type { StageStatus } from '../../../api/plan/types.js';
-import { parseRecordedAnswers } from '../status/answers.js';
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
+import { findProposalAnswers, parseRecordedAnswers } from '../status/answers.js';
 import { forbiddenResponse } from '../../core/review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
 
@@ -38,7 +42,11 @@ export function stampAnswer(
   const [key, decision] = first;
   const { at, comment } = parseApprovalAnnotation(annotations[key] ?? '');
   const status = object.status as { stageStatuses?: StageStatus[] } | undefined;
-  const pending = findPendingApproval(status?.stageStatuses ?? [], at);
+  const stored = request.oldObject as unknown as DRPlanExecution | undefined;
+  const pending =
+    stored?.spec?.approval !== undefined && stored.status?.temporal === undefined
+      ? findPendingProposal(stored, at)
+      : findPendingApproval(status?.stageStatuses ?? [], at);
   if ('problem' in pending) return refuse(pending.problem);
 
   const known = parseRecordedAnswers(before[approvals]);
@@ -61,6 +69,28 @@ export function stampAnswer(
     isNew: true,
     stamps: { [approve]: undefined, [reject]: undefined, [approvals]: JSON.stringify([...known, answer]) },
   };
+}
+
+/** Returns the state of a proposal, including the recorded answers that its status does not show yet (O8.4). */
+function findPendingProposal(
+  stored: DRPlanExecution,
+  at: string | undefined,
+): { at: string; state: ApprovalState } | { problem: string } {
+  const { metadata, status } = stored;
+  if (at !== undefined)
+    return {
+      problem: `this execution is a proposal that has not started; answer without the position ${at}`,
+    };
+  if (isTerminalExecution(status?.phase))
+    return { problem: `the proposal has ended: ${status?.reason}: ${status?.message}` };
+  if (status?.approval === undefined)
+    return { problem: 'the bridge has not opened this proposal yet; answer when its status has an approval' };
+  const recorded = findProposalAnswers(stored, { verified: true, allowUnverified: false });
+  const state = withAnswers(status.approval, recorded, metadata.annotations?.[ANNOTATIONS.requestedBy]);
+  const outcome = approvalOutcomeOf(state);
+  return outcome === undefined
+    ? { at: PROPOSAL_POSITION, state }
+    : { problem: `the proposal has already been ${outcome.toLowerCase()}` };
 }
 
 const refuse = (message: string): { refused: ReviewResponse } => ({

@@ -1,4 +1,9 @@
-import { findPendingApproval, parseApprovalAnnotation } from '../../../api/plan/actions/approval-answers.js';
+import {
+  findOpenProposal,
+  findPendingApproval,
+  parseApprovalAnnotation,
+  PROPOSAL_POSITION,
+} from '../../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer } from '../../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
@@ -12,46 +17,80 @@ export interface AnswerTrust {
   allowUnverified: boolean;
 }
 
-/** Returns the approval answers on an execution, and whether any answer was ignored because it is not authenticated. */
+/**
+ * Returns the answers to an execution's Approval actions, and whether any answer was ignored because it is not
+ * authenticated.
+ */
 export function findApprovalAnswers(
   execution: DRPlanExecution,
   trust: AnswerTrust,
 ): { answers: ApprovalAnswer[]; unverified: boolean } {
-  const { annotations = {} } = execution.metadata;
+  const recorded = listRecordedAnswers(execution);
   if (trust.verified)
-    return { answers: parseRecordedAnswers(annotations[ANNOTATIONS.approvals]), unverified: false };
-  const given = [
-    [annotations[ANNOTATIONS.approve], 'Approve'] as const,
-    [annotations[ANNOTATIONS.reject], 'Reject'] as const,
-  ].filter(([text]) => text !== undefined);
+    return { answers: recorded.filter(({ at }) => at !== PROPOSAL_POSITION), unverified: false };
+  const given = listAnswerAnnotations(execution);
+  const stages = execution.status?.stageStatuses ?? [];
   if (!trust.allowUnverified) {
-    const stages = execution.status?.stageStatuses ?? [];
     // An unverified record for a pending approval would have been accepted with admission enabled.
-    const claimed = parseRecordedAnswers(annotations[ANNOTATIONS.approvals]).some(
-      ({ at }) => !('problem' in findPendingApproval(stages, at)),
+    const claimed = recorded.some(({ at }) =>
+      at === PROPOSAL_POSITION
+        ? findOpenProposal(execution.status) !== undefined
+        : !('problem' in findPendingApproval(stages, at)),
     );
     return { answers: [], unverified: given.length > 0 || claimed };
   }
-  const answers = given.flatMap(([text = '', decision]): ApprovalAnswer[] => {
-    const { at, comment } = parseApprovalAnnotation(text);
-    const pending = findPendingApproval(execution.status?.stageStatuses ?? [], at);
-    if ('problem' in pending) return [];
-    return [
-      {
-        id: `unverified ${decision} ${pending.action.round ?? 0} ${text}`,
-        at: pending.at,
-        decision,
-        // The placeholder that workflows receive when the admission webhook has not verified the user.
-        user: 'somebody',
-        groups: [],
-        ...(comment !== undefined && { comment }),
-        time: new Date().toISOString(),
-        verified: false,
-      },
-    ];
+  const answers = given.flatMap((annotation): ApprovalAnswer[] => {
+    const pending = findPendingApproval(stages, annotation.at);
+    return 'problem' in pending ? [] : [buildUnverifiedAnswer(annotation, pending.at, pending.action.round)];
   });
   return { answers, unverified: false };
 }
+
+/** Returns the answers to a proposal that the installation accepts (O8.4). */
+export function findProposalAnswers(execution: DRPlanExecution, trust: AnswerTrust): ApprovalAnswer[] {
+  if (trust.verified) return listRecordedAnswers(execution).filter(({ at }) => at === PROPOSAL_POSITION);
+  if (!trust.allowUnverified) return [];
+  return (
+    listAnswerAnnotations(execution)
+      .filter(({ at }) => at === undefined)
+      .map((annotation) => buildUnverifiedAnswer(annotation, PROPOSAL_POSITION))
+      // If both annotations are set, the rejection counts.
+      .reverse()
+  );
+}
+
+/** An `approve` or `reject` annotation that admission has not replaced with a record. */
+interface AnswerAnnotation extends ReturnType<typeof parseApprovalAnnotation> {
+  decision: ApprovalAnswer['decision'];
+  text: string;
+}
+
+const listAnswerAnnotations = ({ metadata: { annotations = {} } }: DRPlanExecution): AnswerAnnotation[] =>
+  [
+    [annotations[ANNOTATIONS.approve], 'Approve'] as const,
+    [annotations[ANNOTATIONS.reject], 'Reject'] as const,
+  ].flatMap(([text, decision]) =>
+    text === undefined ? [] : [{ decision, text, ...parseApprovalAnnotation(text) }],
+  );
+
+const buildUnverifiedAnswer = (
+  { decision, text, comment }: AnswerAnnotation,
+  at: string,
+  round = 0,
+): ApprovalAnswer => ({
+  id: `unverified ${decision} ${round} ${text}`,
+  at,
+  decision,
+  // The placeholder that workflows receive when the admission webhook has not verified the user.
+  user: 'somebody',
+  groups: [],
+  ...(comment !== undefined && { comment }),
+  time: new Date().toISOString(),
+  verified: false,
+});
+
+const listRecordedAnswers = ({ metadata }: DRPlanExecution): ApprovalAnswer[] =>
+  parseRecordedAnswers(metadata.annotations?.[ANNOTATIONS.approvals]);
 
 /** Parses the answers recorded by admission. Other entries in the list are ignored. */
 export function parseRecordedAnswers(text: string | undefined): ApprovalAnswer[] {

@@ -3,13 +3,19 @@ import { addExamples, type CommandRunner, yesOption } from '../../core/commands/
 import type { AnswerOptions } from '../work/answer.js';
 
 const ANSWERS = {
-  approve: { summary: 'approve a pending approval', effect: 'Your approval counts toward the quorum.' },
-  reject: { summary: 'reject a pending approval', effect: 'The action fails with the reason Rejected.' },
+  approve: {
+    summary: 'approve a pending approval or a proposal',
+    effect: 'Your approval counts toward the quorum.',
+  },
+  reject: {
+    summary: 'reject a pending approval or a proposal',
+    effect: 'The action or the proposal fails with the reason Rejected.',
+  },
 } as const;
 
 /**
- * `drover approve|reject EXECUTION`: answers an Approval action. The API server, not the CLI, determines the user's
- * identity from the kubeconfig credentials.
+ * `drover approve|reject EXECUTION`: answers an Approval action or a proposal. The API server, not the CLI, determines
+ * the user's identity from the kubeconfig credentials.
  */
 export function addApprovalCommands(program: Command, perform: CommandRunner): void {
   for (const answer of ['approve', 'reject'] as const) {
@@ -17,7 +23,7 @@ export function addApprovalCommands(program: Command, perform: CommandRunner): v
     const command = program
       .command(answer)
       .summary(summary)
-      .description(`Answer an Approval action as the kubeconfig user. ${effect}`)
+      .description(`Answer an Approval action or a proposal as the kubeconfig user. ${effect}`)
       .argument('<execution>', 'name of the execution')
       .option('--stage <name>', 'select the approval by its stage')
       .option('--action <name>', 'name or position of the action, if several approvals are pending')

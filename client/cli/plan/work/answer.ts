@@ -1,7 +1,15 @@
-import { findPendingApproval, MAX_COMMENT } from '../../../../api/plan/actions/approval-answers.js';
-import type { PendingApproval } from '../../../../api/plan/actions/approval-answers.js';
+import {
+  findOpenProposal,
+  findPendingApproval,
+  formatApprovers,
+  MAX_COMMENT,
+} from '../../../../api/plan/actions/approval-answers.js';
+import type { ApprovalState, PendingApproval } from '../../../../api/plan/actions/approval-answers.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
-import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { printable } from '../../../../api/core/text.js';
+import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
+import type { DRPlanExecution, Parameter } from '../../../../api/plan/types.js';
 import { selectApprovals, sendApprovalAnswer } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
@@ -18,7 +26,20 @@ export interface AnswerOptions {
   yes?: boolean;
 }
 
-/** Approves or rejects a pending Approval action. */
+type Fact = readonly [string, string];
+
+/** An Approval action or a proposal that is waiting for an answer. */
+interface AnswerSubject {
+  name: string;
+  /** Its name in the confirmation prompt. */
+  title: string;
+  /** What precedes the comment in the annotation. */
+  at: string;
+  state: ApprovalState;
+  facts: Fact[];
+}
+
+/** Approves or rejects a pending Approval action or a proposal. */
 export async function submitApprovalAnswer(
   context: CommandContext,
   answer: 'approve' | 'reject',
@@ -35,22 +56,25 @@ export async function submitApprovalAnswer(
       `execution "${name}" has already finished (${status?.phase}), so it has no pending approval`,
     );
   }
-  const pending = chooseApproval(execution, name, options);
-  const { state } = pending;
-  const { users = [], groups = [] } = state.approvers;
+  const subject =
+    spec.approval !== undefined && status?.temporal === undefined
+      ? describeProposal(execution, options)
+      : describeAction(chooseApproval(execution, name, options));
+  const { state } = subject;
+  const facts: Fact[] = [
+    ['context', `${cluster.context} (${kube.server})`],
+    ['namespace', namespace],
+    ['plan', spec.planRef],
+    ...subject.facts,
+    ['message', state.message],
+    ['approvers', formatApprovers(state.approvers)],
+    ['approved so far', `${state.answers.length} of ${state.quorum}`],
+  ];
   await confirmAction(
     context.terminal,
     {
-      question: `${answer === 'approve' ? 'Approve' : 'Reject'} "${pending.action.name}" of execution ${name}?`,
-      facts: [
-        ['context', `${cluster.context} (${kube.server})`],
-        ['namespace', namespace],
-        ['plan', spec.planRef],
-        ['stage', pending.stage],
-        ['message', state.message],
-        ['approvers', [...users, ...groups.map((group) => `group ${group}`)].join(', ')],
-        ['approved so far', `${state.answers.length} of ${state.quorum}`],
-      ],
+      question: `${answer === 'approve' ? 'Approve' : 'Reject'} ${subject.title} of execution ${name}?`,
+      facts: facts.map(([label, value]) => [label, printable(value)]),
     },
     options.yes === true,
   );
@@ -58,7 +82,7 @@ export async function submitApprovalAnswer(
   const { verified } = await sendApprovalAnswer(
     kube,
     { namespace, name },
-    { answer, at: pending.at, comment },
+    { answer, at: subject.at, comment },
   );
   if (!verified) {
     context.terminal.note(
@@ -67,9 +91,61 @@ export async function submitApprovalAnswer(
       ),
     );
   }
-  context.terminal.note(`sent ${answer} for ${pending.action.name} to ${namespace}/${name}`);
+  context.terminal.note(`sent ${answer} for ${subject.name} to ${namespace}/${name}`);
   context.terminal.note(`next: ${context.formatCommand(`watch ${name}`)}`);
   return EXIT.ok;
+}
+
+const describeAction = ({ at, stage, action, state }: PendingApproval): AnswerSubject => ({
+  name: action.name,
+  title: `"${action.name}"`,
+  at,
+  state,
+  facts: [['stage', stage]],
+});
+
+/** Shows what the requester chose, because the approver has seen nothing of this run yet. */
+function describeProposal(
+  { metadata, spec, status }: DRPlanExecution,
+  options: AnswerOptions,
+): AnswerSubject {
+  const subject = `execution "${metadata.name}"`;
+  if (options.stage !== undefined || options.action !== undefined) {
+    throw new CliError(`${subject} is a proposal that has not started, so none of its actions is waiting`, {
+      hints: ['omit --stage and --action to answer the proposal'],
+    });
+  }
+  const state = findOpenProposal(status);
+  if (state === undefined) {
+    throw status?.approval === undefined
+      ? new CliError(`${subject} is a proposal that the bridge has not opened yet`, {
+          hints: [status?.message ?? 'try again in a moment'],
+        })
+      : new CliError(`${subject} is a proposal that has already been decided`);
+  }
+  const facts = {
+    operation: [spec.operationType, spec.revertExecutionRef, spec.mode, spec.runMode]
+      .filter(Boolean)
+      .join(', '),
+    parameters: spec.params?.map(formatParameter).join(' '),
+    'requested by': metadata.annotations?.[ANNOTATIONS.requestedBy],
+    reason: spec.reason,
+    expires: state.expires,
+  };
+  return {
+    name: 'the proposal',
+    title: 'the start',
+    // This word keeps a comment that begins like a position from being read as one.
+    at: 'true',
+    state,
+    facts: Object.entries(facts).filter((fact): fact is [string, string] => Boolean(fact[1])),
+  };
+}
+
+function formatParameter({ name, value, default: fallback, valueFrom }: Parameter): string {
+  const source = valueFrom?.manifestRef;
+  if (source !== undefined) return `${name}=(read from a ${source.kind} at the start)`;
+  return `${name}=${SECRET_NAME.test(name) ? '(redacted)' : (value ?? fallback ?? '')}`;
 }
 
 function chooseApproval(execution: DRPlanExecution, name: string, options: AnswerOptions): PendingApproval {
