@@ -75,6 +75,7 @@ const firingSchema = z
     execution: z.string().optional().describe('Name of the execution, once it exists.'),
     message: z.string().optional().describe('Why the firing was missed.'),
     alertGroup: z.string().optional().describe("Hash of the alert's groupKey."),
+    alertStartTime: time('When the alert began to fire.'),
     decisionTime: time('When the proposal was approved or rejected. The cooldown counts from here.'),
   })
   .describe('The newest firing.');

@@ -47,6 +47,7 @@ export const TRIGGER_KIND = {
       verbs: ['get', 'list', 'watch'],
     })),
     { role: 'edit', verbs: ['create', 'update', 'patch', 'delete', 'deletecollection'] },
+    { role: 'bridge', verbs: ['patch'], why: 'Seals the admission stamp again after a key rotation.' },
     { role: 'bridge', part: 'status', verbs: ['patch'] },
   ],
   selectable: ['.spec.planRef'],

@@ -18,3 +18,6 @@ export const TRIGGER_LABEL = `${GROUP}/trigger-name`;
 
 /** The RBAC verb on a trigger that the sender of an alarm needs (O8.3). */
 export const FIRE_VERB = 'fire';
+
+/** The audience of the sender's token, so that the token is useless at the API server. */
+export const ALARM_AUDIENCE = 'drover-alarms';

@@ -1,0 +1,26 @@
+import type { DRTriggerSpec } from '../schema/trigger.js';
+import type { DRPlanExecutionSpec, Parameter } from '../types.js';
+
+/** What one firing adds to the execution. */
+export interface FiringDetails {
+  reason?: string;
+  params?: readonly Parameter[];
+}
+
+/** Builds the spec of an execution that a trigger creates (O8.1). */
+export function buildTriggeredSpec(
+  { planRef, runMode, approval, params: fixed = [] }: DRTriggerSpec,
+  { reason, params: copied = [] }: FiringDetails = {},
+): DRPlanExecutionSpec {
+  const params = [...fixed, ...copied];
+  return {
+    planRef,
+    operationType: 'Execute',
+    runMode,
+    // If spec.drill is removed from the plan, an unattended drill must fail instead of moving production.
+    ...(runMode === 'Drill' && { requireFence: true }),
+    ...(params.length > 0 && { params }),
+    ...(approval !== undefined && { approval }),
+    ...(reason !== undefined && { reason }),
+  };
+}

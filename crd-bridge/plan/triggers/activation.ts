@@ -1,0 +1,89 @@
+/** Decides whether a trigger may create executions now (O8.5). */
+import { LABELS } from '../../../api/core/group.js';
+import { describeProblems, errorsOf } from '../../../api/core/problem.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
+import {
+  checkDrillIsFenced,
+  triggerPlanNotFound,
+  validateTriggerSpec,
+} from '../../../api/plan/triggers/validate.js';
+import type { DRPlan } from '../../../api/plan/types.js';
+import type { Subject } from '../../core/access.js';
+import { findRestoreKey } from '../../core/foreign-marks.js';
+import { findPlan } from '../start/find-plan.js';
+import type { TriggerDeps } from './deps.js';
+import { verifyEditor } from './editor.js';
+import { authorizeTrigger } from './permission.js';
+
+/** A trigger that may fire, with everything that its executions are authorized for. */
+export interface ActiveTrigger {
+  kind: 'active';
+  plan: DRPlan;
+  editor: Subject;
+  account: string | undefined;
+}
+
+export type Activation = ActiveTrigger | ({ kind: 'inactive' } & Refusal);
+
+const inactive = (refusal: Refusal): Activation => ({ kind: 'inactive', ...refusal });
+
+/** Makes every check again, including those of the editor's permissions. Call it for each firing. */
+export async function evaluateTrigger(deps: TriggerDeps, trigger: DRTrigger): Promise<Activation> {
+  const { metadata, spec } = trigger;
+  const { namespace = '' } = metadata;
+  const own = checkTriggerItself(trigger, deps.kube.now());
+  if (own !== undefined) return inactive(own);
+  const verified = await verifyEditor(deps.sealer, trigger);
+  if ('problem' in verified) return inactive(notAdmitted(deps, namespace, verified.problem));
+  const { editor } = verified;
+  const plan = await findPlan(deps, namespace, spec.planRef);
+  const { account, refusal, warning } = await authorizeTrigger(deps, editor, { namespace, spec, plan });
+  if (refusal !== undefined) return inactive(refusal);
+  if (warning !== undefined) {
+    const note = { reason: 'NotAuthorized', action: 'Fire', message: warning, key: warning };
+    deps.events.record(trigger, { type: 'Warning', ...note });
+  }
+  if (plan === undefined) return inactive(triggerPlanNotFound(spec));
+  const missing = checkPrerequisites(deps, trigger, plan);
+  return missing === undefined ? { kind: 'active', plan, editor, account } : inactive(missing);
+}
+
+function checkTriggerItself(trigger: DRTrigger, now: number): Refusal | undefined {
+  const { metadata, spec } = trigger;
+  if (metadata.deletionTimestamp !== undefined)
+    return { reason: 'Suspended', message: 'the trigger is being deleted' };
+  if (spec.suspend === true)
+    return { reason: 'Suspended', message: 'spec.suspend is true; set it to false to resume the trigger' };
+  const restoreKey = findRestoreKey(metadata);
+  if (restoreKey !== undefined) {
+    const message = `the trigger has "${restoreKey}", which a restore tool sets, and its original may still be firing; remove the tool's labels and annotations to activate this copy`;
+    return { reason: 'RestoredCopy', message };
+  }
+  const errors = errorsOf(validateTriggerSpec(trigger, now));
+  return errors.length === 0 ? undefined : { reason: 'InvalidSpec', message: describeProblems(errors) };
+}
+
+function notAdmitted({ settings, isAdmitted }: TriggerDeps, namespace: string, problem: string): Refusal {
+  const steps = [
+    ...(settings.answers.verified ? [] : ['run the bridge with its admission webhooks']),
+    ...(isAdmitted(namespace) ? [] : [`remove the label ${LABELS.admission} from the namespace`]),
+    'suspend and resume the trigger, so that it acts as you',
+  ];
+  return {
+    reason: 'NotAdmitted',
+    message: `the user that the trigger acts as is not verified: ${problem}; ${steps.join(', then ')}`,
+  };
+}
+
+/** Checks what a trigger needs from its plan and from the bridge. */
+export function checkPrerequisites(
+  { servesAlarms }: Pick<TriggerDeps, 'servesAlarms'>,
+  { spec }: DRTrigger,
+  plan: DRPlan,
+): Refusal | undefined {
+  if (spec.alarm === undefined || servesAlarms) return checkDrillIsFenced(spec, plan);
+  const message =
+    'the bridge does not receive alarms; set --alarm-port, --alarm-cert and --alarm-key (Helm: bridge.alarms.enabled)';
+  return { reason: 'AlarmsDisabled', message };
+}
