@@ -146,6 +146,11 @@ bridge:
     enabled: false
     # Origins of the Web UI, such as https://temporal.example.com.
     origins: []
+  # Receive Alertmanager's webhook for DRTriggers at the Service drover-alarms. See docs/plans/triggers.md.
+  alarms:
+    enabled: false
+    # A Secret of type kubernetes.io/tls with a certificate for drover-alarms.NAMESPACE.svc.
+    tlsSecret: drover-alarms-tls
   resources:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 512Mi }

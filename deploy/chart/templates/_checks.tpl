@@ -44,6 +44,9 @@ webhook.certificates.issuer is set, but certificates come from "{{ $certificates
 {{- if and .Values.bridge.codec.enabled (not .Values.encryption.secret) }}
 bridge.codec.enabled is true, but encryption is disabled: set encryption.secret to the keyring Secret, or disable the codec endpoint
 {{- end }}
+{{- if and .Values.bridge.alarms.enabled (not .Values.webhook.enabled) }}
+bridge.alarms.enabled is true, but the admission webhook is disabled, so no trigger would be active: set webhook.enabled to true, or disable the alarm endpoint
+{{- end }}
 {{- with .Values.server }}
 {{- if and .enabled (eq (empty .store.databaseSecret) (empty .store.claim)) }}
 server.enabled is true, so exactly one store is required: set either server.store.databaseSecret or server.store.claim

@@ -104,6 +104,7 @@ variable:
   (dict "at" "acceptUnsealedUntil" "text" $v.acceptUnsealedUntil "form" "moment" "optional" true)
   (dict "at" "webhook.certificates.life" "text" $v.webhook.certificates.life "form" "hours")
   (dict "at" "webhook.certificates.secret" "text" $v.webhook.certificates.secret "form" "name" "optional" true)
+  (dict "at" "bridge.alarms.tlsSecret" "text" $v.bridge.alarms.tlsSecret "form" "name")
   (dict "at" "server.keysSecret" "text" $v.server.keysSecret "form" "name")
   (dict "at" "server.tlsSecret" "text" $v.server.tlsSecret "form" "name")
   (dict "at" "server.store.databaseSecret" "text" $v.server.store.databaseSecret "form" "name" "optional" true)

@@ -1,6 +1,4 @@
-{{- /* The bridge starts runs and writes their status. It also serves the admission webhook and, if enabled, the codec endpoint. */}}
-{{- $webhook := .Values.webhook }}
-{{- $files := and $webhook.enabled (ne $webhook.certificates.from "bridge") }}
+{{- /* The bridge starts runs and writes their status. It also serves the admission webhook and, if enabled, the codec and alarm endpoints. */}}
 {{- $codec := .Values.bridge.codec }}
 {{- define "drover.bridge.env" }}
 {{- $webhook := .Values.webhook }}
@@ -24,6 +22,12 @@
 - { name: DROVER_CODEC_ORIGINS, value: {{ join "," .origins | quote }} }
 {{- end }}
 {{- end }}
+{{- if .Values.bridge.alarms.enabled }}
+- { name: DROVER_ALARM_HOST, value: '::' }
+- { name: DROVER_ALARM_PORT, value: '8083' }
+- { name: DROVER_ALARM_CERT, value: /etc/drover/alarms/tls.crt }
+- { name: DROVER_ALARM_KEY, value: /etc/drover/alarms/tls.key }
+{{- end }}
 {{- end }}
 {{- define "drover.bridge.ports" }}
 {{- if .Values.webhook.enabled }}
@@ -32,18 +36,30 @@
 {{- if .Values.bridge.codec.enabled }}
 - { name: codec, containerPort: 8082 }
 {{- end }}
+{{- if .Values.bridge.alarms.enabled }}
+- { name: alarms, containerPort: 8083 }
 {{- end }}
-{{- define "drover.bridge.volumes" }}
-- name: webhook
-  secret: { secretName: {{ include "drover.webhookSecret" . }}, defaultMode: 0440 }
+{{- end }}
+{{- $volumes := list }}
+{{- $mounts := list }}
+{{- $secrets := dict }}
+{{- if and .Values.webhook.enabled (ne .Values.webhook.certificates.from "bridge") }}
+{{- $_ := set $secrets "webhook" (include "drover.webhookSecret" .) }}
+{{- end }}
+{{- if .Values.bridge.alarms.enabled }}
+{{- $_ := set $secrets "alarms" (quote .Values.bridge.alarms.tlsSecret) }}
+{{- end }}
+{{- range $name, $secret := $secrets }}
+{{- $volumes = append $volumes (printf "- name: %s\n  secret: { secretName: %s, defaultMode: 0440 }" $name $secret) }}
+{{- $mounts = append $mounts (printf "- { name: %s, mountPath: /etc/drover/%s, readOnly: true }" $name $name) }}
 {{- end }}
 {{- include "drover.program" (dict
   "root" . "name" "bridge" "main" "dist/programs/crd-bridge.js" "graceSeconds" 45
   "hostNetwork" .Values.bridge.hostNetwork
   "env" (include "drover.bridge.env" . | trim)
   "ports" (include "drover.bridge.ports" . | trim)
-  "volumes" ($files | ternary (include "drover.bridge.volumes" .) "")
-  "mounts" ($files | ternary "- { name: webhook, mountPath: /etc/drover/webhook, readOnly: true }" "")
+  "volumes" (join "\n" $volumes)
+  "mounts" (join "\n" $mounts)
 ) }}
 {{- if $codec.enabled }}
 ---
@@ -60,21 +76,39 @@ spec:
     {{- include "drover.selector" (dict "component" "bridge") | nindent 4 }}
   ports:
     - { name: http, port: 80, targetPort: codec }
-{{- if .Values.rbac.create }}
+{{- end }}
+{{- if .Values.bridge.alarms.enabled }}
+---
+# Receives Alertmanager's webhook for DRTriggers.
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-alarms
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "drover.labels" (dict "root" . "component" "bridge") | nindent 4 }}
+spec:
+  selector:
+    {{- include "drover.selector" (dict "component" "bridge") | nindent 4 }}
+  ports:
+    - { name: https, port: 443, targetPort: alarms }
+{{- end }}
+{{- range $endpoint := list "codec" "alarms" }}
+{{- if and $.Values.rbac.create (index $.Values.bridge $endpoint).enabled }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: drover-codec
+  name: drover-{{ $endpoint }}
   labels:
-    {{- include "drover.labels" . | nindent 4 }}
+    {{- include "drover.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: drover-codec
+  name: drover-{{ $endpoint }}
 subjects:
   - kind: ServiceAccount
     name: drover-bridge
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ $.Release.Namespace }}
 {{- end }}
 {{- end }}

@@ -56,7 +56,7 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-{{- if or $.Values.webhook.enabled $.Values.bridge.codec.enabled }}
+{{- if or $.Values.webhook.enabled $.Values.bridge.codec.enabled $.Values.bridge.alarms.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -77,6 +77,9 @@ spec:
         {{- end }}
         {{- if $.Values.bridge.codec.enabled }}
         - port: 8082
+        {{- end }}
+        {{- if $.Values.bridge.alarms.enabled }}
+        - port: 8083
         {{- end }}
 {{- end }}
 ---

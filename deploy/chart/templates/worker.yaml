@@ -4,6 +4,7 @@
 {{- $never := $egress.never }}
 {{- if .Values.webhook.enabled }}{{ $never = prepend $never (printf "drover-webhook.%s:443" .Release.Namespace) }}{{ end }}
 {{- if .Values.bridge.codec.enabled }}{{ $never = prepend $never (printf "drover-codec.%s:80" .Release.Namespace) }}{{ end }}
+{{- if .Values.bridge.alarms.enabled }}{{ $never = prepend $never (printf "drover-alarms.%s:443" .Release.Namespace) }}{{ end }}
 - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: {{ include "drover.text" .Values.worker.shutdownGraceSeconds | quote }} }
 {{- if and .Values.temporal.ui (not (include "drover.temporalDev.enabled" .)) }}
 - { name: DROVER_TEMPORAL_UI, value: {{ .Values.temporal.ui | quote }} }
