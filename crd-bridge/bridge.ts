@@ -56,6 +56,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
       : [{ work: reconciler, queue: createControllerQueue(name ?? cache.kind, reconciler, services) }],
   );
 
+  const endpoints = await Promise.all(controllers.flatMap((controller) => controller.serve?.() ?? []));
   const peering = services.peers.run(abort.signal);
   const running = caches.run(abort.signal);
   const synced = caches.whenSynced().then(() => {
@@ -120,6 +121,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     done,
     async stop() {
       clearInterval(resync);
+      await Promise.all(endpoints.flatMap((endpoint) => endpoint?.close() ?? []));
       // Stop taking work from Temporal first, then from the API server. In-flight updates still need both.
       if (worker.getState() === 'RUNNING') {
         worker.shutdown();

@@ -28,6 +28,7 @@ import {
   text,
   valueType,
 } from '../runtime/options/types.js';
+import { ALARMS, checkAlarmOptions } from './plan/alarms/options.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -336,6 +337,7 @@ const OPTIONS = {
   ...WEBHOOK,
   ...KEYS,
   ...CODEC,
+  ...ALARMS,
   ...IAC_SERVER,
   ...IAC,
   ...RAMEN,
@@ -368,10 +370,12 @@ export const BRIDGE: ComponentDefinition<typeof OPTIONS> = {
       ...(codec === undefined || keys !== undefined
         ? []
         : ['--codec-port needs --encryption-keys: there is nothing to decode']),
+      ...checkAlarmOptions(values),
       ...findPortConflicts({
         ...probePortsByFlag(values),
         '--webhook-port': values['webhook-port'],
         '--codec-port': codec,
+        '--alarm-port': values['alarm-port'],
       }),
     ];
   },

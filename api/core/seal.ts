@@ -17,6 +17,7 @@ import { canonicalJson } from './json.js';
  * - `effect`: what an action created or changed, for a rollback within its run
  * - `memo`: what a run is to execute, as stored alongside the run
  * - `cluster`: a cluster that was resolved as a target of an action
+ * - `trigger`: who last changed the spec of a trigger
  * - `answer`: an answer to an approval
  * - `steer`: a request to steer a run, as delivered by the bridge
  * - `override`: the parameters that a retry changed in one workflow of a run
@@ -40,6 +41,7 @@ export const SEAL_PURPOSES = [
   'effect',
   'memo',
   'cluster',
+  'trigger',
   'answer',
   'steer',
   'override',

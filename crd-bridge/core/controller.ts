@@ -38,6 +38,11 @@ export interface Sweep {
   run(signal: AbortSignal): Promise<void>;
 }
 
+/** A server that a controller runs. */
+export interface Endpoint {
+  close(): Promise<void>;
+}
+
 /** The admission handlers of one kind. */
 export interface KindReview {
   /** Validates CREATE, UPDATE and DELETE requests. */
@@ -63,6 +68,8 @@ export interface Controller {
   readonly sweeps?: readonly Sweep[];
   /** Called once, when all caches are synced. Absent if objects of the kind are not reviewed. */
   review?(): KindReview;
+  /** Starts the controller's server, if it is enabled, before the caches are synced. A rejection stops the bridge. */
+  serve?(): Promise<Endpoint | undefined>;
 }
 
 /**

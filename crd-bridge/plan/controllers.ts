@@ -40,6 +40,7 @@ import { createPlanMirrorHandler } from './status/mirror-handler.js';
 import { createMirrorPace } from './status/pace.js';
 import { trimExecution } from './status/stub.js';
 import { createUnfinishedActivity } from './status/unfinished.js';
+import { createTriggerController } from './triggers/controller.js';
 import type { CachedExecution, DrDeps } from './types.js';
 
 /** At most ten finished executions are deleted per second. */
@@ -107,6 +108,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
       review,
     }),
     { cache: policies, review },
+    createTriggerController(services, deps),
   ];
 }
 

@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import type { PayloadCodec } from '@temporalio/common';
 import { z } from 'zod';
 import { errorMessage } from '../../api/core/errors.js';
+import { readBearerToken, readTextBody } from '../http-request.js';
 import { requestUrl } from '../request-url.js';
 
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
@@ -87,15 +88,16 @@ async function handleRequest(
     return;
   }
   const denial = await authorize({
-    token: /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '')?.[1],
+    token: readBearerToken(request),
     namespace: [request.headers['x-namespace']].flat()[0],
   });
   if (denial !== undefined) {
     sendError(response, denial.status, denial.message);
     return;
   }
-  const body = await readBody(request);
+  const body = await readTextBody(request, MAX_BODY_BYTES);
   if (body === undefined) {
+    request.resume();
     sendError(response, 413, `the request body exceeds the limit of ${MAX_BODY_BYTES} bytes`);
     return;
   }
@@ -122,17 +124,6 @@ async function handleRequest(
 
 function sendError(response: ServerResponse, status: number, message: string): void {
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8' }).end(`${message}\n`);
-}
-
-async function readBody(request: IncomingMessage): Promise<string | undefined> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > MAX_BODY_BYTES) return undefined;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }
 
 function parseBody(body: string): z.infer<typeof bodySchema> | undefined {

@@ -7,6 +7,7 @@ const NAMESPACE = 'drover-system';
 
 /** Objects that have a Helm condition of their own, in addition to their file's condition. */
 const CONDITIONS: Readonly<Record<string, string>> = {
+  'drover-alarms': '.Values.bridge.alarms.enabled',
   'drover-codec': '.Values.bridge.codec.enabled',
   'drover-worker-clusternet': '.Values.clusternet.enabled',
 };

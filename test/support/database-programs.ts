@@ -16,7 +16,8 @@ export async function ensureDatabasePrograms(): Promise<void> {
   await findDatabasePrograms();
 }
 
-async function installWithoutServices(packages: string[]): Promise<void> {
+/** Installs Debian packages without starting their services. */
+export async function installWithoutServices(packages: string[]): Promise<void> {
   process.stderr.write(`installing ${packages.join(', ')} …\n`);
   // A machine that has a policy keeps it.
   const hasPolicy = existsSync(SERVICE_POLICY);

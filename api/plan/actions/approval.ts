@@ -84,21 +84,34 @@ export const approval = {
   summary: summarizeApprovers,
 } as const satisfies ActionDescriptor<ApprovalAction>;
 
-/** Validates an Approval action, including that there are enough approvers to reach the quorum. */
-function checkApproval(block: ApprovalAction, step: StepFields, path: string): Problem[] {
-  const { message, approvers, quorum = 1, timeout, defaultOutcome } = block;
+/** Checks that there are enough approvers to reach the quorum. */
+export function checkApprovers(
+  {
+    approvers,
+    quorum = 1,
+    excludeRequester,
+  }: Pick<ApprovalAction, 'approvers' | 'quorum' | 'excludeRequester'>,
+  path: string,
+): Problem[] {
   const { users = [], groups = [] } = approvers;
+  if (groups.length > 0) return [];
+  const count = new Set(users).size;
+  if (count === 0)
+    return [error(`${path}.approvers`, 'InvalidField', 'is empty; specify at least one user or group')];
+  if (count < quorum) {
+    const text = `is ${quorum}, but only ${count} can approve; add more users or a group`;
+    return [error(`${path}.quorum`, 'InvalidField', text)];
+  }
+  if (count > quorum || excludeRequester === false) return [];
+  const text = 'requires every approver, so none of them can request the execution; add more approvers';
+  return [warning(`${path}.quorum`, 'SuspectField', text)];
+}
+
+function checkApproval(block: ApprovalAction, step: StepFields, path: string): Problem[] {
+  const { message, timeout, defaultOutcome } = block;
   const sample = tryRenderSample(`${path}.message`, [message], (scope) => renderString(message, scope));
   const problems = 'problems' in sample ? [...sample.problems] : [];
-  if (users.length + groups.length === 0) {
-    problems.push(error(`${path}.approvers`, 'InvalidField', 'is empty; specify at least one user or group'));
-  } else if (groups.length === 0 && new Set(users).size < quorum) {
-    const text = `is ${quorum}, but only ${new Set(users).size} can approve; add more users or a group`;
-    problems.push(error(`${path}.quorum`, 'InvalidField', text));
-  } else if (groups.length === 0 && new Set(users).size === quorum && block.excludeRequester !== false) {
-    const text = 'requires every approver, so none of them can request the execution; add more approvers';
-    problems.push(warning(`${path}.quorum`, 'SuspectField', text));
-  }
+  problems.push(...checkApprovers(block, path));
   const ms = timeout === undefined ? undefined : parseDuration(timeout);
   if (timeout !== undefined && (ms === undefined || ms <= 0 || ms > MAX_WAIT_MS)) {
     const text = `is ${formatFieldValue(timeout)}; must be a duration above 0 and at most 720h, such as 30m or 24h`;

@@ -5,6 +5,7 @@ import { executionSpecSchema } from '../schema/execution.js';
 import type { DRPlanExecutionSpec } from '../types.js';
 import { error, formatFieldValue, warning } from '../../core/fields.js';
 import { checkName, checkReferable } from './names.js';
+import { checkProposalSpec } from './proposal.js';
 import { validateSpecLeniently } from './lenient-spec.js';
 
 /**
@@ -47,6 +48,7 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...checkRequestedAt(spec),
     ...checkMode(spec),
     ...checkRunMode(spec),
+    ...checkProposalSpec(spec.approval),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
   ];
 }

@@ -39,6 +39,10 @@ export async function reportCreatedExecution(
 ): Promise<number> {
   const { metadata } = execution;
   context.terminal.note(`created execution ${metadata.namespace}/${metadata.name}`);
+  if (execution.spec.approval !== undefined)
+    context.terminal.note(
+      `it starts after an approver runs: ${context.formatCommand(`approve ${metadata.name}`)}`,
+    );
   if (options.watch === true) {
     return watchExecution(
       context,

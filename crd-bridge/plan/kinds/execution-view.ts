@@ -8,6 +8,7 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sealedAnswer } from '../../../workflows/plan/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
+import { isUndecidedProposal } from '../proposals/status.js';
 import { executionIdentityOf } from '../start/identity.js';
 import { listOpenReverts } from '../start/revert-target.js';
 import { findApprovalAnswers } from '../status/answers.js';
@@ -60,6 +61,8 @@ export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExe
     }),
     ...(cancelKind === 'temporalLost' && { isTemporalLost: true as const }),
     isContinuation:
+      // Reconciling an undecided proposal starts nothing, so it needs no slot in the start limiter.
+      isUndecidedProposal(execution) ||
       holdsPlanLock(plan?.status, executionIdentityOf(execution)) ||
       annotations[ANNOTATIONS.nestedIn] !== undefined,
     hasReported:

@@ -3,7 +3,7 @@
  * same ones.
  */
 import { parseCancelAnnotation, CANCEL_VALUES } from '../../../api/core/cancel.js';
-import { ANNOTATIONS, API_VERSION, FINALIZERS, LABELS } from '../../../api/core/group.js';
+import { ANNOTATIONS, API_VERSION, LABELS } from '../../../api/core/group.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue, positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
 import type { Nesting } from '../../../api/plan/order/nesting.js';
@@ -16,8 +16,7 @@ import type { TraceContext } from '../../../api/core/trace-context.js';
 import type { CancelRequest } from '../../../workflows/core/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
-import type { Sealer } from '../../../api/core/seal.js';
-import { executionStamps } from '../start/admission-stamp.js';
+import { addAdmissionStamp } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
@@ -181,30 +180,6 @@ export function buildNesting({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesti
     parent: { name: run.name, uid: run.uid },
     at: positionOf(at),
     plans: [...(run.nesting?.plans ?? []), run.plan.name],
-  };
-}
-
-/** The admission webhook skips the bridge's own requests, so the bridge adds the stamp itself. */
-function addAdmissionStamp(sealer: Sealer, execution: KubeObject): KubeObject {
-  const { metadata } = execution;
-  const { annotations = {}, namespace = '' } = metadata;
-  const { requestedBy, requester, authorizedAs, admission } = ANNOTATIONS;
-  const stamp = executionStamps(sealer).write(execution, {
-    namespace,
-    requester: {
-      [requestedBy]: annotations[requestedBy],
-      [requester]: annotations[requester],
-      [authorizedAs]: annotations[authorizedAs],
-    },
-    now: new Date(),
-  });
-  return {
-    ...execution,
-    metadata: {
-      ...metadata,
-      annotations: { ...annotations, [admission]: stamp },
-      finalizers: [FINALIZERS.execution],
-    },
   };
 }
 

@@ -212,6 +212,8 @@ async function checkBusy(
   execution: DRPlanExecution,
   plan: DRPlan,
 ): Promise<Refusal | undefined> {
+  // A proposal needs the lock only after it has been approved (O8.4).
+  if (execution.spec.approval !== undefined) return undefined;
   const { operationType, runMode, revertExecutionRef = '' } = execution.spec;
   if (runMode === 'Preview') return undefined;
   const isFenced =

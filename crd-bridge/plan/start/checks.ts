@@ -20,10 +20,16 @@ const MAX_DATE_MS = 8.64e15;
 
 /**
  * Returns the time after which an execution never starts: the earlier of its creation and request times, plus its
- * deadline.
+ * deadline. Once a proposal is open, its own timeout applies, and the deadline counts again from the approval (O8.4).
  */
-export function startDeadline({ metadata, spec }: DRPlanExecution): Date {
+export function startDeadline({ metadata, spec, status }: DRPlanExecution): Date {
   const ms = (spec.startDeadlineSeconds ?? START_DEADLINE_SECONDS) * 1000;
+  if (status?.approval !== undefined) {
+    const { decisionTime } = status.approval;
+    return new Date(
+      Math.min(decisionTime === undefined ? Infinity : Date.parse(decisionTime) + ms, MAX_DATE_MS),
+    );
+  }
   const created = Date.parse(metadata.creationTimestamp ?? '') + ms;
   const requested = spec.requestedAt === undefined ? created : Date.parse(spec.requestedAt) + ms;
   return new Date(Math.min(created, requested, MAX_DATE_MS));
@@ -117,6 +123,8 @@ export function checkRequestedAt(
   now: Date,
   gitOps: GitOpsExecutions,
 ): Refusal | undefined {
+  // A proposal passed this check before it was opened.
+  if (execution.status?.approval !== undefined) return undefined;
   const { requestedAt, startDeadlineSeconds = START_DEADLINE_SECONDS } = execution.spec;
   if (requestedAt === undefined) {
     if (gitOps === 'AsBefore' || !isGitOps(execution.metadata)) return undefined;
@@ -136,9 +144,12 @@ export function checkDeadline(execution: DRPlanExecution, now: Date): Refusal | 
   const deadline = startDeadline(execution);
   if (Number.isNaN(deadline.getTime()) || now <= deadline) return undefined;
   const seconds = execution.spec.startDeadlineSeconds ?? START_DEADLINE_SECONDS;
+  const decided = execution.status?.approval?.decisionTime;
+  const since =
+    decided === undefined ? `created at ${execution.metadata.creationTimestamp}` : `decided at ${decided}`;
   return {
     reason: 'StartDeadlineExceeded',
-    message: `not started: it was created at ${execution.metadata.creationTimestamp} and had to start within ${seconds}s (spec.startDeadlineSeconds), by ${deadline.toISOString()}; to run the plan now, create a new execution`,
+    message: `not started: it was ${since} and had to start within ${seconds}s (spec.startDeadlineSeconds), by ${deadline.toISOString()}; to run the plan now, create a new execution`,
   };
 }
 

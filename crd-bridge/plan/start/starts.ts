@@ -14,6 +14,7 @@ import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
+import { awaitApproval } from '../proposals/await-approval.js';
 import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
@@ -133,6 +134,8 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const account = accountFor(deps, plan, { snapshot: found, target });
   const { namespace = identity.namespace } = plan.metadata;
   throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
+  const proposed = await awaitApproval(deps, execution, found);
+  if (proposed !== undefined) return proposed;
   const snapshot = await resolveParameterValues(
     found,
     buildResolveContext(deps, { execution, plan, account }),

@@ -21,6 +21,7 @@ import type {
 } from '../../../workflows/plan/contract-updates.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
+import { closeProposal } from '../proposals/status.js';
 import { closeInterruptedStage } from './interrupted-stage.js';
 import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
@@ -112,7 +113,10 @@ export function refusedStatus(
   now: string,
 ): DRPlanExecutionStatus {
   return endedStatus(
-    { ...status, ...(refusal.generation !== undefined && { observedGeneration: refusal.generation }) },
+    {
+      ...closeProposal(status, refusal, now),
+      ...(refusal.generation !== undefined && { observedGeneration: refusal.generation }),
+    },
     {
       phase: refusal.phase,
       reason: refusal.reason,

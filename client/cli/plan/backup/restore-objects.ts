@@ -32,6 +32,7 @@ import {
   getRestorableStatus,
   withNewUids,
 } from './restorable.js';
+import { suspendIfTrigger } from './restored-triggers.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
 /** Counts for one category: `made` objects were created, and `kept` objects already existed. */
@@ -68,7 +69,7 @@ export async function restoreObjects(deps: RestoreDeps): Promise<RestoreCounts[]
   const done = [await restoreSnapshots(deps)];
   for (const kind of kinds) {
     if (kind.kind === 'DRPlanExecution' || archive.count(kind.plural) === 0) continue;
-    done.push(await restoreEach(deps, kind.plural, (object) => stripServerFields(object)));
+    done.push(await restoreEach(deps, kind.plural, (object) => stripServerFields(suspendIfTrigger(object))));
   }
   const copies: RestoredCopies = { uids: new Map(), withoutStatus: new Set() };
   done.push(await restoreExecutions(deps, copies));

@@ -34,6 +34,16 @@ export function addRun(program: Command, perform: CommandRunner): void {
     )
     .option('--name <name>', 'name of the execution (default: the plan name with a random suffix)')
     .option('--reason <text>', 'why you run the plan; stored in the execution')
+    .option(
+      '--approver <user>',
+      'propose the run: it starts only after one approver agrees (repeatable)',
+      collectRepeatedOption,
+    )
+    .option(
+      '--approver-group <group>',
+      'like --approver, for the members of a group (repeatable)',
+      collectRepeatedOption,
+    )
     .option('--rerun', 'run the plan again even though its last run was not reverted')
     .option('--preflight', 'test every action with a server-side dry run first, and stop if one would fail')
     .addOption(yesOption())

@@ -19,7 +19,7 @@ export interface ReferencedObjects {
 }
 
 /**
- * Fetches the plans of executions, their nested plans, and the workflows of all those plans, unless they are in the
+ * Fetches the plans of executions and triggers, their nested plans, and the workflows of all those plans, unless they are in the
  * files.
  */
 export async function fetchReferencedObjects(
@@ -57,7 +57,8 @@ export async function fetchReferencedObjects(
 
   for (const { kind, namespace, object } of objects) {
     const planRef = isObject(object.spec) ? object.spec.planRef : undefined;
-    if (kind !== 'DRPlanExecution' || typeof planRef !== 'string' || planRef === '') continue;
+    if ((kind !== 'DRPlanExecution' && kind !== 'DRTrigger') || typeof planRef !== 'string' || planRef === '')
+      continue;
     await fetchPlan(namespace, planRef);
   }
   const queue = [...plansAmong(objects), ...plans.values()];

@@ -7,6 +7,8 @@ import { modeWarnings } from '../../../../api/plan/order/mode-warnings.js';
 import { compileRun } from '../../../../api/plan/snapshot/compile.js';
 import { takeSnapshot } from '../../../../api/plan/snapshot/snapshot.js';
 import { mergeParameters } from '../../../../api/plan/template/parameters.js';
+import { TRIGGER_KIND } from '../../../../api/plan/triggers/kind.js';
+import { validateTriggerWithPlan } from '../../../../api/plan/triggers/validate.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import {
   checkOverridePaths,
@@ -64,6 +66,7 @@ export function createManifestValidator(
     isUsed: (namespace, name) => used.has(`${namespace}/${name}`),
   };
   return (entry) => {
+    if (entry.descriptor === TRIGGER_KIND) return checkTrigger(entry, context);
     const rule = isDrObject(entry) ? RULES[entry.kind] : undefined;
     return rule === undefined ? validateSpecSchema(entry.descriptor, entry.object) : rule(entry, context);
   };
@@ -105,6 +108,13 @@ function checkExecution({ namespace, object }: FileObject, context: Context): Pr
     ...checkPlanRef(object.spec, namespace, context),
     ...(hasErrors ? [] : checkStart(object as unknown as DRPlanExecution, namespace, context)),
   ];
+}
+
+function checkTrigger({ namespace, object }: FileObject, { files, around }: Context): Problem[] {
+  return validateTriggerWithPlan(object, {
+    find: (name) => files.plan(namespace, name),
+    isComplete: around.complete,
+  });
 }
 
 function checkPlanRef(spec: unknown, namespace: string, { files, around: external }: Context): Problem[] {

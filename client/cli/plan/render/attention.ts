@@ -5,6 +5,7 @@ import type { DRPlanExecution } from '../../../../api/plan/types.js';
 
 /** Conditions that are healthy when True. Any other condition needs attention when True. */
 const GOOD_WHEN_TRUE = new Set([
+  'Approved',
   'Succeeded',
   'Finished',
   'Progressing',
@@ -46,7 +47,10 @@ export function pauseHint(
   const isPaused = execution.status?.conditions?.some(
     ({ type, status, reason }) => type === 'Progressing' && status === 'False' && reason === 'Paused',
   );
-  if (pendingApprovals(execution.status?.stageStatuses ?? []).length > 0) {
+  if (
+    execution.status?.waitingFor === 'Proposal' ||
+    pendingApprovals(execution.status?.stageStatuses ?? []).length > 0
+  ) {
     return `to approve: ${formatCommand(`approve ${execution.metadata.name}`)} (or reject)`;
   }
   return isPaused === true

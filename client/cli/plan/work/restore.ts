@@ -19,6 +19,7 @@ import {
   locateKeyring,
 } from '../backup/keyring.js';
 import type { EncodedKeyringKeys } from '../backup/keyring.js';
+import { warnAboutRestoredTriggers } from '../backup/restored-triggers.js';
 import { compareArchiveWithCluster } from '../backup/target.js';
 import type { ArchiveComparison } from '../backup/target.js';
 import { CliError } from '../../core/cli-error.js';
@@ -223,6 +224,7 @@ async function listWarnings({ archive, found, cluster, namespace }: RestoreSessi
       `${manifest.live.length} executions had not finished at backup time: their copies fail with RestoredCopy and do not resume: ${named.join(', ')}${more}`,
     );
   }
+  warnings.push(...warnAboutRestoredTriggers(archive));
   if (found.cluster.uid === manifest.cluster.uid) {
     warnings.push(
       'the backup was taken from this cluster: the bridge cancels Temporal runs whose execution is gone, even if a restored copy exists',

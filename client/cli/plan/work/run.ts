@@ -11,6 +11,7 @@ import { generateExecutionName } from '../../../shared/execution-name.js';
 import { checkServiceAccountExists } from '../missing-account.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
+import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js';
 import { preflightPlan } from '../preflight.js';
 import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, createExecution } from '../start-execution.js';
@@ -19,7 +20,7 @@ import { formatPreflightFindings, formatPreflightSummary } from './preflight.js'
 import { parseNameArgument } from '../name-argument.js';
 
 /** Options of `drover run`. */
-export interface RunOptions {
+export interface RunOptions extends ProposalOptions {
   param?: string[];
   watch?: boolean;
   runMode?: 'Planned' | 'Emergency' | 'Drill';
@@ -40,6 +41,7 @@ export async function executePlanCommand(
 ): Promise<number> {
   const planName = parseNameArgument(text, ['DRPlan']).name;
   const params = parseParams(options.param ?? []);
+  const approval = buildProposalSpec(options);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const plan = await getObject(kube, 'DRPlan', namespace, planName, context.formatCommand);
@@ -50,7 +52,7 @@ export async function executePlanCommand(
   await confirmAction(
     context.terminal,
     {
-      question: `Execute plan ${planName}?`,
+      question: `${approval === undefined ? 'Execute' : 'Propose a run of'} plan ${planName}?`,
       facts: [
         ['context', `${cluster.context} (${kube.server})`],
         ['namespace', namespace],
@@ -78,6 +80,7 @@ export async function executePlanCommand(
       ...(params.length > 0 && { params }),
       ...(options.mode !== undefined && { mode: options.mode }),
       ...(options.runMode !== undefined && { runMode: options.runMode }),
+      ...(approval !== undefined && { approval }),
       ...(options.rerun === true && { rerun: 'Allowed' as const }),
     },
   });
@@ -112,7 +115,7 @@ async function runPreflightCheck(
 function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandContext): void {
   const { metadata, status } = plan;
   const holder = status?.currentExecution;
-  if (holder !== undefined) {
+  if (holder !== undefined && buildProposalSpec(options) === undefined) {
     throw new CliError(`plan "${metadata.name}" is busy with execution "${holder.name}"`, {
       hints: [
         `watch it: ${context.formatCommand(`watch ${holder.name}`)}`,
