@@ -24,7 +24,7 @@ import { addMigrationCommands } from './migration/commands/migration.js';
 import { addLogs } from './plan/commands/logs.js';
 import { addPlacementCommands } from './placement/commands/placement.js';
 import { addPreflight } from './plan/commands/preflight.js';
-import { addResolve } from './plan/commands/resolve.js';
+import { addResolve, addRunRequests } from './plan/commands/resolve.js';
 import { addRestore } from './plan/commands/restore.js';
 import { addRevert } from './plan/commands/revert.js';
 import { addRun } from './plan/commands/run.js';
@@ -43,6 +43,7 @@ import { EXIT_CODE_HELP } from './core/exit-codes.js';
 import { programName } from './core/program-name.js';
 import type { Terminal } from './core/terminal.js';
 import { shippedArgument } from './core/shipped-argument.js';
+import { addDrill } from './plan/commands/drill.js';
 
 /** The CLI's dependencies. */
 export interface CliDependencies {
@@ -118,7 +119,7 @@ export function buildProgram(parts: CliDependencies): Command {
   program.commandsGroup('Local environment:');
   for (const add of [addUp, addDown, addStatus, addDoctor]) add(program, perform);
   program.commandsGroup('Runs:');
-  for (const add of [addRun, addWatch, addCancel, addRevert, addResolve, addApprovalCommands])
+  for (const add of [addRun, addDrill, addWatch, addCancel, addRevert, addRunRequests, addResolve, addApprovalCommands])
     add(program, perform);
   program.commandsGroup('Inspection and troubleshooting:');
   for (const add of [addGet, addDescribe, addLogs, addCodec, addCheck, addKubectl]) add(program, perform);

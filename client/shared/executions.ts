@@ -51,7 +51,7 @@ export const requestCancel = (
   key: ExecutionKey,
   cancelKind: CancelKind,
   call: CallOptions = {},
-): Promise<DRPlanExecution> => annotate(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[cancelKind] }, call);
+): Promise<DRPlanExecution> => annotateExecution(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[cancelKind] }, call);
 
 /** Returns the pending approvals, optionally filtered by stage and by action name or position. */
 export const selectApprovals = (
@@ -75,7 +75,7 @@ export async function sendApprovalAnswer(
   { answer, at, comment }: { answer: 'approve' | 'reject'; at: string; comment: string },
   call: CallOptions = {},
 ): Promise<{ verified: boolean }> {
-  const written = await annotate(kube, key, { [ANNOTATIONS[answer]]: `${at} ${comment}`.trim() }, call);
+  const written = await annotateExecution(kube, key, { [ANNOTATIONS[answer]]: `${at} ${comment}`.trim() }, call);
   return { verified: written.metadata.annotations?.[ANNOTATIONS[answer]] === undefined };
 }
 
@@ -120,11 +120,12 @@ export const buildRevertSpec = (
   ...(reason !== undefined && { reason }),
 });
 
-const annotate = (
+/** Sets annotations of an execution. `null` removes one. */
+export const annotateExecution = (
   kube: KubeClient,
   { namespace, name }: ExecutionKey,
-  annotations: Record<string, string>,
-  call: CallOptions,
+  annotations: Record<string, string | null>,
+  call: CallOptions = {},
 ): Promise<DRPlanExecution> =>
   kube.patch<DRPlanExecution>(
     { ...EXECUTION_TYPE, namespace, name },

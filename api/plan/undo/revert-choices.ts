@@ -45,7 +45,7 @@ export function resolveRevertChoices(
     refuse: (action: PlacedAction) => string | undefined,
   ): string[] =>
     (spec[field] ?? []).flatMap((entry, index) => {
-      const found = findAction(entry, actions);
+      const found = findPlacedAction(entry, actions, 'the execution to undo');
       const why = typeof found === 'string' ? found : refuse(found);
       if (why !== undefined)
         problems.push(
@@ -68,8 +68,13 @@ function refuseOverwrite({ position, type }: PlacedAction, skip: readonly string
     : undefined;
 }
 
-/** @returns the action, or why the entry does not identify one */
-function findAction(entry: string, actions: readonly PlacedAction[]): PlacedAction | string {
+/**
+ * Finds an action by its name, path or position.
+ *
+ * @param owner names the run in messages
+ * @returns the action, or why the entry does not identify one
+ */
+export function findPlacedAction(entry: string, actions: readonly PlacedAction[], owner: string): PlacedAction | string {
   const placed = actions.find(({ position }) => position === entry);
   const matches =
     placed === undefined ? actions.filter(({ name, path }) => entry === name || entry === path) : [placed];
@@ -82,7 +87,7 @@ function findAction(entry: string, actions: readonly PlacedAction[]): PlacedActi
     actions.map(({ name }) => name),
   );
   const listed = near.length > 0 ? actions.filter(({ name }) => near.includes(name)) : actions;
-  return `which is not an action of the execution to undo; use a name or a position: ${formatActions(listed)}`;
+  return `which is not an action of ${owner}; use a name or a position: ${formatActions(listed)}`;
 }
 
 function formatActions(actions: readonly PlacedAction[]): string {

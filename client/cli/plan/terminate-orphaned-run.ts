@@ -31,9 +31,9 @@ export async function terminateOrphanedRun(
   const { kube, namespace } = cluster;
   const { terminal, formatCommand } = context;
   const plan = (await listObjects(kube, 'DRPlan', namespace)).find(
-    ({ status }) => status?.currentExecution?.name === name,
+    (one) => findHolder(one, name) !== undefined,
   );
-  const uid = plan?.status?.currentExecution?.uid;
+  const uid = plan && findHolder(plan, name)?.uid;
   if (plan === undefined || uid === undefined)
     throw await buildNotFoundError(kube, ['DRPlanExecution'], { namespace, name, formatCommand });
   const workflowId = runWorkflowId({
@@ -80,7 +80,7 @@ async function waitForPlanUnlock(
   try {
     while (!interrupt.interrupted()) {
       const now = await getObject(kube, 'DRPlan', namespace, name, formatCommand);
-      if (now.status?.currentExecution?.uid !== uid) {
+      if (now.status?.currentExecution?.uid !== uid && now.status?.currentDrill?.uid !== uid) {
         terminal.note(`plan ${namespace}/${name} is unlocked`);
         if (output !== undefined) await printValue(terminal, withoutManagedFields(now), output);
         return EXIT.ok;
@@ -94,9 +94,13 @@ async function waitForPlanUnlock(
   return EXIT.interrupted;
 }
 
+const findHolder = ({ status }: DRPlan, name: string): { uid?: string | undefined } | undefined =>
+  [status?.currentExecution, status?.currentDrill].find((holder) => holder?.name === name);
+
 /** Builds a minimal execution with just enough status to locate its Temporal. */
 function buildExecutionStub(plan: DRPlan, name: string, uid: string): DRPlanExecution {
-  const record = plan.status?.executionHistory?.find((one) => one.uid === uid);
+  const { executionHistory = [], drillHistory = [] } = plan.status ?? {};
+  const record = [...executionHistory, ...drillHistory].find((one) => one.uid === uid);
   return {
     metadata: { name },
     spec: { planRef: plan.metadata.name, operationType: 'Execute' },

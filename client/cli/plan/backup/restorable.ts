@@ -105,7 +105,9 @@ export function buildRestoredPlanStatus(
   archived: DRPlanStatus,
   { uids, takenAt }: { uids: RestoredUidMap; takenAt: string },
 ): DRPlanStatus {
-  const { executedBy, executionHistory, lastExecutionRef, lastExecutionTime } = withNewUids(archived, uids);
+  const { executedBy, executionHistory, drillHistory, lastExecutionRef, lastExecutionTime } = withNewUids(archived, uids);
+  const closeRecord = <Row extends { phase: string }>(record: Row): Row =>
+    isTerminalExecution(record.phase) ? record : { ...record, phase: 'Failed', completionTime: takenAt };
   const executed = archived.conditions?.find(({ type }) => type === EXECUTED);
   const others = (current?.conditions ?? []).filter(({ type }) => type !== EXECUTED);
   const conditions = [...others, ...(executed === undefined ? [] : [executed])];
@@ -116,11 +118,8 @@ export function buildRestoredPlanStatus(
     ...(executedBy !== undefined && { executedBy }),
     ...(lastExecutionRef !== undefined && { lastExecutionRef }),
     ...(lastExecutionTime !== undefined && { lastExecutionTime }),
-    ...(executionHistory !== undefined && {
-      executionHistory: executionHistory.map((record) =>
-        isTerminalExecution(record.phase) ? record : { ...record, phase: 'Failed', completionTime: takenAt },
-      ),
-    }),
+    ...(executionHistory !== undefined && { executionHistory: executionHistory.map(closeRecord) }),
+    ...(drillHistory !== undefined && { drillHistory: drillHistory.map(closeRecord) }),
     ...(conditions.length > 0 && { conditions }),
     // Until a bridge reconciles the plan, the phase decides whether it can be executed again.
     ...(wasExecuted && current?.phase !== 'Invalid' && { phase: EXECUTED }),

@@ -1,25 +1,68 @@
 import type { Command } from 'commander';
-import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
-import { PAUSE_ANSWERS } from '../pause-answers.js';
+import type { SteerVerb } from '../../../../api/plan/steering/request.js';
+import { addExamples, collectRepeatedOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { REQUEST_TEXTS } from '../request-texts.js';
+import type { RequestOptions } from '../requests.js';
 import type { ResolveOptions } from '../work/resolve.js';
 
-/** `drover retry|skip|abort EXECUTION`: resolves a run that is paused after a failure (onFailure: Pause). */
+const addRequestCommand = (program: Command, verb: SteerVerb, introduction: string): Command =>
+  program
+    .command(verb)
+    .summary(REQUEST_TEXTS[verb].summary)
+    .description(`${introduction} ${REQUEST_TEXTS[verb].effect}`)
+    .argument('<execution>', 'name of the execution')
+    .option('--reason <text>', 'reason to record in the audit trail')
+    .option('--wait', 'wait up to 60s for the result, and exit with 3 unless it is Applied')
+    .addOption(yesOption());
+
+const INTRODUCTIONS = {
+  pause: 'Pause a running execution.',
+  resume: 'Resume an execution that a user has paused.',
+  'clean-up': 'End the hold of a fenced drill.',
+} as const;
+
+/** `drover pause|resume|clean-up EXECUTION` */
+export function addRunRequests(program: Command, perform: CommandRunner): void {
+  for (const verb of ['pause', 'resume', 'clean-up'] as const) {
+    const command = addRequestCommand(program, verb, INTRODUCTIONS[verb]).action(
+      (execution: string, options: RequestOptions, self: Command) =>
+        perform(self, async (context) =>
+          (await import('../work/steer.js')).requestForRun(context, verb, execution, options),
+        ),
+    );
+    addExamples(command, [[`${verb} shop-switchover-x7k2p --wait`, REQUEST_TEXTS[verb].summary]]);
+  }
+}
+
+const MORE_EXAMPLES: Partial<Record<SteerVerb, [string, string][]>> = {
+  retry: [
+    [
+      'retry shop-switchover-x7k2p --action promote -p endpoint=db-2 --reason typo --wait',
+      'retry with another value of a parameter',
+    ],
+  ],
+  skip: [['skip shop-switchover-x7k2p --action warm-cache --reason unneeded', 'skip a pending action or a running Wait']],
+};
+
+/** `drover retry|skip|abort EXECUTION`: answers a failure that the run waits after (onFailure: Pause). */
 export function addResolve(program: Command, perform: CommandRunner): void {
   for (const answer of ['retry', 'skip', 'abort'] as const) {
-    const { summary, effect } = PAUSE_ANSWERS[answer];
-    const command = program
-      .command(answer)
-      .summary(summary)
-      .description(`Resolve a run that is paused after a failure (onFailure: Pause). ${effect}`)
-      .argument('<execution>', 'name of the execution')
-      .option('--stage <name>', 'apply only to this stage (default: all paused stages)')
-      .option('--reason <text>', 'reason to record with the run')
-      .addOption(yesOption())
+    const command = addRequestCommand(program, answer, 'Answer a run that waits after a failure (onFailure: Pause).')
+      .option('--stage <name>', 'apply only to this stage (default: all waiting stages)')
+      .option('--action <name>', "apply only to this action's workflow; a name, or a position such as 1/0/2")
       .action((execution: string, options: ResolveOptions, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/resolve.js')).resolvePausedRun(context, answer, execution, options),
+          (await import('../work/resolve.js')).answerFailure(context, answer, execution, options),
         ),
       );
-    addExamples(command, [[`${answer} shop-switchover-x7k2p --stage promote`, summary]]);
+    if (answer === 'retry') {
+      command
+        .option('-p, --param <name=value>', "change one of the plan's changeableParams (repeatable; needs --reason)", collectRepeatedOption)
+        .option('--force', 'change parameters although a failed action may have taken effect');
+    }
+    addExamples(command, [
+      [`${answer} shop-switchover-x7k2p --stage promote`, REQUEST_TEXTS[answer].summary],
+      ...(MORE_EXAMPLES[answer] ?? []),
+    ]);
   }
 }

@@ -20,12 +20,14 @@ export function addRun(program: Command, perform: CommandRunner): void {
     .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collectRepeatedOption)
     .option('-w, --watch', 'watch the run until it finishes')
     .addOption(
-      new Option('--run-mode <mode>', 'type of run; conditions can read it as runMode').choices([
+      new Option('--run-mode <mode>', 'type of run; conditions can read it as runMode, and Preview changes nothing').choices([
         'Planned',
         'Emergency',
         'Drill',
+        'Preview',
       ]),
     )
+    .addOption(new Option('--preview-of <mode>', 'with --run-mode Preview: the run mode to check').choices(['Planned', 'Emergency']))
     .addOption(
       new Option(
         '--mode <mode>',
@@ -55,7 +57,8 @@ export function addRun(program: Command, perform: CommandRunner): void {
     );
   addExamples(command, [
     ['run shop-switchover --watch', 'execute a plan and watch the progress'],
-    ['run shop-switchover -p to=site-b -p from=site-a --run-mode Drill', 'run a drill with parameters'],
+    ['run shop-switchover -p to=site-b -p from=site-a --run-mode Emergency', 'fail over with parameters'],
+    ['run shop-switchover --run-mode Preview --watch', 'check every action by dry run'],
     [
       'run shop-switchover --yes -o json',
       'run from a script: skip the confirmation and print the execution as JSON',

@@ -10,6 +10,8 @@ import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 import { renderTree, type TreeNode } from '../../core/render/tree.js';
 import { describeWaves } from './waves.js';
+import { describeFence } from './fence.js';
+import type { DrillRecord } from '../../../../api/plan/types.js';
 
 /** Finds the workflow that a stage refers to, or returns undefined if it does not exist. */
 export type WorkflowLookup = (reference: WorkflowReference['workflowRef']) => DRWorkflow | undefined;
@@ -26,6 +28,7 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       ['Description', oneLine(spec.description ?? '')],
       ['Phase', `${style.sign(phase)} ${style.phase(phase)}`],
       ['Running', status.currentExecution?.name],
+      ['Running drill', status.currentDrill?.name],
       ['Last execution', last && `${last.name} ${style.phase(last.phase)}`],
       ['Ended', timeWithAge(last?.completionTime, age(last?.completionTime, now))],
       ['Last success', last?.name === status.lastExecutionRef ? undefined : status.lastExecutionRef],
@@ -33,6 +36,8 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       ['On failure', spec.onFailure ?? 'Stop'],
       ['Runs as', spec.serviceAccountName ?? 'the installation default'],
       ['Parameters', parametersText(spec.globalParams)],
+      ['Changeable', spec.steering?.changeableParams?.map(oneLine).join(', ')],
+      ['Drill fence', spec.drill && describeFence(spec.drill.fence)],
       ['Could run in parallel', describeWaves(spec.stages, spec.maxConcurrentStages ?? 1)],
     ],
     style,
@@ -56,7 +61,21 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
     const head = ['EXECUTION', 'OPERATION', 'PHASE', 'DURATION', 'STARTED'];
     lines.push('', style.dim('History:'), ...renderTextTable(head, rows).map((line) => `  ${line}`));
   }
-  return lines;
+  return [...lines, ...drillHistoryLines(status.drillHistory ?? [], options)];
+}
+
+function drillHistoryLines(history: readonly DrillRecord[], { style, now }: DescribeOptions): string[] {
+  if (history.length === 0) return [];
+  const rows = history.map(({ coverage, cleanedUp, ...record }) => [
+    record.name,
+    style.phase(record.phase),
+    coverage === undefined ? '' : `${coverage.ran} ran, ${coverage.dryRun} dry run, ${coverage.skipped} skipped`,
+    cleanedUp === undefined ? '' : cleanedUp ? 'yes' : 'no',
+    elapsed(record, now),
+    record.startTime === undefined ? '' : `${age(record.startTime, now)} ago`,
+  ]);
+  const head = ['EXECUTION', 'PHASE', 'ACTIONS', 'CLEANED UP', 'DURATION', 'STARTED'];
+  return ['', style.dim('Drills:'), ...renderTextTable(head, rows).map((line) => `  ${line}`)];
 }
 
 function planTree({ spec }: DRPlan, lookup: WorkflowLookup): TreeNode[] {

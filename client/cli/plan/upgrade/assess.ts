@@ -6,6 +6,7 @@ import type { LiveRun } from './live-runs.js';
 import type { FoundComponent } from './components.js';
 import { breakingChangesAfter } from './steps.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
+import { OPERATIONS_CHANGE } from './operations.js';
 
 /** The observed state of the installation. */
 export interface UpgradeState {
@@ -16,6 +17,8 @@ export interface UpgradeState {
   programs: readonly FoundComponent[];
   definitions: readonly CrdDifference[];
   runs: readonly LiveRun[];
+  /** Descriptions of the objects that use drills, previews, proposals or steering requests. */
+  operations?: readonly string[];
 }
 
 /** A reason why the upgrade is not safe. */
@@ -48,7 +51,7 @@ export function assessUpgrade(upgradeState: UpgradeState): UpgradeAssessment {
   const direction = directionOf(from, target.version);
   const obstacles = [
     ...findPinnedRuns(upgradeState),
-    ...(direction === 'downgrade' ? findDowngradeBlockers(upgradeState) : []),
+    ...(direction === 'downgrade' ? [...findDowngradeBlockers(upgradeState), ...findOperationsInUse(upgradeState)] : []),
     ...findSkippedVersions(versions, target.version),
   ];
   return {
@@ -94,6 +97,20 @@ function findDowngradeBlockers({ target, runs }: UpgradeState): UpgradeBlocker[]
       },
     ];
   });
+}
+
+function findOperationsInUse({ target, operations = [] }: UpgradeState): UpgradeBlocker[] {
+  const { id, since } = OPERATIONS_CHANGE;
+  if (operations.length === 0 || compareReleases(target.version, since) >= 0) return [];
+  const more = operations.length > MAX_NAMED ? ` and ${operations.length - MAX_NAMED} more` : '';
+  return [
+    {
+      reason: id,
+      what: `cannot downgrade past change "${id}" of ${since} while ${operations.slice(0, MAX_NAMED).join(', ')}${more}: an older bridge ignores fences, pauses and approvals, and runs the plan against the real targets`,
+      advice: 'let these executions finish or cancel them, and remove spec.drill from these plans',
+      runs: [],
+    },
+  ];
 }
 
 /** Releases that are more than one minor version apart are never tested together. */

@@ -51,7 +51,7 @@ export const BREAKING_CHANGES: readonly BreakingChange[] = [
     id: 'runbooks',
     since: '0.2.0',
     concerns: ({ revision }) => revision !== undefined,
-    harm: 'an older build rejects a run that uses outputs, polls, auth, selectors or forEach: it fails with NotSealed',
+    harm: 'an older build rejects a run that uses outputs, polls, auth, selectors, forEach, steering or emergency settings: it fails with NotSealed',
   },
 ];
 

@@ -1,72 +1,125 @@
 import { userInfo } from 'node:os';
-import { isTerminalExecution } from '../../../../api/core/phase.js';
-import { CliError } from '../../core/cli-error.js';
-import { confirmAction } from '../../core/confirm.js';
-import type { CommandContext } from '../../core/context.js';
-import { EXIT } from '../../core/exit-codes.js';
 import { findSimilarNames } from '../../../../api/core/similar-names.js';
-import { getObject } from '../resources.js';
-import { PAUSE_ANSWERS, type PauseAnswer } from '../pause-answers.js';
+import type { SteerArguments } from '../../../../api/plan/steering/request.js';
+import { failureRoundOf, listWaitingWorkflows } from '../../../../api/plan/steering/targets.js';
+import type { DRPlan } from '../../../../api/plan/types.js';
+import { findPlacedAction, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
+import { KubeError } from '../../../../kube/error.js';
+import { submitSteerRequest } from '../../../shared/steering.js';
+import { CliError, usageError } from '../../core/cli-error.js';
+import type { CommandContext } from '../../core/context.js';
+import { parseParams } from '../params.js';
+import type { FailureAnswer } from '../request-texts.js';
+import { confirmRequest, openSteeredRun, reportRequests, requestNotRecorded } from '../requests.js';
+import type { RequestOptions, SteeredRun } from '../requests.js';
+import { keyFor } from '../resources.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
-import { parseExecutionArgument } from '../name-argument.js';
 
 /** Options of `drover retry`, `skip` and `abort`. */
-export interface ResolveOptions {
+export interface ResolveOptions extends RequestOptions {
   stage?: string;
-  reason?: string;
-  yes?: boolean;
+  action?: string;
+  param?: string[];
+  force?: boolean;
 }
 
-/** Sends retry, skip or abort to a paused run. */
-export async function resolvePausedRun(
+/** A workflow or an action that a request is for. */
+interface Target extends Pick<SteerArguments, 'at' | 'round'> {
+  label: string;
+}
+
+/** Makes a retry, skip or abort request for each workflow that waits after a failure, or for one action. */
+export async function answerFailure(
   context: CommandContext,
-  answer: PauseAnswer,
+  answer: FailureAnswer,
   text: string,
   options: ResolveOptions,
 ): Promise<number> {
-  const name = parseExecutionArgument(text);
-  const cluster = await context.openCluster();
-  const { kube, namespace } = cluster;
-  const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.formatCommand);
-  const { spec, status } = execution;
-  if (isTerminalExecution(status?.phase)) {
-    throw new CliError(`execution "${name}" has already finished (${status?.phase}), so it is not paused`);
+  const shared = buildArguments(answer, options);
+  const run = await openSteeredRun(context, answer, text);
+  // Fails if the run has not started.
+  workflowIdOf(run.execution);
+  const targets = findTargets(run, options);
+  const labels = targets.map(({ label }) => label).join(', ');
+  const params = options.param === undefined ? [] : [['parameters', options.param.join(' ')] as const];
+  await confirmRequest(run, [['actions', labels === '' ? 'those that have failed' : labels], ...params], options);
+  const ids: string[] = [];
+  try {
+    if (targets.length === 0) throw new CliError(`no workflow of execution "${run.key.name}" waits after a failure`);
+    for (const { at, round } of targets) {
+      const id = await submitSteerRequest(run.cluster.kube, run.key, answer, { at, round, ...shared });
+      if (id === undefined) throw requestNotRecorded(answer);
+      ids.push(id);
+    }
+  } catch (error) {
+    if (ids.length > 0) context.terminal.note(`sent ${answer} for ${ids.length} of ${targets.length} workflows`);
+    const isExpected = error instanceof CliError || error instanceof KubeError;
+    if (!isExpected || ids.length > 0 || !(await maySignal(run, options))) throw error;
+    const warning = `${error.message}; sending the ${answer} directly to Temporal, where your identity is not verified`;
+    context.terminal.note(context.terminal.noteStyle.warn(warning));
+    await sendUnsealedSignal(run, answer, options);
   }
-  const stages = (status?.stageStatuses ?? []).map((stage) => stage.name);
-  if (options.stage !== undefined && !stages.includes(options.stage)) {
-    const near = findSimilarNames(options.stage, stages, 1)[0];
-    throw new CliError(`execution "${name}" has no stage "${options.stage}"`, {
-      hints: [near === undefined ? `its stages: ${stages.join(', ')}` : `did you mean "${near}"?`],
+  return reportRequests(run, ids, options);
+}
+
+function buildArguments(answer: FailureAnswer, { reason, param, force }: ResolveOptions): SteerArguments {
+  if (answer === 'skip') return { reason: reason ?? 'no reason given' };
+  if (param === undefined && force === true) throw usageError('--force applies only with -p', 'remove --force');
+  if (param === undefined) return { reason };
+  if (reason === undefined) throw usageError('changing a parameter needs a reason for the audit trail', 'add --reason');
+  const params = Object.fromEntries(parseParams(param).map(({ name, value = '' }) => [name, value]));
+  return { reason, params, force };
+}
+
+function findTargets({ execution, key }: SteeredRun, { stage, action }: ResolveOptions): Target[] {
+  const stages = execution.status?.stageStatuses ?? [];
+  const names = stages.map(({ name }) => name);
+  if (stage !== undefined && !names.includes(stage)) {
+    const near = findSimilarNames(stage, names, 1)[0];
+    throw new CliError(`execution "${key.name}" has no stage "${stage}"`, {
+      hints: [near === undefined ? `its stages: ${names.join(', ')}` : `did you mean "${near}"?`],
     });
   }
-  const workflowId = workflowIdOf(execution);
-  await confirmAction(
-    context.terminal,
-    {
-      question: `Send ${answer} to execution ${name}?`,
-      facts: [
-        ['context', `${cluster.context} (${kube.server})`],
-        ['namespace', namespace],
-        ['plan', spec.planRef],
-        ['execution', `${name}, ${status?.phase ?? 'Pending'}`],
-        ['stage', options.stage ?? 'all paused stages'],
-        ['effect', PAUSE_ANSWERS[answer].effect],
-      ],
-    },
-    options.yes === true,
-  );
+  const waiting = listWaitingWorkflows(stages).filter((one) => stage === undefined || one.stage === stage);
+  const describe = ({ at, stage: name, failed }: (typeof waiting)[number]): Target => ({
+    at,
+    round: failureRoundOf(failed),
+    label: `${failed.map((one) => one.name).join(', ')} in stage ${name}`,
+  });
+  if (action === undefined) return waiting.map(describe);
+  // A name that several workflows use means the one that has failed.
+  const [only, ...others] = waiting.filter(({ failed }) => failed.some(({ name }) => name === action));
+  if (only !== undefined && others.length === 0) return [describe(only)];
+  const prefix = stage === undefined ? '' : `${names.indexOf(stage)}/`;
+  const candidates = listPlacedActions(stages).filter(({ position }) => position.startsWith(prefix));
+  const found = findPlacedAction(action, candidates, 'the execution');
+  if (typeof found === 'string') throw new CliError(`--action is ${JSON.stringify(action)}, ${found}`);
+  const failure = waiting.find(({ at, failed }) => found.position.startsWith(`${at}/`) && failed.some(({ name }) => name === found.name));
+  return [failure === undefined ? { at: found.position, label: found.path } : describe(failure)];
+}
+
+/** Earlier releases always sent the signal, so a command line that they accept falls back to it (O9.3). */
+async function maySignal({ cluster, execution, key, verb }: SteeredRun, options: ResolveOptions): Promise<boolean> {
+  if (options.action !== undefined || options.param !== undefined || options.wait === true) return false;
+  if (verb === 'abort') return true;
+  const plan = await cluster.kube.get<DRPlan>(keyFor('DRPlan', key.namespace, execution.spec.planRef)).catch(() => undefined);
+  return plan?.spec.steering?.requireAuthorization !== true;
+}
+
+async function sendUnsealedSignal(
+  { context, cluster, execution, key }: SteeredRun,
+  answer: FailureAnswer,
+  { stage, reason }: ResolveOptions,
+): Promise<void> {
   const temporal = await openTemporal(context, cluster, execution);
   try {
-    const result = await temporal.runs.resolve(workflowId, answer, {
-      ...(options.stage !== undefined && { stage: options.stage }),
-      ...(options.reason !== undefined && { reason: options.reason }),
+    const result = await temporal.runs.resolve(workflowIdOf(execution), answer, {
+      ...(stage !== undefined && { stage }),
+      ...(reason !== undefined && { reason }),
       requestedBy: userInfo().username,
     });
-    if (result === 'notRunning') throw new CliError(`the run of execution "${name}" is no longer running`);
+    if (result === 'notRunning') throw new CliError(`the run of execution "${key.name}" is no longer running`);
   } finally {
     await temporal.close();
   }
-  context.terminal.note(`sent ${answer} to ${namespace}/${name}`);
-  context.terminal.note(`next: ${context.formatCommand(`watch ${name}`)}`);
-  return EXIT.ok;
 }

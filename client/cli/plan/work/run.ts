@@ -18,12 +18,17 @@ import { reportCreatedExecution, createExecution } from '../start-execution.js';
 import { findUnusedParams } from '../unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parseNameArgument } from '../name-argument.js';
+import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
+import { describeFence } from '../render/fence.js';
 
 /** Options of `drover run`. */
 export interface RunOptions extends ProposalOptions {
   param?: string[];
   watch?: boolean;
-  runMode?: 'Planned' | 'Emergency' | 'Drill';
+  runMode?: 'Planned' | 'Emergency' | 'Drill' | 'Preview';
+  previewOf?: 'Planned' | 'Emergency';
+  /** Set by `drover drill`. */
+  requireFence?: true;
   name?: string;
   mode?: Mode;
   reason?: string;
@@ -32,6 +37,8 @@ export interface RunOptions extends ProposalOptions {
   yes?: boolean;
   output?: OutputFormat;
 }
+
+const NOT_FENCED = 'the plan has no spec.drill, so a drill would execute its actions against the real targets';
 
 /** Creates an execution of a plan. */
 export async function executePlanCommand(
@@ -48,6 +55,7 @@ export async function executePlanCommand(
   assertPlanCanStart(plan, options, context);
 
   if (options.preflight === true) await runPreflightCheck(context, cluster, plan, params, options);
+  const drill = drillSpecOf({ plan, runMode: options.runMode });
   const name = options.name ?? generateExecutionName(planName, 'Execute');
   await confirmAction(
     context.terminal,
@@ -64,11 +72,16 @@ export async function executePlanCommand(
         ...(params.length === 0
           ? []
           : [['parameters', params.map((param) => `${param.name}=${param.value}`).join(' ')] as const]),
+        ...(drill === undefined ? [] : [['fence', describeFence(drill.fence)] as const]),
         ['execution', name],
       ],
-      warnings: await listWarnings(kube, plan, params),
+      warnings: [
+        ...(options.runMode === 'Drill' && drill === undefined ? [NOT_FENCED] : []),
+        ...(await listWarnings(kube, plan, params)),
+      ],
     },
-    options.yes === true,
+    // A preview changes nothing.
+    options.yes === true || options.runMode === 'Preview',
   );
   const execution = await createExecution(kube, {
     namespace,
@@ -81,6 +94,9 @@ export async function executePlanCommand(
       ...(options.mode !== undefined && { mode: options.mode }),
       ...(options.runMode !== undefined && { runMode: options.runMode }),
       ...(approval !== undefined && { approval }),
+      ...(options.previewOf !== undefined && { previewOf: options.previewOf }),
+      // The plan may lose its fence after the user has seen it.
+      ...(drill !== undefined && { requireFence: true }),
       ...(options.rerun === true && { rerun: 'Allowed' as const }),
     },
   });
@@ -93,8 +109,9 @@ async function runPreflightCheck(
   cluster: ClusterConnection,
   plan: DRPlan,
   params: readonly Parameter[],
-  { runMode }: RunOptions,
+  options: RunOptions,
 ): Promise<void> {
+  const runMode = options.runMode === 'Preview' ? options.previewOf : options.runMode;
   const report = await preflightPlan(cluster, {
     plan,
     params,
@@ -114,7 +131,14 @@ async function runPreflightCheck(
 /** Fails early with the error that the bridge would otherwise report in the execution's status. */
 function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandContext): void {
   const { metadata, status } = plan;
-  const holder = status?.currentExecution;
+  const isFenced = drillSpecOf({ plan, runMode: options.runMode }) !== undefined;
+  if (options.requireFence === true && !isFenced) {
+    throw new CliError(`plan "${metadata.name}" cannot be drilled: ${NOT_FENCED}`, {
+      hints: ['add spec.drill with a fence to the plan'],
+    });
+  }
+  if (options.runMode === 'Preview') return;
+  const holder = status?.currentExecution ?? (isFenced ? status?.currentDrill : undefined);
   if (holder !== undefined && buildProposalSpec(options) === undefined) {
     throw new CliError(`plan "${metadata.name}" is busy with execution "${holder.name}"`, {
       hints: [
@@ -136,7 +160,7 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
       },
     );
   }
-  const modeAllowsExecuted = options.mode !== undefined && options.mode !== 'Install';
+  const modeAllowsExecuted = isFenced || (options.mode !== undefined && options.mode !== 'Install');
   if (status?.phase === 'Executed' && options.rerun !== true && !modeAllowsExecuted) {
     const last = status.executedBy?.name ?? status.lastExecutionRef;
     const rerunArgs = [

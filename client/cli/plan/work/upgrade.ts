@@ -18,6 +18,7 @@ import type { UpgradeState } from '../upgrade/assess.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
+import { listOperationsInUse } from '../upgrade/operations.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
@@ -60,6 +61,7 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       programs: [...componentsFromPollers(pollers), ...(deployments ?? [])],
       definitions,
       runs,
+      operations: listOperationsInUse(await listObjects(kube, 'DRPlan', undefined), executions),
     };
     const assessment = assessUpgrade(upgradeState);
     if (options.output !== undefined)
