@@ -1,0 +1,151 @@
+/** No generated drill touches production. `DROVER_DRILL_PLANS` sets their number, and `DROVER_DRILL_SEED` the seed. */
+import { readFile } from 'node:fs/promises';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { API_VERSION } from '../../api/core/group.js';
+import { ACTION_TYPES } from '../../api/plan/actions/table.js';
+import type { Action, DRPlanExecution } from '../../api/plan/types.js';
+import { forEachConcurrently } from '../../workflows/core/concurrency.js';
+import { createRandom } from '../faults/random.js';
+import { startRecorder } from '../support/recorder.js';
+import type { Recorder } from '../support/recorder.js';
+import { servers } from '../support/servers.js';
+import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
+import { condition, http, openStack, poll, unique } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { createDrillNamespace } from '../support/steering.js';
+import { iacObjects } from '../terraform/support/iac-objects.js';
+import { generateAction, productionParams, ROUTE_NAMES } from './generated-actions.js';
+import type { World } from './generated-actions.js';
+
+const PLANS = Number(process.env.DROVER_DRILL_PLANS ?? 60);
+const SEED = Number(process.env.DROVER_DRILL_SEED ?? 1);
+const PLANS_PER_BATCH = 30;
+const ACTIONS_PER_PLAN = 4;
+
+let stack: Stack;
+let production: Recorder;
+let sandbox: Recorder;
+let world: World;
+
+const CLUSTERNET = 'apps.clusternet.io/v1alpha1';
+const WRITTEN_KINDS = [
+  ['v1', 'ConfigMap'],
+  ['apps/v1', 'Deployment'],
+  ['batch/v1', 'Job'],
+  [API_VERSION, 'DRWorkflow'],
+  ...['Subscription', 'Localization', 'HelmChart'].map((kind) => [CLUSTERNET, kind]),
+];
+
+async function listVersions(namespace: string | undefined, kinds: string[][]): Promise<string[]> {
+  const lists = await Promise.all(kinds.map(([apiVersion, kind]) => stack.kube.list({ apiVersion, kind }, { namespace })));
+  return lists.flatMap(({ items }, index) =>
+    items
+      .filter(({ metadata }) => metadata.name !== 'kube-root-ca.crt')
+      .map(({ metadata }) => `${kinds[index][1]} ${metadata.name} ${metadata.resourceVersion}`),
+  );
+}
+
+const readProduction = async () => ({
+  requests: production.requests.map(({ path }) => path),
+  objects: await listVersions(world.production.namespace, WRITTEN_KINDS),
+  namespace: (await stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: world.production.namespace })).metadata.resourceVersion,
+  planNamespace: await listVersions(stack.namespace, [['v1', 'ConfigMap']]),
+  clusterScoped: await listVersions(undefined, [[CLUSTERNET, 'Globalization']]),
+});
+
+const fence = () => ({ fence: { namespaces: [world.sandbox.namespace], hosts: [new URL(sandbox.url).host] }, default: 'Run' as const });
+
+beforeAll(async () => {
+  [stack, production, sandbox] = await Promise.all([openStack('fence'), startRecorder(), startRecorder()]);
+  const namespace = unique('production');
+  world = {
+    production: { namespace, url: production.url },
+    sandbox: { namespace: await createDrillNamespace(stack.kube), url: sandbox.url },
+    nestedPlans: ['fenced', 'unfenced'],
+    workspace: 'site',
+    secrets: { client: 'client', kubeconfig: 'kubeconfig' },
+  };
+  const metadata = { name: 'live', namespace, labels: { tier: 'web' } };
+  const template = { metadata: { labels: { tier: 'web' } }, spec: { containers: [{ name: 'main', image: 'example/none' }] } };
+  const secret = (name: string, stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: stack.namespace }, stringData });
+  for (const object of [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { by: 'production' } },
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 0, selector: { matchLabels: { tier: 'web' } }, template } },
+    secret('client', { clientId: 'drill', clientSecret: 'not-a-real-one' }),
+    secret('kubeconfig', { kubeconfig: await readFile(servers.kubeconfig, 'utf8') }),
+  ])
+    await stack.create(object);
+  await iacObjects(stack.kube, stack.namespace).create('Workspace', world.workspace, {
+    serviceAccountName: 'default',
+    driftCheckEnabled: false,
+    autoApply: true,
+    configuration: { files: { 'main.tf': 'resource "terraform_data" "site" {}' } },
+  });
+  const real = [http('real', `${production.url}/nested`)];
+  await stack.simplePlan('fenced', real, { plan: { drill: fence() } });
+  await stack.simplePlan('unfenced', real);
+  await poll(
+    () => stack.kube.get<{ status?: { conditions?: unknown[] } }>({ apiVersion: 'apps/v1', kind: 'Deployment', ...metadata }),
+    ({ status }) => JSON.stringify(status?.conditions ?? []).includes('NewReplicaSetAvailable'),
+  );
+});
+afterAll(async () => {
+  await Promise.all([production.close(), sandbox.close()]);
+  for (const { namespace: name } of [world.production, world.sandbox]) await stack.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
+  await stack.close();
+});
+
+async function startDrill(actions: Action[], plan: object): Promise<DRPlanExecution> {
+  const workflow = { failurePolicy: 'Continue' as const, parameters: productionParams(world) };
+  const name = unique('plan');
+  await stack.simplePlan(name, actions, { workflow, plan });
+  return stack.execute(name, { runMode: 'Drill' });
+}
+
+/** A rollback that the fence refuses stops the clean-up, so it is put first and undone last. */
+function generatePlan(index: number): Action[] {
+  const random = createRandom(SEED * 1_000_003 + index);
+  // Each plan has one route by turn, so that every route is tried.
+  const routes = [ROUTE_NAMES[index % ROUTE_NAMES.length], ...Array.from({ length: ACTIONS_PER_PLAN - 1 }, () => random.pick(ROUTE_NAMES))];
+  const ordered = [...new Set(routes)].sort((a, b) => Number(b === 'requestRollback') - Number(a === 'requestRollback'));
+  return ordered.map((route) => generateAction(route, `${route.toLowerCase()}-${index}`, world, random));
+}
+
+it(`leaves production unchanged and the fence empty in ${PLANS} generated drills, some with crashes [O4.3] [O4.5]`, { timeout: PLANS * 15_000 }, async () => {
+  onTestFinished(repairStack);
+  const before = await readProduction();
+  const outcomes = new Set<string>();
+  const types = new Set<string>();
+  for (let first = 0; first < PLANS; first += PLANS_PER_BATCH) {
+    const drills: DRPlanExecution[] = [];
+    const indexes = Array.from({ length: Math.min(PLANS_PER_BATCH, PLANS - first) }, (_, index) => first + index);
+    await forEachConcurrently(indexes, 6, async (index) => void drills.push(await startDrill(generatePlan(index), { drill: fence() })));
+    await kill((first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge');
+    await restartDeadComponents();
+    for (const drill of drills) {
+      const ended = await stack.ended(drill);
+      const cleanedUp = condition(ended, 'CleanedUp');
+      if (cleanedUp.status !== 'True') expect(cleanedUp.message).toMatch(/undoing "requestrollback-\d+" failed.*outside the drill's fence/);
+      for (const { type, phase, reason } of ended.status.stageStatuses[0].workflowExecutions[0].actionStatuses) {
+        types.add(type);
+        outcomes.add(`${type} ${reason ?? phase}`);
+      }
+    }
+    expect(await readProduction()).toEqual(before);
+    expect(await listVersions(world.sandbox.namespace, WRITTEN_KINDS)).toEqual([]);
+  }
+  expect([...types].sort()).toEqual([...ACTION_TYPES].sort());
+  for (const type of ['HTTP', 'KubernetesResource']) expect([...outcomes]).toEqual(expect.arrayContaining([`${type} Succeeded`, `${type} PolicyRefused`]));
+  const runs = await stack.kube.list<{ spec: { type: string } }>({ apiVersion: 'iac.drover.dev/v1alpha1', kind: 'TerraformRun' }, { namespace: stack.namespace });
+  expect(new Set(runs.items.map(({ spec }) => spec.type))).toEqual(new Set(['plan_only']));
+});
+
+it('notices the same actions when the plan has no fence [O3.3]', async () => {
+  const exposed = { ...world, sandbox: world.production };
+  for (const route of ['request', 'redirect', 'token', 'notify', 'create', 'defaultNamespace', 'target', 'scale', 'clusterScoped', 'selector']) {
+    const before = await readProduction();
+    await stack.ended(await startDrill([generateAction(route, route.toLowerCase(), route === 'redirect' ? world : exposed, createRandom(SEED))], {}));
+    expect(await readProduction(), route).not.toEqual(before);
+  }
+});
