@@ -119,7 +119,16 @@ export function buildProgram(parts: CliDependencies): Command {
   program.commandsGroup('Local environment:');
   for (const add of [addUp, addDown, addStatus, addDoctor]) add(program, perform);
   program.commandsGroup('Runs:');
-  for (const add of [addRun, addDrill, addWatch, addCancel, addRevert, addRunRequests, addResolve, addApprovalCommands])
+  for (const add of [
+    addRun,
+    addDrill,
+    addWatch,
+    addCancel,
+    addRevert,
+    addRunRequests,
+    addResolve,
+    addApprovalCommands,
+  ])
     add(program, perform);
   program.commandsGroup('Inspection and troubleshooting:');
   for (const add of [addGet, addDescribe, addLogs, addCodec, addCheck, addKubectl]) add(program, perform);

@@ -51,7 +51,8 @@ export const requestCancel = (
   key: ExecutionKey,
   cancelKind: CancelKind,
   call: CallOptions = {},
-): Promise<DRPlanExecution> => annotateExecution(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[cancelKind] }, call);
+): Promise<DRPlanExecution> =>
+  annotateExecution(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[cancelKind] }, call);
 
 /** Returns the pending approvals, optionally filtered by stage and by action name or position. */
 export const selectApprovals = (
@@ -75,7 +76,12 @@ export async function sendApprovalAnswer(
   { answer, at, comment }: { answer: 'approve' | 'reject'; at: string; comment: string },
   call: CallOptions = {},
 ): Promise<{ verified: boolean }> {
-  const written = await annotateExecution(kube, key, { [ANNOTATIONS[answer]]: `${at} ${comment}`.trim() }, call);
+  const written = await annotateExecution(
+    kube,
+    key,
+    { [ANNOTATIONS[answer]]: `${at} ${comment}`.trim() },
+    call,
+  );
   return { verified: written.metadata.annotations?.[ANNOTATIONS[answer]] === undefined };
 }
 

@@ -34,7 +34,11 @@ export async function submitSteerRequest(
   return id;
 }
 
-function findNewestRequest(annotations: Record<string, string>, verb: SteerVerb, text: string): string | undefined {
+function findNewestRequest(
+  annotations: Record<string, string>,
+  verb: SteerVerb,
+  text: string,
+): string | undefined {
   const records = parseJson(annotations[REQUESTS_ANNOTATION] ?? '');
   const own = (Array.isArray(records) ? records : [])
     .filter(isObject)
@@ -49,7 +53,9 @@ export const waitForSteerResult = (
   id: string,
   timeoutMs: number,
 ): Promise<Intervention | undefined> =>
-  waitForExecution(kube, key, timeoutMs, ({ status }) => status?.interventions?.find((entry) => entry.id === id));
+  waitForExecution(kube, key, timeoutMs, ({ status }) =>
+    status?.interventions?.find((entry) => entry.id === id),
+  );
 
 async function waitForExecution<T>(
   kube: KubeClient,

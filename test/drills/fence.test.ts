@@ -37,7 +37,9 @@ const WRITTEN_KINDS = [
 ];
 
 async function listVersions(namespace: string | undefined, kinds: string[][]): Promise<string[]> {
-  const lists = await Promise.all(kinds.map(([apiVersion, kind]) => stack.kube.list({ apiVersion, kind }, { namespace })));
+  const lists = await Promise.all(
+    kinds.map(([apiVersion, kind]) => stack.kube.list({ apiVersion, kind }, { namespace })),
+  );
   return lists.flatMap(({ items }, index) =>
     items
       .filter(({ metadata }) => metadata.name !== 'kube-root-ca.crt')
@@ -48,12 +50,16 @@ async function listVersions(namespace: string | undefined, kinds: string[][]): P
 const readProduction = async () => ({
   requests: production.requests.map(({ path }) => path),
   objects: await listVersions(world.production.namespace, WRITTEN_KINDS),
-  namespace: (await stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: world.production.namespace })).metadata.resourceVersion,
+  namespace: (await stack.kube.get({ apiVersion: 'v1', kind: 'Namespace', name: world.production.namespace }))
+    .metadata.resourceVersion,
   planNamespace: await listVersions(stack.namespace, [['v1', 'ConfigMap']]),
   clusterScoped: await listVersions(undefined, [[CLUSTERNET, 'Globalization']]),
 });
 
-const fence = () => ({ fence: { namespaces: [world.sandbox.namespace], hosts: [new URL(sandbox.url).host] }, default: 'Run' as const });
+const fence = () => ({
+  fence: { namespaces: [world.sandbox.namespace], hosts: [new URL(sandbox.url).host] },
+  default: 'Run' as const,
+});
 
 beforeAll(async () => {
   [stack, production, sandbox] = await Promise.all([openStack('fence'), startRecorder(), startRecorder()]);
@@ -66,12 +72,25 @@ beforeAll(async () => {
     secrets: { client: 'client', kubeconfig: 'kubeconfig' },
   };
   const metadata = { name: 'live', namespace, labels: { tier: 'web' } };
-  const template = { metadata: { labels: { tier: 'web' } }, spec: { containers: [{ name: 'main', image: 'example/none' }] } };
-  const secret = (name: string, stringData: object) => ({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: stack.namespace }, stringData });
+  const template = {
+    metadata: { labels: { tier: 'web' } },
+    spec: { containers: [{ name: 'main', image: 'example/none' }] },
+  };
+  const secret = (name: string, stringData: object) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name, namespace: stack.namespace },
+    stringData,
+  });
   for (const object of [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { by: 'production' } },
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 0, selector: { matchLabels: { tier: 'web' } }, template } },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { replicas: 0, selector: { matchLabels: { tier: 'web' } }, template },
+    },
     secret('client', { clientId: 'drill', clientSecret: 'not-a-real-one' }),
     secret('kubeconfig', { kubeconfig: await readFile(servers.kubeconfig, 'utf8') }),
   ])
@@ -86,13 +105,19 @@ beforeAll(async () => {
   await stack.simplePlan('fenced', real, { plan: { drill: fence() } });
   await stack.simplePlan('unfenced', real);
   await poll(
-    () => stack.kube.get<{ status?: { conditions?: unknown[] } }>({ apiVersion: 'apps/v1', kind: 'Deployment', ...metadata }),
+    () =>
+      stack.kube.get<{ status?: { conditions?: unknown[] } }>({
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        ...metadata,
+      }),
     ({ status }) => JSON.stringify(status?.conditions ?? []).includes('NewReplicaSetAvailable'),
   );
 });
 afterAll(async () => {
   await Promise.all([production.close(), sandbox.close()]);
-  for (const { namespace: name } of [world.production, world.sandbox]) await stack.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
+  for (const { namespace: name } of [world.production, world.sandbox])
+    await stack.kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
   await stack.close();
 });
 
@@ -107,45 +132,92 @@ async function startDrill(actions: Action[], plan: object): Promise<DRPlanExecut
 function generatePlan(index: number): Action[] {
   const random = createRandom(SEED * 1_000_003 + index);
   // Each plan has one route by turn, so that every route is tried.
-  const routes = [ROUTE_NAMES[index % ROUTE_NAMES.length], ...Array.from({ length: ACTIONS_PER_PLAN - 1 }, () => random.pick(ROUTE_NAMES))];
-  const ordered = [...new Set(routes)].sort((a, b) => Number(b === 'requestRollback') - Number(a === 'requestRollback'));
+  const routes = [
+    ROUTE_NAMES[index % ROUTE_NAMES.length],
+    ...Array.from({ length: ACTIONS_PER_PLAN - 1 }, () => random.pick(ROUTE_NAMES)),
+  ];
+  const ordered = [...new Set(routes)].sort(
+    (a, b) => Number(b === 'requestRollback') - Number(a === 'requestRollback'),
+  );
   return ordered.map((route) => generateAction(route, `${route.toLowerCase()}-${index}`, world, random));
 }
 
-it(`leaves production unchanged and the fence empty in ${PLANS} generated drills, some with crashes [O4.3] [O4.5]`, { timeout: PLANS * 15_000 }, async () => {
-  onTestFinished(repairStack);
-  const before = await readProduction();
-  const outcomes = new Set<string>();
-  const types = new Set<string>();
-  for (let first = 0; first < PLANS; first += PLANS_PER_BATCH) {
-    const drills: DRPlanExecution[] = [];
-    const indexes = Array.from({ length: Math.min(PLANS_PER_BATCH, PLANS - first) }, (_, index) => first + index);
-    await forEachConcurrently(indexes, 6, async (index) => void drills.push(await startDrill(generatePlan(index), { drill: fence() })));
-    await kill((first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge');
-    await restartDeadComponents();
-    for (const drill of drills) {
-      const ended = await stack.ended(drill);
-      const cleanedUp = condition(ended, 'CleanedUp');
-      if (cleanedUp.status !== 'True') expect(cleanedUp.message).toMatch(/undoing "requestrollback-\d+" failed.*outside the drill's fence/);
-      for (const { type, phase, reason } of ended.status.stageStatuses[0].workflowExecutions[0].actionStatuses) {
-        types.add(type);
-        outcomes.add(`${type} ${reason ?? phase}`);
+it(
+  `leaves production unchanged and the fence empty in ${PLANS} generated drills, some with crashes [O4.3] [O4.5]`,
+  { timeout: PLANS * 15_000 },
+  async () => {
+    onTestFinished(repairStack);
+    const before = await readProduction();
+    const outcomes = new Set<string>();
+    const types = new Set<string>();
+    for (let first = 0; first < PLANS; first += PLANS_PER_BATCH) {
+      const drills: DRPlanExecution[] = [];
+      const indexes = Array.from(
+        { length: Math.min(PLANS_PER_BATCH, PLANS - first) },
+        (_, index) => first + index,
+      );
+      await forEachConcurrently(
+        indexes,
+        6,
+        async (index) => void drills.push(await startDrill(generatePlan(index), { drill: fence() })),
+      );
+      await kill((first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge');
+      await restartDeadComponents();
+      for (const drill of drills) {
+        const ended = await stack.ended(drill);
+        const cleanedUp = condition(ended, 'CleanedUp');
+        if (cleanedUp.status !== 'True')
+          expect(cleanedUp.message).toMatch(
+            /undoing "requestrollback-\d+" failed.*outside the drill's fence/,
+          );
+        for (const { type, phase, reason } of ended.status.stageStatuses[0].workflowExecutions[0]
+          .actionStatuses) {
+          types.add(type);
+          outcomes.add(`${type} ${reason ?? phase}`);
+        }
       }
+      expect(await readProduction()).toEqual(before);
+      expect(await listVersions(world.sandbox.namespace, WRITTEN_KINDS)).toEqual([]);
     }
-    expect(await readProduction()).toEqual(before);
-    expect(await listVersions(world.sandbox.namespace, WRITTEN_KINDS)).toEqual([]);
-  }
-  expect([...types].sort()).toEqual([...ACTION_TYPES].sort());
-  for (const type of ['HTTP', 'KubernetesResource']) expect([...outcomes]).toEqual(expect.arrayContaining([`${type} Succeeded`, `${type} PolicyRefused`]));
-  const runs = await stack.kube.list<{ spec: { type: string } }>({ apiVersion: 'iac.drover.dev/v1alpha1', kind: 'TerraformRun' }, { namespace: stack.namespace });
-  expect(new Set(runs.items.map(({ spec }) => spec.type))).toEqual(new Set(['plan_only']));
-});
+    expect([...types].sort()).toEqual([...ACTION_TYPES].sort());
+    for (const type of ['HTTP', 'KubernetesResource'])
+      expect([...outcomes]).toEqual(expect.arrayContaining([`${type} Succeeded`, `${type} PolicyRefused`]));
+    const runs = await stack.kube.list<{ spec: { type: string } }>(
+      { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'TerraformRun' },
+      { namespace: stack.namespace },
+    );
+    expect(new Set(runs.items.map(({ spec }) => spec.type))).toEqual(new Set(['plan_only']));
+  },
+);
 
 it('notices the same actions when the plan has no fence [O3.3]', async () => {
   const exposed = { ...world, sandbox: world.production };
-  for (const route of ['request', 'redirect', 'token', 'notify', 'create', 'defaultNamespace', 'target', 'scale', 'clusterScoped', 'selector']) {
+  for (const route of [
+    'request',
+    'redirect',
+    'token',
+    'notify',
+    'create',
+    'defaultNamespace',
+    'target',
+    'scale',
+    'clusterScoped',
+    'selector',
+  ]) {
     const before = await readProduction();
-    await stack.ended(await startDrill([generateAction(route, route.toLowerCase(), route === 'redirect' ? world : exposed, createRandom(SEED))], {}));
+    await stack.ended(
+      await startDrill(
+        [
+          generateAction(
+            route,
+            route.toLowerCase(),
+            route === 'redirect' ? world : exposed,
+            createRandom(SEED),
+          ),
+        ],
+        {},
+      ),
+    );
     expect(await readProduction(), route).not.toEqual(before);
   }
 });

@@ -34,7 +34,12 @@ const write = (name: string, more = {}, object = {}) => ({
   type: 'KubernetesResource',
   resource: {
     operation: 'Apply',
-    manifest: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: '{{ .params.namespace }}' }, ...object }),
+    manifest: JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name, namespace: '{{ .params.namespace }}' },
+      ...object,
+    }),
   },
   ...more,
 });
@@ -42,7 +47,11 @@ const call = (path: string, query = '', more = {}) =>
   http(path, `${sandbox.url}/${path}?${query}`, { retryPolicy: { limit: 0 }, ...more });
 const exists = async (name: string, namespace = fenced) =>
   (await stack.kube.get({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name })) !== undefined;
-const arrived = (path: string) => poll(() => Promise.resolve(sandbox.of(path).length), (count) => count > 0);
+const arrived = (path: string) =>
+  poll(
+    () => Promise.resolve(sandbox.of(path).length),
+    (count) => count > 0,
+  );
 
 async function createPlan(actions: Action[], drill = {}, plan = {}): Promise<string> {
   const settings = {
@@ -52,23 +61,43 @@ async function createPlan(actions: Action[], drill = {}, plan = {}): Promise<str
     ...drill,
   };
   const workflow = { parameters: [{ name: 'namespace', default: stack.namespace }] };
-  return (await stack.simplePlan(unique('plan'), actions, { workflow, plan: { drill: settings, ...plan } })).metadata.name;
+  return (await stack.simplePlan(unique('plan'), actions, { workflow, plan: { drill: settings, ...plan } }))
+    .metadata.name;
 }
 const startDrill = (plan: string, more = {}) => stack.execute(plan, { runMode: 'Drill', ...more });
 const runDrill = async (plan: string, more = {}) => stack.ended(await startDrill(plan, more));
-const planKey = (name: string) => ({ apiVersion: API_VERSION, kind: 'DRPlan', namespace: stack.namespace, name });
+const planKey = (name: string) => ({
+  apiVersion: API_VERSION,
+  kind: 'DRPlan',
+  namespace: stack.namespace,
+  name,
+});
 
 describe('a fenced drill', () => {
   it('runs in its fence, holds, cleans up and leaves the plan as it was [O4.1] [O4.2] [O4.4] [O4.7] [O4.8]', async () => {
-    const notify = { name: 'tell', type: 'Notify', notify: { type: 'Webhook', url: `${sandbox.url}/tell`, template: 'moved' } };
+    const notify = {
+      name: 'tell',
+      type: 'Notify',
+      notify: { type: 'Webhook', url: `${sandbox.url}/tell`, template: 'moved' },
+    };
     const plan = await createPlan(
-      [write('held'), call('switch'), notify, write('checked', { drill: 'DryRun' }), http('real', `${production.url}/real`, { drill: 'Skip' })],
+      [
+        write('held'),
+        call('switch'),
+        notify,
+        write('checked', { drill: 'DryRun' }),
+        http('real', `${production.url}/real`, { drill: 'Skip' }),
+      ],
       { holdFor: '1h' },
     );
     expect(await cli('drill', plan, '--name', plan, '--yes')).toMatchObject({ code: 0 });
     const drill = await untilWaiting(stack, { metadata: { name: plan } } as DRPlanExecution, 'Hold');
     expect(condition(drill, 'Progressing').reason).toBe('Holding');
-    expect([await exists('held'), await exists('held', stack.namespace), await exists('checked')]).toEqual([true, false, false]);
+    expect([await exists('held'), await exists('held', stack.namespace), await exists('checked')]).toEqual([
+      true,
+      false,
+      false,
+    ]);
     expect((await stack.getPlan(plan)).status).toMatchObject({ currentDrill: { name: plan } });
     await expect(startDrill(plan)).rejects.toThrow('PlanBusy');
     await expect(annotate(stack.kube, drill, 'pause', '')).rejects.toThrow('NotWhileUndoing');
@@ -78,14 +107,26 @@ describe('a fenced drill', () => {
     const coverage = { ran: 3, dryRun: 1, skipped: 1 };
     expect(ended.status).toMatchObject({ phase: 'Succeeded', drillCoverage: coverage });
     expect(ended.status.holdUntil).toBeUndefined();
-    expect(condition(ended, 'CleanedUp')).toMatchObject({ status: 'True', reason: 'RequestsNotUndone', message: expect.stringContaining('0/0/1 (switch)') });
+    expect(condition(ended, 'CleanedUp')).toMatchObject({
+      status: 'True',
+      reason: 'RequestsNotUndone',
+      message: expect.stringContaining('0/0/1 (switch)'),
+    });
     expect(await exists('held')).toBe(false);
     expect(sandbox.of('/switch')).toMatchObject([{ headers: { 'drover-run-mode': 'Drill' } }]);
     expect(JSON.parse(sandbox.of('/tell')[0].body)).toMatchObject({ text: '[DRILL] moved' });
     expect(production.requests).toEqual([]);
     const { status } = await stack.getPlan(plan);
-    expect(status).toMatchObject({ phase: 'Ready', drillHistory: [{ name: plan, phase: 'Succeeded', cleanedUp: true, coverage }] });
-    expect([status.currentDrill, status.executionHistory, status.executedBy, status.lastExecutionRef]).toEqual(Array(4).fill(undefined));
+    expect(status).toMatchObject({
+      phase: 'Ready',
+      drillHistory: [{ name: plan, phase: 'Succeeded', cleanedUp: true, coverage }],
+    });
+    expect([
+      status.currentDrill,
+      status.executionHistory,
+      status.executedBy,
+      status.lastExecutionRef,
+    ]).toEqual(Array(4).fill(undefined));
     await expect(stack.revert(ended)).rejects.toThrow('a fenced drill that has cleaned up');
   });
 
@@ -93,13 +134,18 @@ describe('a fenced drill', () => {
     const plan = await createPlan([write('both')]);
     const real = await stack.ended(await stack.execute(plan));
     expect(condition(await runDrill(plan), 'CleanedUp').reason).toBe('Undone');
-    expect((await stack.getPlan(plan)).status).toMatchObject({ phase: 'Executed', executedBy: { name: real.metadata.name } });
+    expect((await stack.getPlan(plan)).status).toMatchObject({
+      phase: 'Executed',
+      executedBy: { name: real.metadata.name },
+    });
     expect(await exists('both', stack.namespace)).toBe(true);
     expect((await stack.ended(await stack.revert(real))).status.phase).toBe('Succeeded');
   });
 
   it('fails an action that a parameter points at production, and names the fence field [O4.3]', async () => {
-    const ended = await runDrill(await createPlan([write('escape')]), { params: [{ name: 'namespace', value: stack.namespace }] });
+    const ended = await runDrill(await createPlan([write('escape')]), {
+      params: [{ name: 'namespace', value: stack.namespace }],
+    });
     expect(actionAt(ended, 0, 0, 0)).toMatchObject({
       reason: 'PolicyRefused',
       effect: 'None',
@@ -113,18 +159,32 @@ describe('a fenced drill', () => {
     const key = { apiVersion: 'v1', kind: 'Namespace', name: namespace };
     onTestFinished(async () => void (await stack.kube.delete(key)));
     const fence = { namespaces: [namespace], hosts: [new URL(sandbox.url).host] };
-    const plan = await createPlan([call('gate', 'held'), write('late')], { fence, params: [{ name: 'namespace', value: namespace }] });
+    const plan = await createPlan([call('gate', 'held'), write('late')], {
+      fence,
+      params: [{ name: 'namespace', value: namespace }],
+    });
     const drill = await startDrill(plan);
     await arrived('/gate');
     await stack.kube.patch(key, { metadata: { labels: { [LABELS.drillTarget]: null } } }, { kind: 'merge' });
     sandbox.release('/gate');
-    expect(actionAt(await stack.ended(drill), 0, 0, 1)).toMatchObject({ reason: 'PolicyRefused', message: expect.stringContaining('lacks the label') });
-    await expect(startDrill(plan)).rejects.toThrow(`kubectl label namespace ${namespace} ${LABELS.drillTarget}=allowed`);
+    expect(actionAt(await stack.ended(drill), 0, 0, 1)).toMatchObject({
+      reason: 'PolicyRefused',
+      message: expect.stringContaining('lacks the label'),
+    });
+    await expect(startDrill(plan)).rejects.toThrow(
+      `kubectl label namespace ${namespace} ${LABELS.drillTarget}=allowed`,
+    );
   });
 
   it('fails if the dry run of an action finds a problem [O4.2]', async () => {
-    const ended = await runDrill(await createPlan([write('fine'), write('broken', { drill: 'DryRun' }, { data: { 'no spaces': 'x' } })]));
-    expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'DryRunFailed', preflight: { findings: [{ at: '0/0/1', level: 'Problem' }] } });
+    const ended = await runDrill(
+      await createPlan([write('fine'), write('broken', { drill: 'DryRun' }, { data: { 'no spaces': 'x' } })]),
+    );
+    expect(ended.status).toMatchObject({
+      phase: 'Failed',
+      reason: 'DryRunFailed',
+      preflight: { findings: [{ at: '0/0/1', level: 'Problem' }] },
+    });
     expect(await exists('fine')).toBe(false);
   });
 
@@ -136,7 +196,10 @@ describe('a fenced drill', () => {
   });
 
   it('with leftovers blocks new drills until a revert, which stays in the fence [O4.7] [O4.8]', async () => {
-    const rollback = { retryPolicy: { limit: 0 }, http: { url: `${sandbox.url}/undo?fail=1`, method: 'POST' } };
+    const rollback = {
+      retryPolicy: { limit: 0 },
+      http: { url: `${sandbox.url}/undo?fail=1`, method: 'POST' },
+    };
     const plan = await createPlan([write('left'), call('do', '', { rollback })]);
     const ended = await runDrill(plan);
     expect(ended.status).toMatchObject({ phase: 'Failed', reason: 'DrillCleanupFailed' });
@@ -155,7 +218,10 @@ describe('a fenced drill', () => {
     const drill = await untilWaiting(stack, await startDrill(plan), 'Hold');
     await annotate(stack.kube, drill, 'cancel', 'terminate');
     const ended = await stack.ended(drill);
-    expect([ended.status.reason, condition(ended, 'CleanedUp').reason]).toEqual(['RunTerminated', 'DrillLeftovers']);
+    expect([ended.status.reason, condition(ended, 'CleanedUp').reason]).toEqual([
+      'RunTerminated',
+      'DrillLeftovers',
+    ]);
     expect((await stack.getPlan(plan)).status.drillHistory).toMatchObject([{ cleanedUp: false }]);
     await stack.ended(await stack.revert(ended));
     expect(await exists('orphan')).toBe(false);
@@ -163,15 +229,28 @@ describe('a fenced drill', () => {
 
   it('runs nested plans only as fenced drills [O4.5]', async () => {
     const inner = await createPlan([write('inner')], { holdFor: '1h' });
-    const open = (await stack.simplePlan(unique('open'), [http('real', `${production.url}/nested`)])).metadata.name;
+    const open = (await stack.simplePlan(unique('open'), [http('real', `${production.url}/nested`)])).metadata
+      .name;
     const nest = (name: string, plan: object) => ({ name, type: 'Plan', plan });
     const outer = unique('outer');
-    const actions = [nest('fenced', { name: inner }), nest('open', { name: open }), nest('planned', { name: inner, runMode: 'Planned' })];
-    await stack.simplePlan(outer, actions, { workflow: { failurePolicy: 'Continue' }, plan: { drill: { fence: {} } } });
+    const actions = [
+      nest('fenced', { name: inner }),
+      nest('open', { name: open }),
+      nest('planned', { name: inner, runMode: 'Planned' }),
+    ];
+    await stack.simplePlan(outer, actions, {
+      workflow: { failurePolicy: 'Continue' },
+      plan: { drill: { fence: {} } },
+    });
     const ended = await runDrill(outer);
     expect(actionAt(ended, 0, 0, 0).phase).toBe('Succeeded');
-    for (const index of [1, 2]) expect(JSON.stringify(actionAt(ended, 0, 0, index))).toContain('DrillNotFenced');
-    expect([condition(ended, 'CleanedUp').reason, await exists('inner'), production.requests]).toEqual(['Undone', false, []]);
+    for (const index of [1, 2])
+      expect(JSON.stringify(actionAt(ended, 0, 0, index))).toContain('DrillNotFenced');
+    expect([condition(ended, 'CleanedUp').reason, await exists('inner'), production.requests]).toEqual([
+      'Undone',
+      false,
+      [],
+    ]);
   });
 
   it('can be steered with the verb drill [O1.3]', async () => {
@@ -180,16 +259,23 @@ describe('a fenced drill', () => {
       { apiGroups: [GROUP], resources: ['drplanexecutions'], verbs: ['get', 'patch'] },
       { apiGroups: [GROUP], resources: ['drplans'], verbs: ['drill'] },
     ];
-    await grant(stack.kube, { namespace: stack.namespace, name: 'driller' }, rules, { kind: 'User', name: 'driller' });
+    await grant(stack.kube, { namespace: stack.namespace, name: 'driller' }, rules, {
+      kind: 'User',
+      name: 'driller',
+    });
     const drill = await untilWaiting(stack, await startDrill(plan), 'Hold');
-    expect(await steer(stack, drill, 'clean-up', '', stack.kube.as({ user: 'driller' }))).toMatchObject({ result: 'Applied', user: 'driller' });
+    expect(await steer(stack, drill, 'clean-up', '', stack.kube.as({ user: 'driller' }))).toMatchObject({
+      result: 'Applied',
+      user: 'driller',
+    });
     await stack.ended(drill);
   });
 });
 
 describe('a real run', () => {
   const sleep = { name: 'sleep', type: 'Wait', when: 'runMode == "Drill"', wait: { duration: '1h' } };
-  const sleeping = async (plan: string) => stack.until(await startDrill(plan), (now) => actionAt(now, 0, 0, 1)?.phase === 'Running');
+  const sleeping = async (plan: string) =>
+    stack.until(await startDrill(plan), (now) => actionAt(now, 0, 0, 1)?.phase === 'Running');
 
   it('pre-empts a drill, which cleans up alongside it [O4.6] [O3.2]', async () => {
     const plan = await createPlan([write('contested'), sleep, call('real-run', 'held')]);
@@ -210,7 +296,11 @@ describe('a real run', () => {
     const real = await stack.execute(plan, { approval: { approvers: { users: ['nobody'] } } });
     await kill('bridge');
     const { name, namespace, uid } = real.metadata;
-    await stack.kube.patch<DRPlan>(planKey(plan), { status: { currentExecution: { name, namespace, uid } } }, { kind: 'merge', subresource: 'status' });
+    await stack.kube.patch<DRPlan>(
+      planKey(plan),
+      { status: { currentExecution: { name, namespace, uid } } },
+      { kind: 'merge', subresource: 'status' },
+    );
     await restartDeadComponents();
     expect((await stack.ended(drill)).status.reason).toBe('Preempted');
     sandbox.release('/after-crash');
@@ -221,12 +311,22 @@ describe('a drill without a fence', () => {
   it('executes the plan as before, unless it requires a fence [O3.3]', async () => {
     const plan = (await stack.simplePlan(unique('plan'), [call('unfenced')])).metadata.name;
     await expect(startDrill(plan, { requireFence: true })).rejects.toThrow('DrillNotFenced');
-    expect(await cli('drill', plan, '--yes')).toMatchObject({ code: 3, err: expect.stringContaining('has no spec.drill') });
-    const manifest = { apiVersion: API_VERSION, kind: 'DRPlanExecution', metadata: { name: plan }, spec: { planRef: plan, operationType: 'Execute', runMode: 'Drill' } };
+    expect(await cli('drill', plan, '--yes')).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('has no spec.drill'),
+    });
+    const manifest = {
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
+      metadata: { name: plan },
+      spec: { planRef: plan, operationType: 'Execute', runMode: 'Drill' },
+    };
     const file = join(await mkdtemp(join(tmpdir(), 'drover-drill-')), 'run.json');
     onTestFinished(() => rm(dirname(file), { recursive: true }));
     await writeFile(file, JSON.stringify(manifest));
-    expect((await drover('kubectl', 'create', '-n', stack.namespace, '-f', file)).err).toContain('Warning: DrillNotFenced');
+    expect((await drover('kubectl', 'create', '-n', stack.namespace, '-f', file)).err).toContain(
+      'Warning: DrillNotFenced',
+    );
     await stack.ended(manifest as DRPlanExecution);
     expect((await stack.getPlan(plan)).status.phase).toBe('Executed');
     expect(sandbox.of('/unfenced')[0].headers['drover-run-mode']).toBeUndefined();
@@ -240,12 +340,22 @@ describe('an emergency', () => {
       emergency: { timeout: '1s', retryLimit: 0, tolerateFailure: true },
       rollback: { http: { url: `${sandbox.url}/undrain?delay=1500`, method: 'POST' } },
     });
-    const plan = (await stack.simplePlan(unique('plan'), [drain, call('promote', '', { dependsOn: ['drain'] })])).metadata.name;
+    const plan = (
+      await stack.simplePlan(unique('plan'), [drain, call('promote', '', { dependsOn: ['drain'] })])
+    ).metadata.name;
     const ended = await stack.ended(await stack.execute(plan, { runMode: 'Emergency' }));
     expect(ended.status.phase).toBe('Succeeded');
-    expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Skipped', reason: 'ToleratedInEmergency', effect: 'Unknown', order: 1 });
+    expect(actionAt(ended, 0, 0, 0)).toMatchObject({
+      phase: 'Skipped',
+      reason: 'ToleratedInEmergency',
+      effect: 'Unknown',
+      order: 1,
+    });
     expect([sandbox.of('/drain').length, sandbox.of('/promote').length]).toEqual([1, 1]);
-    await poll(() => eventMessages(stack, ended.metadata.name, 'FailureTolerated'), ({ length }) => length === 1);
+    await poll(
+      () => eventMessages(stack, ended.metadata.name, 'FailureTolerated'),
+      ({ length }) => length === 1,
+    );
     expect(actionAt(await stack.ended(await stack.revert(ended)), 0, 0, 0).phase).toBe('Succeeded');
   });
 });
@@ -261,7 +371,10 @@ describe('a preview', () => {
     expect(planned.status).toMatchObject({ phase: 'Succeeded', preflight: { problems: 0 } });
     expect(actionAt(planned, 0, 0, 1)).toMatchObject({ phase: 'Skipped', reason: 'DryRun' });
     const emergency = await cli('run', plan, '--run-mode', 'Preview', '--preview-of', 'Emergency', '--watch');
-    expect(emergency).toMatchObject({ code: 1, err: expect.stringMatching(/PreviewProblems[^]*Problem at 0\/0\/2/) });
+    expect(emergency).toMatchObject({
+      code: 1,
+      err: expect.stringMatching(/PreviewProblems[^]*Problem at 0\/0\/2/),
+    });
     expect((await stack.getPlan(plan)).status).toEqual(before);
     expect([sandbox.of('/locked').length, await exists('previewed', stack.namespace)]).toEqual([1, false]);
     sandbox.release('/locked');

@@ -9,7 +9,14 @@ import type { Recorder } from '../support/recorder.js';
 import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
 import { actionAt, condition, http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { annotate, eventMessages, newestRequestId, resultOf, steer, untilWaiting } from '../support/steering.js';
+import {
+  annotate,
+  eventMessages,
+  newestRequestId,
+  resultOf,
+  steer,
+  untilWaiting,
+} from '../support/steering.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -24,7 +31,11 @@ afterAll(async () => {
 const call = (path: string, query = '', more = {}) =>
   http(path, `${recorder.url}/${path}?${query}`, { retryPolicy: { limit: 0 }, ...more });
 const cli = (...args: string[]) => drover(...args, '-n', stack.namespace);
-const arrived = (path: string) => poll(() => Promise.resolve(recorder.of(path).length), (count) => count > 0);
+const arrived = (path: string) =>
+  poll(
+    () => Promise.resolve(recorder.of(path).length),
+    (count) => count > 0,
+  );
 const start = async (actions: Action[], more = {}, on = stack) =>
   on.execute((await on.simplePlan(unique('plan'), actions, more)).metadata.name);
 const failing = async (actions: Action[], plan = {}, workflow = {}) =>
@@ -53,7 +64,11 @@ describe('a pause', () => {
   it('lets running actions end and starts no action or stage until the resume [O1.1] [O1.9] [O2.1] [O2.5] [O3.1]', async () => {
     const run = await startStages([[call('p1', 'held'), call('p2', 'held')], [call('p3')]]);
     await arrived('/p1');
-    expect(await steer(stack, run, 'pause', 'replica is lagging')).toMatchObject({ result: 'Applied', verified: true, reason: 'replica is lagging' });
+    expect(await steer(stack, run, 'pause', 'replica is lagging')).toMatchObject({
+      result: 'Applied',
+      verified: true,
+      reason: 'replica is lagging',
+    });
     recorder.release('/p1');
     const paused = await stack.until(run, (now) => actionAt(now, 0, 0, 0).phase === 'Succeeded');
     expect(actionAt(paused, 0, 0, 1).phase).toBe('Pending');
@@ -74,12 +89,24 @@ describe('a pause', () => {
     const { status } = await stack.ended(run);
     expect(status.phase).toBe('Succeeded');
     expect(status.waitingFor).toBeUndefined();
-    expect(status.interventions.map(({ verb }) => verb)).toEqual(['pause', 'pause', 'resume', 'pause', 'pause', 'resume']);
-    await poll(() => eventMessages(stack, run.metadata.name, 'RequestApplied'), ({ length }) => length === 6);
+    expect(status.interventions.map(({ verb }) => verb)).toEqual([
+      'pause',
+      'pause',
+      'resume',
+      'pause',
+      'pause',
+      'resume',
+    ]);
+    await poll(
+      () => eventMessages(stack, run.metadata.name, 'RequestApplied'),
+      ({ length }) => length === 6,
+    );
   });
 
   it('delays a rollback, which then cannot be paused [O2.2] [O1.5]', async () => {
-    const undoable = call('r1', '', { rollback: { http: { url: `${recorder.url}/r1-back?held`, method: 'POST' } } });
+    const undoable = call('r1', '', {
+      rollback: { http: { url: `${recorder.url}/r1-back?held`, method: 'POST' } },
+    });
     const run = await start([undoable, call('r2', 'held&status=400')], { plan: { onFailure: 'Rollback' } });
     await arrived('/r2');
     await steer(stack, run, 'pause');
@@ -95,7 +122,8 @@ describe('a pause', () => {
   });
 
   it('holds the next step of a revert, and ends with a cancel [O2.1] [O2.2]', async () => {
-    const undoable = (path: string) => call(path, '', { rollback: { http: { url: `${recorder.url}/${path}-back?held`, method: 'POST' } } });
+    const undoable = (path: string) =>
+      call(path, '', { rollback: { http: { url: `${recorder.url}/${path}-back?held`, method: 'POST' } } });
     const revert = await stack.revert(await stack.ended(await start([undoable('v1'), undoable('v2')])));
     await arrived('/v2-back');
     await stack.until(revert, ({ status }) => status?.phase === 'Running');
@@ -124,16 +152,36 @@ describe('a retry with changed parameters', () => {
   const plan = { steering: { changeableParams: ['endpoint', 'code'] } };
 
   it('applies to later actions, and a revert uses the values that each action ran with [O2.3] [O9.1]', async () => {
-    const first = { ...withStatus('first'), http: { url: `${recorder.url}/first/{{ .params.endpoint }}`, method: 'POST' } };
+    const first = {
+      ...withStatus('first'),
+      http: { url: `${recorder.url}/first/{{ .params.endpoint }}`, method: 'POST' },
+    };
     const run = await failing([first, withStatus('promote'), withStatus('last')], plan, workflow);
     const { name } = run.metadata;
-    const retried = await cli('retry', name, '--action', 'promote', '-p', 'endpoint=db-2', '-p', 'code=200', '--reason', 'typo', '--wait', '--yes');
+    const retried = await cli(
+      'retry',
+      name,
+      '--action',
+      'promote',
+      '-p',
+      'endpoint=db-2',
+      '-p',
+      'code=200',
+      '--reason',
+      'typo',
+      '--wait',
+      '--yes',
+    );
     expect(retried.err).toContain('applied: the failed actions run again');
     const ended = await stack.ended(run);
     expect(ended.status.phase).toBe('Succeeded');
-    expect(ended.status.stageStatuses[0].workflowExecutions[0].paramOverrides).toMatchObject([{ params: { endpoint: 'db-2', code: 200 } }]);
+    expect(ended.status.stageStatuses[0].workflowExecutions[0].paramOverrides).toMatchObject([
+      { params: { endpoint: 'db-2', code: 200 } },
+    ]);
     expect((await stack.ended(await stack.revert(ended))).status.phase).toBe('Succeeded');
-    expect(recorder.requests.map(({ path }) => path).filter((path) => /^\/(first|promote|last)/.test(path))).toEqual([
+    expect(
+      recorder.requests.map(({ path }) => path).filter((path) => /^\/(first|promote|last)/.test(path)),
+    ).toEqual([
       '/first/db-1',
       '/promote/db-1',
       '/promote/db-2',
@@ -145,9 +193,15 @@ describe('a retry with changed parameters', () => {
   });
 
   it('needs force after a failure that may have had an effect [O2.3]', async () => {
-    const run = await failing([withStatus('doubt')], { ...plan, globalParams: [{ name: 'code', value: 500 }] }, workflow);
+    const run = await failing(
+      [withStatus('doubt')],
+      { ...plan, globalParams: [{ name: 'code', value: 500 }] },
+      workflow,
+    );
     const request = { at: '0/0', reason: 'r', params: { code: 200 } };
-    await expect(annotate(stack.kube, run, 'retry', request)).rejects.toThrow(/EffectInDoubt.*"doubt" may have taken effect/);
+    await expect(annotate(stack.kube, run, 'retry', request)).rejects.toThrow(
+      /EffectInDoubt.*"doubt" may have taken effect/,
+    );
     expect((await steer(stack, run, 'retry', { ...request, force: true })).result).toBe('Applied');
     expect((await stack.ended(run)).status.phase).toBe('Succeeded');
   });
@@ -162,34 +216,63 @@ describe('a retry with changed parameters', () => {
       ['retry', '{"at": ', /not a JSON object/],
       ['skip', { at: '0/0/1' }, /reason is missing/],
       ['pause', 'x'.repeat(501), /must be a text of at most 500 characters/],
-      ['retry', { at: '0/0', reason: 'r', params: { fixed: 'y' } }, /"fixed" may not change.*allowed endpoint, code/],
-      ['retry', { at: '0/0', reason: 'r', params: { code: 'many' } }, /declared as number, but its value is "many"/],
+      [
+        'retry',
+        { at: '0/0', reason: 'r', params: { fixed: 'y' } },
+        /"fixed" may not change.*allowed endpoint, code/,
+      ],
+      [
+        'retry',
+        { at: '0/0', reason: 'r', params: { code: 'many' } },
+        /declared as number, but its value is "many"/,
+      ],
       ['clean-up', '', /not holding/],
     ];
-    for (const [verb, value, message] of cases) await expect(annotate(stack.kube, run, verb, value)).rejects.toThrow(message);
+    for (const [verb, value, message] of cases)
+      await expect(annotate(stack.kube, run, verb, value)).rejects.toThrow(message);
     expect((await stack.get(run)).metadata.annotations[`${GROUP}/requests`]).toBeUndefined();
     await steer(stack, run, 'abort', { at: '0/0' });
     expect((await stack.ended(run)).status.phase).toBe('Failed');
-    await expect(annotate(stack.kube, run, 'pause', '')).rejects.toThrow(/is Failed; only a running execution/);
+    await expect(annotate(stack.kube, run, 'pause', '')).rejects.toThrow(
+      /is Failed; only a running execution/,
+    );
   });
 });
 
 describe('a skip', () => {
   it('applies to a running Wait, a pending action and an action of a later stage, but not to an approval [O2.4] [O1.7]', async () => {
     const sleep = { name: 'sleep', type: 'Wait', wait: { duration: '1h' } };
-    const watch = { name: 'watch', type: 'Wait', wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name: 'never' } } };
-    const ask = { name: 'ask', type: 'Approval', when: 'false', approval: { message: 'go?', approvers: { users: ['a'] } } };
-    const run = await startStages([[sleep, watch, call('s1'), call('s2')], [call('s3'), ask, call('s4')]]);
-    const running = (index: number) => stack.until(run, (now) => actionAt(now, 0, 0, index)?.phase === 'Running');
+    const watch = {
+      name: 'watch',
+      type: 'Wait',
+      wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name: 'never' } },
+    };
+    const ask = {
+      name: 'ask',
+      type: 'Approval',
+      when: 'false',
+      approval: { message: 'go?', approvers: { users: ['a'] } },
+    };
+    const run = await startStages([
+      [sleep, watch, call('s1'), call('s2')],
+      [call('s3'), ask, call('s4')],
+    ]);
+    const running = (index: number) =>
+      stack.until(run, (now) => actionAt(now, 0, 0, index)?.phase === 'Running');
     const skip = (at: string) => steer(stack, run, 'skip', { at, reason: 'not needed' });
     await running(0);
     await expect(skip('1/0/1')).rejects.toThrow('ApprovalNotSkippable');
     for (const at of ['0/0/2', '1/0/0', '0/0/0']) expect((await skip(at)).result).toBe('Applied');
     await running(1);
-    expect(await cli('skip', run.metadata.name, '--action', 'watch', '--wait', '--yes')).toMatchObject({ code: 0 });
+    expect(await cli('skip', run.metadata.name, '--action', 'watch', '--wait', '--yes')).toMatchObject({
+      code: 0,
+    });
     const ended = await stack.ended(run);
     expect(ended.status.phase).toBe('Succeeded');
-    expect(actionAt(ended, 0, 0, 0)).toMatchObject({ reason: 'SkippedByUser', message: expect.stringMatching(/^skipped by \S+: not needed$/) });
+    expect(actionAt(ended, 0, 0, 0)).toMatchObject({
+      reason: 'SkippedByUser',
+      message: expect.stringMatching(/^skipped by \S+: not needed$/),
+    });
     expect(actionAt(ended, 0, 0, 1).message).toMatch(/: no reason given$/);
     expect(['/s1', '/s2', '/s3', '/s4'].map((path) => recorder.of(path).length)).toEqual([0, 1, 0, 1]);
   });
@@ -198,30 +281,49 @@ describe('a skip', () => {
 describe('authorization', () => {
   it('needs steer, and override for a skip, and records the user [O1.3] [O1.9]', async () => {
     const run = await failing([call('a1', 'status=400'), call('a2')]);
-    const [reader, steerer, overrider] = await Promise.all(['get', 'steer', 'override'].map((verb) => userWith(run.spec.planRef, [verb])));
+    const [reader, steerer, overrider] = await Promise.all(
+      ['get', 'steer', 'override'].map((verb) => userWith(run.spec.planRef, [verb])),
+    );
     const skip = { at: '0/0', reason: 'done by hand' };
     await expect(annotate(reader.kube, run, 'pause', '')).rejects.toThrow(/may not steer plan/);
     await expect(annotate(steerer.kube, run, 'skip', skip)).rejects.toThrow(/may not override plan/);
     const forged = await annotate(steerer.kube, run, 'requests', '[{"id":"x"}]');
     expect(forged.metadata.annotations[`${GROUP}/requests`]).toBeUndefined();
     expect(await steer(stack, run, 'resume', '', steerer.kube)).toMatchObject({ user: steerer.name });
-    expect(await steer(stack, run, 'skip', skip, overrider.kube)).toMatchObject({ user: overrider.name, verified: true });
+    expect(await steer(stack, run, 'skip', skip, overrider.kube)).toMatchObject({
+      user: overrider.name,
+      verified: true,
+    });
     expect((await stack.ended(run)).status.phase).toBe('Succeeded');
     await poll(
       () => eventMessages(stack, run.metadata.name, 'RequestApplied'),
-      (notes) => notes.includes(`skip at 0/0 by ${overrider.name}: the failed actions are skipped; reason: done by hand`),
+      (notes) =>
+        notes.includes(
+          `skip at 0/0 by ${overrider.name}: the failed actions are skipped; reason: done by hand`,
+        ),
     );
   });
 
   it('drops a request that the bridge did not seal, and records an unsealed signal as not verified [O1.6] [O1.10]', async () => {
     const run = await failing([call('u1', 'status=400')]);
-    const forged = { id: 'forged', verb: 'skip', at: '0/0', reason: 'r', user: 'admin', verified: true, time: new Date().toISOString() };
+    const forged = {
+      id: 'forged',
+      verb: 'skip',
+      at: '0/0',
+      reason: 'r',
+      user: 'admin',
+      verified: true,
+      time: new Date().toISOString(),
+    };
     for (const argument of [forged, { ...forged, seal: 'x' }, null]) await signal(run, 'steer', argument);
     await steer(stack, run, 'resume');
     await signal(run, 'abort', { requestedBy: 'dana', reason: 7 });
     const { status } = await stack.ended(run);
     expect(status.phase).toBe('Failed');
-    expect(status.interventions).toMatchObject([{ verb: 'resume' }, { verb: 'abort', user: 'dana', verified: false, at: '0/0' }]);
+    expect(status.interventions).toMatchObject([
+      { verb: 'resume' },
+      { verb: 'abort', user: 'dana', verified: false, at: '0/0' },
+    ]);
   });
 
   it('ignores unsealed retries and skips with requireAuthorization [O1.10]', async () => {
@@ -235,13 +337,29 @@ describe('authorization', () => {
   it('ignores an annotation that bypassed admission, and the command falls back to the signal [O1.4] [O9.3]', async () => {
     const open = await openStack('unadmitted', { admission: 'disabled' });
     onTestFinished(() => open.close());
-    const run = await untilWaiting(open, await start([call('f1', 'fail=1')], { plan: { onFailure: 'Pause' } }, open), 'Failure');
+    const run = await untilWaiting(
+      open,
+      await start([call('f1', 'fail=1')], { plan: { onFailure: 'Pause' } }, open),
+      'Failure',
+    );
     const command = (...args: string[]) => drover(...args, run.metadata.name, '--yes', '-n', open.namespace);
-    expect(await command('pause')).toMatchObject({ code: 3, err: expect.stringContaining('was not recorded') });
-    await poll(() => eventMessages(open, run.metadata.name, 'RequestNotVerified'), ({ length }) => length > 0);
-    expect(await command('retry')).toMatchObject({ code: 0, err: expect.stringContaining('directly to Temporal') });
+    expect(await command('pause')).toMatchObject({
+      code: 3,
+      err: expect.stringContaining('was not recorded'),
+    });
+    await poll(
+      () => eventMessages(open, run.metadata.name, 'RequestNotVerified'),
+      ({ length }) => length > 0,
+    );
+    expect(await command('retry')).toMatchObject({
+      code: 0,
+      err: expect.stringContaining('directly to Temporal'),
+    });
     const ended = await open.ended(run);
-    expect(ended.status).toMatchObject({ phase: 'Succeeded', interventions: [{ verb: 'retry', verified: false }] });
+    expect(ended.status).toMatchObject({
+      phase: 'Succeeded',
+      interventions: [{ verb: 'retry', verified: false }],
+    });
     expect(Object.keys(ended.metadata.annotations).filter((name) => /pause|retry/.test(name))).toEqual([]);
   });
 });
@@ -257,7 +375,13 @@ describe('a request during an outage', () => {
     await kill('bridge');
     await restartDeadComponents();
     expect((await resultOf(stack, run, id)).result).toBe('Applied');
-    await stack.until(run, (now) => now.status.interventions.length === 20 && actionAt(now, 0, 0, 0).round === 1 && now.status.waitingFor === 'Failure');
+    await stack.until(
+      run,
+      (now) =>
+        now.status.interventions.length === 20 &&
+        actionAt(now, 0, 0, 0).round === 1 &&
+        now.status.waitingFor === 'Failure',
+    );
     await steer(stack, run, 'abort', { at: '0/0', round: 1 });
     await stack.ended(run);
     expect(recorder.of('/o1')).toHaveLength(2);
@@ -271,6 +395,8 @@ describe('a request during an outage', () => {
     await stack.temporal.workflow.getHandle(run.status.temporal.workflowId).terminate('test');
     await annotate(stack.kube, run, 'cancel', 'true');
     await restartDeadComponents();
-    expect((await stack.ended(run)).status.interventions).toMatchObject([{ result: 'Refused', refusal: 'RunEnded' }]);
+    expect((await stack.ended(run)).status.interventions).toMatchObject([
+      { result: 'Refused', refusal: 'RunEnded' },
+    ]);
   });
 });

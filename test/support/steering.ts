@@ -6,10 +6,19 @@ import { unique } from './stack.js';
 import type { Stack } from './stack.js';
 
 /** Sets an annotation of Drover's group on an execution, as `kubectl annotate` does. */
-export const annotate = (kube: KubeClient, { metadata }: DRPlanExecution, name: string, value: string | object) =>
+export const annotate = (
+  kube: KubeClient,
+  { metadata }: DRPlanExecution,
+  name: string,
+  value: string | object,
+) =>
   kube.patch<DRPlanExecution>(
     { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace: metadata.namespace, name: metadata.name },
-    { metadata: { annotations: { [`${GROUP}/${name}`]: typeof value === 'string' ? value : JSON.stringify(value) } } },
+    {
+      metadata: {
+        annotations: { [`${GROUP}/${name}`]: typeof value === 'string' ? value : JSON.stringify(value) },
+      },
+    },
     { kind: 'merge' },
   );
 
@@ -22,8 +31,13 @@ export async function resultOf(stack: Stack, execution: DRPlanExecution, id: str
 }
 
 /** Makes a request and waits for its result. */
-export const steer = async (stack: Stack, execution: DRPlanExecution, verb: string, value: string | object = '', kube = stack.kube) =>
-  resultOf(stack, execution, newestRequestId(await annotate(kube, execution, verb, value)));
+export const steer = async (
+  stack: Stack,
+  execution: DRPlanExecution,
+  verb: string,
+  value: string | object = '',
+  kube = stack.kube,
+) => resultOf(stack, execution, newestRequestId(await annotate(kube, execution, verb, value)));
 
 export const untilWaiting = (stack: Stack, execution: DRPlanExecution, waitingFor: string) =>
   stack.until(execution, ({ status }) => status?.waitingFor === waitingFor);
@@ -31,15 +45,25 @@ export const untilWaiting = (stack: Stack, execution: DRPlanExecution, waitingFo
 /** Creates a namespace that is open to drills. */
 export async function createDrillNamespace(kube: KubeClient): Promise<string> {
   const name = unique('fence');
-  await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name, labels: { [LABELS.drillTarget]: 'allowed' } } });
+  await kube.create({
+    apiVersion: 'v1',
+    kind: 'Namespace',
+    metadata: { name, labels: { [LABELS.drillTarget]: 'allowed' } },
+  });
   return name;
 }
 
 /** The messages of an object's Events with one reason. */
-export async function eventMessages({ kube, namespace }: Stack, name: string, reason: string): Promise<string[]> {
+export async function eventMessages(
+  { kube, namespace }: Stack,
+  name: string,
+  reason: string,
+): Promise<string[]> {
   const { items } = await kube.list<{ reason: string; note: string; regarding: { name: string } }>(
     { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
     { namespace },
   );
-  return items.filter((event) => event.regarding.name === name && event.reason === reason).map(({ note }) => note);
+  return items
+    .filter((event) => event.regarding.name === name && event.reason === reason)
+    .map(({ note }) => note);
 }

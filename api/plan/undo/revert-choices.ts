@@ -74,7 +74,11 @@ function refuseOverwrite({ position, type }: PlacedAction, skip: readonly string
  * @param owner names the run in messages
  * @returns the action, or why the entry does not identify one
  */
-export function findPlacedAction(entry: string, actions: readonly PlacedAction[], owner: string): PlacedAction | string {
+export function findPlacedAction(
+  entry: string,
+  actions: readonly PlacedAction[],
+  owner: string,
+): PlacedAction | string {
   const placed = actions.find(({ position }) => position === entry);
   const matches =
     placed === undefined ? actions.filter(({ name, path }) => entry === name || entry === path) : [placed];

@@ -31,14 +31,20 @@ export interface SteeredRun {
 
 const RESULT_WAIT_MS = 60_000;
 
-export async function openSteeredRun(context: CommandContext, verb: SteerVerb, text: string): Promise<SteeredRun> {
+export async function openSteeredRun(
+  context: CommandContext,
+  verb: SteerVerb,
+  text: string,
+): Promise<SteeredRun> {
   const name = parseExecutionArgument(text);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const execution = await getObject(kube, 'DRPlanExecution', namespace, name, context.formatCommand);
   const phase = execution.status?.phase;
   if (isTerminalExecution(phase))
-    throw new CliError(`execution "${name}" has already finished (${phase}), so it is not paused and accepts no request`);
+    throw new CliError(
+      `execution "${name}" has already finished (${phase}), so it is not paused and accepts no request`,
+    );
   return { context, cluster, execution, key: { namespace, name }, verb };
 }
 
@@ -65,7 +71,9 @@ export const confirmRequest = (
 
 export const requestNotRecorded = (verb: SteerVerb): CliError =>
   new CliError(`the ${verb} request was not recorded, because no admission webhook verified it`, {
-    hints: ["enable the bridge's admission webhook for this namespace, or run the bridge with --unverified-approvals"],
+    hints: [
+      "enable the bridge's admission webhook for this namespace, or run the bridge with --unverified-approvals",
+    ],
   });
 
 /**
@@ -79,15 +87,21 @@ export async function reportRequests(
   { wait }: RequestOptions,
 ): Promise<number> {
   const { terminal, formatCommand } = context;
-  terminal.note(`sent ${verb} to ${key.namespace}/${key.name}${wait === true ? '; waiting for the result' : ''}`);
+  terminal.note(
+    `sent ${verb} to ${key.namespace}/${key.name}${wait === true ? '; waiting for the result' : ''}`,
+  );
   const hints = [`to see why: ${formatCommand(`explain ${key.name}`)}`];
   const deadline = Date.now() + RESULT_WAIT_MS;
   for (const id of wait === true ? ids : []) {
     const result = await waitForSteerResult(cluster.kube, key, id, Math.max(1000, deadline - Date.now()));
     if (result === undefined)
-      throw new CliError(`the ${verb} request has no result after ${RESULT_WAIT_MS / 1000}s; it stays recorded and may still be applied`, { hints });
+      throw new CliError(
+        `the ${verb} request has no result after ${RESULT_WAIT_MS / 1000}s; it stays recorded and may still be applied`,
+        { hints },
+      );
     const message = printable(result.message ?? '');
-    if (result.result === 'Refused') throw new CliError(`the run refused the request: ${result.refusal}: ${message}`, { hints });
+    if (result.result === 'Refused')
+      throw new CliError(`the run refused the request: ${result.refusal}: ${message}`, { hints });
     terminal.note(`applied: ${message}`);
   }
   terminal.note(`next: ${formatCommand(`${verb === 'pause' ? 'resume' : 'watch'} ${key.name}`)}`);

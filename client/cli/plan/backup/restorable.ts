@@ -105,7 +105,10 @@ export function buildRestoredPlanStatus(
   archived: DRPlanStatus,
   { uids, takenAt }: { uids: RestoredUidMap; takenAt: string },
 ): DRPlanStatus {
-  const { executedBy, executionHistory, drillHistory, lastExecutionRef, lastExecutionTime } = withNewUids(archived, uids);
+  const { executedBy, executionHistory, drillHistory, lastExecutionRef, lastExecutionTime } = withNewUids(
+    archived,
+    uids,
+  );
   const closeRecord = <Row extends { phase: string }>(record: Row): Row =>
     isTerminalExecution(record.phase) ? record : { ...record, phase: 'Failed', completionTime: takenAt };
   const executed = archived.conditions?.find(({ type }) => type === EXECUTED);

@@ -254,4 +254,6 @@ async function restorePlanStatuses(deps: RestoreDeps, { uids }: RestoredCopies):
 }
 
 const hasNoHistory = (status: DRPlan['status']): boolean =>
-  (status?.executionHistory ?? []).length === 0 && (status?.drillHistory ?? []).length === 0 && status?.executedBy === undefined;
+  (status?.executionHistory ?? []).length === 0 &&
+  (status?.drillHistory ?? []).length === 0 &&
+  status?.executedBy === undefined;

@@ -1,5 +1,11 @@
 import type { Command } from 'commander';
-import { addExamples, collectRepeatedOption, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  outputOption,
+  type CommandRunner,
+  yesOption,
+} from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
 
 export function addDrill(program: Command, perform: CommandRunner): void {
@@ -18,7 +24,11 @@ export function addDrill(program: Command, perform: CommandRunner): void {
     .addOption(outputOption())
     .action((plan: string, options: RunOptions, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/run.js')).executePlanCommand(context, plan, { ...options, runMode: 'Drill', requireFence: true }),
+        (await import('../work/run.js')).executePlanCommand(context, plan, {
+          ...options,
+          runMode: 'Drill',
+          requireFence: true,
+        }),
       ),
     );
   addExamples(command, [['drill shop-switchover --watch', 'rehearse a plan and watch the progress']]);

@@ -1,6 +1,11 @@
 import type { Command } from 'commander';
 import type { SteerVerb } from '../../../../api/plan/steering/request.js';
-import { addExamples, collectRepeatedOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  collectRepeatedOption,
+  type CommandRunner,
+  yesOption,
+} from '../../core/commands/shared.js';
 import { REQUEST_TEXTS } from '../request-texts.js';
 import type { RequestOptions } from '../requests.js';
 import type { ResolveOptions } from '../work/resolve.js';
@@ -41,13 +46,22 @@ const MORE_EXAMPLES: Partial<Record<SteerVerb, [string, string][]>> = {
       'retry with another value of a parameter',
     ],
   ],
-  skip: [['skip shop-switchover-x7k2p --action warm-cache --reason unneeded', 'skip a pending action or a running Wait']],
+  skip: [
+    [
+      'skip shop-switchover-x7k2p --action warm-cache --reason unneeded',
+      'skip a pending action or a running Wait',
+    ],
+  ],
 };
 
 /** `drover retry|skip|abort EXECUTION`: answers a failure that the run waits after (onFailure: Pause). */
 export function addResolve(program: Command, perform: CommandRunner): void {
   for (const answer of ['retry', 'skip', 'abort'] as const) {
-    const command = addRequestCommand(program, answer, 'Answer a run that waits after a failure (onFailure: Pause).')
+    const command = addRequestCommand(
+      program,
+      answer,
+      'Answer a run that waits after a failure (onFailure: Pause).',
+    )
       .option('--stage <name>', 'apply only to this stage (default: all waiting stages)')
       .option('--action <name>', "apply only to this action's workflow; a name, or a position such as 1/0/2")
       .action((execution: string, options: ResolveOptions, self: Command) =>
@@ -57,7 +71,11 @@ export function addResolve(program: Command, perform: CommandRunner): void {
       );
     if (answer === 'retry') {
       command
-        .option('-p, --param <name=value>', "change one of the plan's changeableParams (repeatable; needs --reason)", collectRepeatedOption)
+        .option(
+          '-p, --param <name=value>',
+          "change one of the plan's changeableParams (repeatable; needs --reason)",
+          collectRepeatedOption,
+        )
         .option('--force', 'change parameters although a failed action may have taken effect');
     }
     addExamples(command, [

@@ -20,14 +20,17 @@ export function addRun(program: Command, perform: CommandRunner): void {
     .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collectRepeatedOption)
     .option('-w, --watch', 'watch the run until it finishes')
     .addOption(
-      new Option('--run-mode <mode>', 'type of run; conditions can read it as runMode, and Preview changes nothing').choices([
+      new Option(
+        '--run-mode <mode>',
+        'type of run; conditions can read it as runMode, and Preview changes nothing',
+      ).choices(['Planned', 'Emergency', 'Drill', 'Preview']),
+    )
+    .addOption(
+      new Option('--preview-of <mode>', 'with --run-mode Preview: the run mode to check').choices([
         'Planned',
         'Emergency',
-        'Drill',
-        'Preview',
       ]),
     )
-    .addOption(new Option('--preview-of <mode>', 'with --run-mode Preview: the run mode to check').choices(['Planned', 'Emergency']))
     .addOption(
       new Option(
         '--mode <mode>',

@@ -69,7 +69,9 @@ function drillHistoryLines(history: readonly DrillRecord[], { style, now }: Desc
   const rows = history.map(({ coverage, cleanedUp, ...record }) => [
     record.name,
     style.phase(record.phase),
-    coverage === undefined ? '' : `${coverage.ran} ran, ${coverage.dryRun} dry run, ${coverage.skipped} skipped`,
+    coverage === undefined
+      ? ''
+      : `${coverage.ran} ran, ${coverage.dryRun} dry run, ${coverage.skipped} skipped`,
     cleanedUp === undefined ? '' : cleanedUp ? 'yes' : 'no',
     elapsed(record, now),
     record.startTime === undefined ? '' : `${age(record.startTime, now)} ago`,

@@ -33,12 +33,18 @@ export function outcomeLines(
   for (const condition of findConditionsNeedingAttention(status?.conditions ?? [], true)) {
     lines.push(`  ${style.warn(oneLine(describeCondition(condition)))}`);
   }
-  const cleanedUp = status?.conditions?.find(({ type, status: value }) => type === 'CleanedUp' && value === 'True');
+  const cleanedUp = status?.conditions?.find(
+    ({ type, status: value }) => type === 'CleanedUp' && value === 'True',
+  );
   if (cleanedUp !== undefined) lines.push(`  ${oneLine(cleanedUp.message)}`);
   for (const { level, at, message: finding } of status?.preflight?.findings ?? [])
-    lines.push(`  ${(level === 'Problem' ? style.bad : style.warn)(`${level} at ${at}`)}  ${oneLine(finding)}`);
+    lines.push(
+      `  ${(level === 'Problem' ? style.bad : style.warn)(`${level} at ${at}`)}  ${oneLine(finding)}`,
+    );
   const canBeReverted =
-    spec.operationType === 'Execute' && cleanedUp === undefined && hasEffects(status?.stageStatuses, status?.undone);
+    spec.operationType === 'Execute' &&
+    cleanedUp === undefined &&
+    hasEffects(status?.stageStatuses, status?.undone);
   const next = [`details: ${formatCommand(`describe ${metadata.name}`)}`];
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
   if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);

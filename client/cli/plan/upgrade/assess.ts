@@ -51,7 +51,9 @@ export function assessUpgrade(upgradeState: UpgradeState): UpgradeAssessment {
   const direction = directionOf(from, target.version);
   const obstacles = [
     ...findPinnedRuns(upgradeState),
-    ...(direction === 'downgrade' ? [...findDowngradeBlockers(upgradeState), ...findOperationsInUse(upgradeState)] : []),
+    ...(direction === 'downgrade'
+      ? [...findDowngradeBlockers(upgradeState), ...findOperationsInUse(upgradeState)]
+      : []),
     ...findSkippedVersions(versions, target.version),
   ];
   return {

@@ -7,10 +7,15 @@ import type { DRPlan, DRPlanExecution } from '../../../../api/plan/types.js';
 export const OPERATIONS_CHANGE = { id: 'operations', since: '0.2.0' } as const;
 
 /** Describes each such object, as in `plan shop/web has spec.drill`. */
-export function listOperationsInUse(plans: readonly DRPlan[], executions: readonly DRPlanExecution[]): string[] {
+export function listOperationsInUse(
+  plans: readonly DRPlan[],
+  executions: readonly DRPlanExecution[],
+): string[] {
   const nameOf = ({ metadata }: DRPlan | DRPlanExecution): string => `${metadata.namespace}/${metadata.name}`;
   return [
-    ...plans.filter(({ spec }) => spec.drill !== undefined).map((plan) => `plan ${nameOf(plan)} has spec.drill`),
+    ...plans
+      .filter(({ spec }) => spec.drill !== undefined)
+      .map((plan) => `plan ${nameOf(plan)} has spec.drill`),
     ...executions.flatMap((execution) => {
       const use = isTerminalExecution(execution.status?.phase) ? undefined : describeUse(execution);
       return use === undefined ? [] : [`execution ${nameOf(execution)} ${use}`];

@@ -42,17 +42,23 @@ export async function answerFailure(
   const targets = findTargets(run, options);
   const labels = targets.map(({ label }) => label).join(', ');
   const params = options.param === undefined ? [] : [['parameters', options.param.join(' ')] as const];
-  await confirmRequest(run, [['actions', labels === '' ? 'those that have failed' : labels], ...params], options);
+  await confirmRequest(
+    run,
+    [['actions', labels === '' ? 'those that have failed' : labels], ...params],
+    options,
+  );
   const ids: string[] = [];
   try {
-    if (targets.length === 0) throw new CliError(`no workflow of execution "${run.key.name}" waits after a failure`);
+    if (targets.length === 0)
+      throw new CliError(`no workflow of execution "${run.key.name}" waits after a failure`);
     for (const { at, round } of targets) {
       const id = await submitSteerRequest(run.cluster.kube, run.key, answer, { at, round, ...shared });
       if (id === undefined) throw requestNotRecorded(answer);
       ids.push(id);
     }
   } catch (error) {
-    if (ids.length > 0) context.terminal.note(`sent ${answer} for ${ids.length} of ${targets.length} workflows`);
+    if (ids.length > 0)
+      context.terminal.note(`sent ${answer} for ${ids.length} of ${targets.length} workflows`);
     const isExpected = error instanceof CliError || error instanceof KubeError;
     if (!isExpected || ids.length > 0 || !(await maySignal(run, options))) throw error;
     const warning = `${error.message}; sending the ${answer} directly to Temporal, where your identity is not verified`;
@@ -64,9 +70,11 @@ export async function answerFailure(
 
 function buildArguments(answer: FailureAnswer, { reason, param, force }: ResolveOptions): SteerArguments {
   if (answer === 'skip') return { reason: reason ?? 'no reason given' };
-  if (param === undefined && force === true) throw usageError('--force applies only with -p', 'remove --force');
+  if (param === undefined && force === true)
+    throw usageError('--force applies only with -p', 'remove --force');
   if (param === undefined) return { reason };
-  if (reason === undefined) throw usageError('changing a parameter needs a reason for the audit trail', 'add --reason');
+  if (reason === undefined)
+    throw usageError('changing a parameter needs a reason for the audit trail', 'add --reason');
   const params = Object.fromEntries(parseParams(param).map(({ name, value = '' }) => [name, value]));
   return { reason, params, force };
 }
@@ -94,15 +102,22 @@ function findTargets({ execution, key }: SteeredRun, { stage, action }: ResolveO
   const candidates = listPlacedActions(stages).filter(({ position }) => position.startsWith(prefix));
   const found = findPlacedAction(action, candidates, 'the execution');
   if (typeof found === 'string') throw new CliError(`--action is ${JSON.stringify(action)}, ${found}`);
-  const failure = waiting.find(({ at, failed }) => found.position.startsWith(`${at}/`) && failed.some(({ name }) => name === found.name));
+  const failure = waiting.find(
+    ({ at, failed }) => found.position.startsWith(`${at}/`) && failed.some(({ name }) => name === found.name),
+  );
   return [failure === undefined ? { at: found.position, label: found.path } : describe(failure)];
 }
 
 /** Earlier releases always sent the signal, so a command line that they accept falls back to it (O9.3). */
-async function maySignal({ cluster, execution, key, verb }: SteeredRun, options: ResolveOptions): Promise<boolean> {
+async function maySignal(
+  { cluster, execution, key, verb }: SteeredRun,
+  options: ResolveOptions,
+): Promise<boolean> {
   if (options.action !== undefined || options.param !== undefined || options.wait === true) return false;
   if (verb === 'abort') return true;
-  const plan = await cluster.kube.get<DRPlan>(keyFor('DRPlan', key.namespace, execution.spec.planRef)).catch(() => undefined);
+  const plan = await cluster.kube
+    .get<DRPlan>(keyFor('DRPlan', key.namespace, execution.spec.planRef))
+    .catch(() => undefined);
   return plan?.spec.steering?.requireAuthorization !== true;
 }
 
@@ -118,7 +133,8 @@ async function sendUnsealedSignal(
       ...(reason !== undefined && { reason }),
       requestedBy: userInfo().username,
     });
-    if (result === 'notRunning') throw new CliError(`the run of execution "${key.name}" is no longer running`);
+    if (result === 'notRunning')
+      throw new CliError(`the run of execution "${key.name}" is no longer running`);
   } finally {
     await temporal.close();
   }

@@ -38,7 +38,8 @@ export interface RunOptions extends ProposalOptions {
   output?: OutputFormat;
 }
 
-const NOT_FENCED = 'the plan has no spec.drill, so a drill would execute its actions against the real targets';
+const NOT_FENCED =
+  'the plan has no spec.drill, so a drill would execute its actions against the real targets';
 
 /** Creates an execution of a plan. */
 export async function executePlanCommand(
