@@ -74,6 +74,16 @@ spec:
           jsonPath: .status.message
           description: Status message
           priority: 1
+        - name: Run-Mode
+          type: string
+          jsonPath: .spec.runMode
+          description: Planned, Emergency, Drill or Preview
+          priority: 1
+        - name: Waiting
+          type: string
+          jsonPath: .status.waitingFor
+          description: What the run waits for
+          priority: 1
       selectableFields:
         - jsonPath: .spec.planRef
         - jsonPath: .status.phase
@@ -207,12 +217,67 @@ spec:
                     - Rollback
                   type: string
                 runMode:
-                  description: Kind of run (default Planned). Available in conditions as runMode.
+                  description: Kind of run (default Planned). Available in conditions as runMode. A Preview checks every action by dry run and changes nothing.
                   enum:
                     - Planned
                     - Emergency
                     - Drill
+                    - Preview
                   type: string
+                approval:
+                  description: Makes the execution a proposal, which starts only after users have approved it.
+                  type: object
+                  properties:
+                    message:
+                      description: Message shown to the approvers, as written.
+                      minLength: 1
+                      maxLength: 4096
+                      type: string
+                    approvers:
+                      description: Kubernetes users and groups that may answer. At least one is required.
+                      type: object
+                      properties:
+                        users:
+                          description: User names.
+                          maxItems: 100
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 256
+                            type: string
+                        groups:
+                          description: Group names.
+                          maxItems: 100
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 256
+                            type: string
+                    quorum:
+                      description: Number of approvals required (default 1).
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 100
+                    excludeRequester:
+                      description: Whether the requester is barred from approving (default true).
+                      type: boolean
+                    timeout:
+                      description: How long the proposal waits for approval (default 30m, at most 24h).
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                  required:
+                    - approvers
+                previewOf:
+                  description: "Preview: the run mode to check (default Planned)."
+                  enum:
+                    - Planned
+                    - Emergency
+                  type: string
+                requireFence:
+                  description: "Drill: never start unless the plan has spec.drill, which fences it (default false)."
+                  type: boolean
                 rerun:
                   description: "Allowed: an executed plan may be executed again without a revert in between."
                   enum:
@@ -424,6 +489,10 @@ spec:
                                     type: string
                                   order:
                                     description: Completion order of the action within its stage.
+                                    type: integer
+                                    format: int64
+                                  overrides:
+                                    description: How many of the workflow's paramOverrides applied to the action.
                                     type: integer
                                     format: int64
                                   outputs:
@@ -974,6 +1043,24 @@ spec:
                                 required:
                                   - name
                                   - phase
+                            paramOverrides:
+                              description: The parameters that retries changed, oldest first.
+                              maxItems: 250
+                              type: array
+                              items:
+                                description: Parameters that a retry changed.
+                                type: object
+                                properties:
+                                  params:
+                                    description: The new values by name.
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    type: object
+                                  seal:
+                                    description: Authenticates the change to workers.
+                                    type: string
+                                required:
+                                  - params
+                                  - seal
                           required:
                             - workflowRef
                             - phase
@@ -1060,6 +1147,155 @@ spec:
                     - pendingWorkflows
                     - failedWorkflows
                     - skippedWorkflows
+                objectives:
+                  description: The run measured against the plan's recovery objectives.
+                  type: object
+                  properties:
+                    rto:
+                      description: Recovery time against the objective.
+                      type: object
+                      properties:
+                        target:
+                          description: The plan's rto when the run started.
+                          type: string
+                        recoveredAfter:
+                          description: "The stage that stops the clock (default: all)."
+                          type: string
+                        startTime:
+                          description: When the clock started.
+                          type: string
+                          format: date-time
+                        deadline:
+                          description: When the target is reached.
+                          type: string
+                          format: date-time
+                        measured:
+                          description: Recovery time. Absent until the service has recovered.
+                          type: string
+                        waitingForPeople:
+                          description: Part of that time spent in pauses, waiting failures and approvals.
+                          type: string
+                        state:
+                          description: OnTrack, AtRisk, Met or Missed.
+                          type: string
+                      required:
+                        - target
+                        - state
+                    rpo:
+                      description: Replication lag against the objective.
+                      type: object
+                      properties:
+                        target:
+                          description: The plan's rpo when the run started.
+                          type: string
+                        measured:
+                          description: Age of the last replication when the run started.
+                          type: string
+                        state:
+                          description: Met, Missed or Unknown.
+                          type: string
+                        message:
+                          description: Why the age is unknown.
+                          type: string
+                      required:
+                        - target
+                        - state
+                    criticalPath:
+                      description: The 50 longest segments of the recovery time, in time order.
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: An action on the critical path, or a gap between two.
+                        type: object
+                        properties:
+                          at:
+                            description: Position of the action, such as 0/1/2. Absent for a gap.
+                            type: string
+                          name:
+                            description: Name of the action. Absent for a gap.
+                            type: string
+                          startTime:
+                            description: When the segment began.
+                            type: string
+                            format: date-time
+                          duration:
+                            description: Length of the segment.
+                            type: string
+                        required:
+                          - startTime
+                          - duration
+                preflight:
+                  description: Result of checking every action without running it.
+                  type: object
+                  properties:
+                    actions:
+                      description: "All actions: the sum of accepted, warnings, problems and untried."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    accepted:
+                      description: Actions that passed without a warning.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    warnings:
+                      description: Actions with a warning and no problem.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    problems:
+                      description: Actions that would fail.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    untried:
+                      description: Actions that cannot be checked, in whole or in part, without running the plan.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    findings:
+                      description: "The first 100 findings: problems, then warnings."
+                      maxItems: 100
+                      type: array
+                      items:
+                        description: A problem or warning that the preflight found in one action.
+                        type: object
+                        properties:
+                          at:
+                            description: Position of the action, such as 0/1/2.
+                            type: string
+                          action:
+                            description: Name of the action.
+                            type: string
+                          level:
+                            description: "Problem: the action would fail. Warning: it would run."
+                            enum:
+                              - Problem
+                              - Warning
+                            type: string
+                          reason:
+                            description: Stable CamelCase reason; for a problem, the one that a run would fail with.
+                            type: string
+                          message:
+                            description: Human-readable details.
+                            type: string
+                        required:
+                          - at
+                          - action
+                          - level
+                          - reason
+                          - message
+                    omitted:
+                      description: Number of further findings that are not listed.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                  required:
+                    - actions
+                    - accepted
+                    - warnings
+                    - problems
+                    - untried
                 reason:
                   description: Stable CamelCase reason for the result.
                   type: string
@@ -1152,6 +1388,85 @@ spec:
                   required:
                     - name
                     - digest
+                approval:
+                  description: The request for approval of a proposal, and the answers so far.
+                  type: object
+                  properties:
+                    message:
+                      description: Message for approvers.
+                      type: string
+                    approvers:
+                      description: Who may answer.
+                      type: object
+                      properties:
+                        users:
+                          description: User names.
+                          maxItems: 100
+                          type: array
+                          items:
+                            type: string
+                        groups:
+                          description: Group names.
+                          maxItems: 100
+                          type: array
+                          items:
+                            type: string
+                    quorum:
+                      description: Number of approvals required.
+                      type: integer
+                      format: int64
+                    excludeRequester:
+                      description: Whether the requester is barred from approving.
+                      type: boolean
+                    expires:
+                      description: When the proposal fails unless it has been approved.
+                      type: string
+                      format: date-time
+                    answers:
+                      description: Answers so far.
+                      maxItems: 100
+                      type: array
+                      items:
+                        description: An accepted answer.
+                        type: object
+                        properties:
+                          user:
+                            description: Who answered.
+                            type: string
+                          decision:
+                            description: Approve or Reject.
+                            enum:
+                              - Approve
+                              - Reject
+                            type: string
+                          comment:
+                            description: The user's comment.
+                            type: string
+                          time:
+                            description: When the user answered.
+                            type: string
+                            format: date-time
+                          verified:
+                            description: Whether the API server authenticated the user.
+                            type: boolean
+                        required:
+                          - user
+                          - decision
+                          - verified
+                    digest:
+                      description: SHA-256 of the snapshot that the approvers agree to, before valueFrom is resolved.
+                      type: string
+                    decisionTime:
+                      description: When the proposal was approved or rejected.
+                      type: string
+                      format: date-time
+                  required:
+                    - message
+                    - approvers
+                    - quorum
+                    - excludeRequester
+                    - answers
+                    - digest
                 omitted:
                   description: What was omitted from stageStatuses to fit the size limit, and where to find it.
                   type: string
@@ -1191,6 +1506,89 @@ spec:
                   type: array
                   items:
                     type: string
+                waitingFor:
+                  description: "What the run waits for: Proposal, Failure, Approval, Pause or Hold."
+                  type: string
+                interventions:
+                  description: Requests to steer the run and their results, oldest first.
+                  maxItems: 250
+                  type: array
+                  items:
+                    description: A request to steer the run, and its result.
+                    type: object
+                    properties:
+                      id:
+                        description: ID of the request.
+                        type: string
+                      verb:
+                        description: pause, resume, retry, skip, abort or clean-up.
+                        type: string
+                      at:
+                        description: Position of the workflow or action, such as 1/0/2.
+                        type: string
+                      user:
+                        description: Who requested it.
+                        type: string
+                      verified:
+                        description: Whether admission authenticated the user.
+                        type: boolean
+                      time:
+                        description: When it was requested.
+                        type: string
+                      reason:
+                        description: The reason that the user gave.
+                        type: string
+                      params:
+                        description: "retry: the parameters to change."
+                        x-kubernetes-preserve-unknown-fields: true
+                        type: object
+                      result:
+                        description: Whether the run applied the request.
+                        enum:
+                          - Applied
+                          - Refused
+                        type: string
+                      refusal:
+                        description: Stable CamelCase reason of a refusal.
+                        type: string
+                      message:
+                        description: Human-readable details.
+                        type: string
+                      waitingSince:
+                        description: Start of the wait that the request ended.
+                        type: string
+                        format: date-time
+                    required:
+                      - id
+                      - verb
+                      - user
+                      - verified
+                      - time
+                      - result
+                holdUntil:
+                  description: "Fenced drill: when the clean-up starts."
+                  type: string
+                  format: date-time
+                drillCoverage:
+                  description: How much of the plan a fenced drill has exercised.
+                  type: object
+                  properties:
+                    ran:
+                      description: Actions that ran.
+                      type: integer
+                      format: int64
+                    dryRun:
+                      description: Actions that were only checked by dry run.
+                      type: integer
+                      format: int64
+                    skipped:
+                      description: Actions that were neither run nor checked.
+                      type: integer
+                      format: int64
+                  required:
+                    - ran
+                    - dryRun
+                    - skipped
                 cancelRequest:
                   description: The request that cancelled the run.
                   type: object
@@ -1202,7 +1600,7 @@ spec:
                       description: The reason given.
                       type: string
                     via:
-                      description: Annotation, Signal, CancelRequest or Delete.
+                      description: Annotation, Signal, CancelRequest, Delete, Preemption or DrillTimeout.
                       type: string
                     time:
                       description: Time of the request.

@@ -1450,6 +1450,31 @@ spec:
                           onFailure:
                             description: Delete the created objects if the action fails (default false).
                             type: boolean
+                      drill:
+                        description: "In a fenced drill: Run, DryRun or Skip. Approval, Notify, Plan and a Wait for a duration run by default; other actions follow the plan's drill.default."
+                        enum:
+                          - Run
+                          - DryRun
+                          - Skip
+                        type: string
+                      emergency:
+                        description: Settings for an Emergency run, so that it does not wait for a site that is down.
+                        type: object
+                        properties:
+                          timeout:
+                            description: Replaces timeout.
+                            pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                            maxLength: 32
+                            type: string
+                          retryLimit:
+                            description: Replaces retryPolicy.limit.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 100
+                          tolerateFailure:
+                            description: If the action fails, it is Skipped and the run continues (default false).
+                            type: boolean
                       rollback:
                         description: An action that undoes this one. Its type defaults to this action's type.
                         x-kubernetes-preserve-unknown-fields: true

@@ -18,10 +18,10 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
   # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -42,6 +42,10 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  # Stores the reports of runs, and deletes those beyond spec.report.keep.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drreports]
+    verbs: [get, list, create, delete]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]

@@ -355,6 +355,162 @@ spec:
                     - Pause
                     - Rollback
                   type: string
+                steering:
+                  description: What users may change while the plan runs.
+                  type: object
+                  properties:
+                    changeableParams:
+                      description: Parameters that a user may change when retrying a failed action.
+                      maxItems: 50
+                      type: array
+                      items:
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                    requireAuthorization:
+                      description: Ignore every retry and skip whose user admission has not verified (default false).
+                      type: boolean
+                drill:
+                  description: Makes every Drill of this plan a fenced drill, which cannot write outside its fence and cleans up.
+                  type: object
+                  properties:
+                    fence:
+                      description: What the drill may change. Entries are exact names, and an absent list allows nothing.
+                      type: object
+                      properties:
+                        namespaces:
+                          description: "Namespaces that the drill may write to. Each needs the label dr.bkbcs.tencent.com/drill-target: allowed."
+                          maxItems: 100
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                        hosts:
+                          description: Hosts, as host or host:port, that HTTP and Notify actions may connect to.
+                          maxItems: 100
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                        clusters:
+                          description: API servers, as host or host:port, of the target clusters that the drill may write to.
+                          maxItems: 100
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                        placements:
+                          description: DRPlacementControls, as namespace/name, that may run a test failover.
+                          maxItems: 100
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 317
+                            type: string
+                    params:
+                      description: Parameters of drills. They override all others except the execution's; not with valueFrom.
+                      maxItems: 1000
+                      type: array
+                      items:
+                        description: "A parameter: a declaration in a workflow, a value in a plan, a stage reference or an execution."
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the parameter. Used in placeholders as {{ .params.NAME }} or $(params.NAME).
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          type:
+                            description: "Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells."
+                            enum:
+                              - string
+                              - number
+                              - boolean
+                            type: string
+                          required:
+                            description: Whether a non-empty value is required when the run starts (default false).
+                            type: boolean
+                          default:
+                            description: Value used if no higher level sets one.
+                            x-kubernetes-preserve-unknown-fields: true
+                          value:
+                            description: Value set at this level; overrides default. An entry with neither overrides nothing.
+                            x-kubernetes-preserve-unknown-fields: true
+                          valueFrom:
+                            description: Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.
+                            type: object
+                            properties:
+                              manifestRef:
+                                description: A field of an object.
+                                type: object
+                                properties:
+                                  apiVersion:
+                                    description: API version of the object.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  kind:
+                                    description: Kind of the object; never Secret.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  namespace:
+                                    description: "Namespace of the object (default: the plan's). May contain placeholders."
+                                    maxLength: 1024
+                                    type: string
+                                  name:
+                                    description: Name of the object; not with labelSelector. May contain placeholders.
+                                    maxLength: 1024
+                                    type: string
+                                  labelSelector:
+                                    description: Label selector such as app=shop,tier=db. May contain placeholders.
+                                    maxLength: 4096
+                                    type: string
+                                  jsonPath:
+                                    description: kubectl JSONPath of the value, such as {.spec.replicas}.
+                                    minLength: 1
+                                    maxLength: 1024
+                                    type: string
+                                  select:
+                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                    enum:
+                                      - Last
+                                      - First
+                                      - Single
+                                      - Any
+                                    type: string
+                                required:
+                                  - apiVersion
+                                  - kind
+                                  - jsonPath
+                          description:
+                            description: What the parameter is for.
+                            maxLength: 4096
+                            type: string
+                        required:
+                          - name
+                    default:
+                      description: What a drill does with an action that has no drill field (default DryRun).
+                      enum:
+                        - Run
+                        - DryRun
+                        - Skip
+                      type: string
+                    holdFor:
+                      description: How long the result stays before the clean-up (default 0s, at most 24h).
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                    timeout:
+                      description: Time limit of the stages (default 4h).
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                  required:
+                    - fence
                 maxConcurrentStages:
                   description: Maximum concurrent stages (default 1).
                   type: integer
@@ -364,6 +520,181 @@ spec:
                   description: ServiceAccount, in the plan's namespace, that the actions act as.
                   maxLength: 253
                   type: string
+                readiness:
+                  description: Checks regularly whether the plan would work now. An empty object enables the checks.
+                  type: object
+                  properties:
+                    interval:
+                      description: Time between checks, at least 5m (default 30m).
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                    maxDrillAge:
+                      description: Warn if no fenced drill has succeeded for this long, such as 720h.
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                    params:
+                      description: Parameters for the checks, in place of an execution's.
+                      maxItems: 1000
+                      type: array
+                      items:
+                        description: "A parameter: a declaration in a workflow, a value in a plan, a stage reference or an execution."
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the parameter. Used in placeholders as {{ .params.NAME }} or $(params.NAME).
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          type:
+                            description: "Type of the value: string, number or boolean. Without it, the value is a string that conditions can also compare with the boolean or number that it spells."
+                            enum:
+                              - string
+                              - number
+                              - boolean
+                            type: string
+                          required:
+                            description: Whether a non-empty value is required when the run starts (default false).
+                            type: boolean
+                          default:
+                            description: Value used if no higher level sets one.
+                            x-kubernetes-preserve-unknown-fields: true
+                          value:
+                            description: Value set at this level; overrides default. An entry with neither overrides nothing.
+                            x-kubernetes-preserve-unknown-fields: true
+                          valueFrom:
+                            description: Reads the value from a cluster object, once before the run starts, as the actions' identity. Allowed in a plan, a stage reference or an execution; not with value.
+                            type: object
+                            properties:
+                              manifestRef:
+                                description: A field of an object.
+                                type: object
+                                properties:
+                                  apiVersion:
+                                    description: API version of the object.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  kind:
+                                    description: Kind of the object; never Secret.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  namespace:
+                                    description: "Namespace of the object (default: the plan's). May contain placeholders."
+                                    maxLength: 1024
+                                    type: string
+                                  name:
+                                    description: Name of the object; not with labelSelector. May contain placeholders.
+                                    maxLength: 1024
+                                    type: string
+                                  labelSelector:
+                                    description: Label selector such as app=shop,tier=db. May contain placeholders.
+                                    maxLength: 4096
+                                    type: string
+                                  jsonPath:
+                                    description: kubectl JSONPath of the value, such as {.spec.replicas}.
+                                    minLength: 1
+                                    maxLength: 1024
+                                    type: string
+                                  select:
+                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                    enum:
+                                      - Last
+                                      - First
+                                      - Single
+                                      - Any
+                                    type: string
+                                required:
+                                  - apiVersion
+                                  - kind
+                                  - jsonPath
+                          description:
+                            description: What the parameter is for.
+                            maxLength: 4096
+                            type: string
+                        required:
+                          - name
+                    gate:
+                      description: Whether a Planned Execute is rejected while RecoveryReady is False (default false).
+                      type: boolean
+                objectives:
+                  description: Recovery objectives. Each run is measured against them.
+                  type: object
+                  properties:
+                    rto:
+                      description: "Recovery time objective: the longest that a recovery may take, such as 15m."
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                    recoveredAfter:
+                      description: "Stage after which the service counts as recovered (default: all stages)."
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    rpo:
+                      description: "Recovery point objective: the most data, in time, that may be lost."
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      type: string
+                    lastSyncFrom:
+                      description: Reads the time of the last replication (RFC 3339) from a cluster object. Required with rpo.
+                      type: object
+                      properties:
+                        manifestRef:
+                          description: A field of an object.
+                          type: object
+                          properties:
+                            apiVersion:
+                              description: API version of the object.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                            kind:
+                              description: Kind of the object; never Secret.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                            namespace:
+                              description: "Namespace of the object (default: the plan's). May contain placeholders."
+                              maxLength: 1024
+                              type: string
+                            name:
+                              description: Name of the object; not with labelSelector. May contain placeholders.
+                              maxLength: 1024
+                              type: string
+                            labelSelector:
+                              description: Label selector such as app=shop,tier=db. May contain placeholders.
+                              maxLength: 4096
+                              type: string
+                            jsonPath:
+                              description: kubectl JSONPath of the value, such as {.spec.replicas}.
+                              minLength: 1
+                              maxLength: 1024
+                              type: string
+                            select:
+                              description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                              enum:
+                                - Last
+                                - First
+                                - Single
+                                - Any
+                              type: string
+                          required:
+                            - apiVersion
+                            - kind
+                            - jsonPath
+                report:
+                  description: If set, even to {}, each run other than a Preview leaves a signed DRReport.
+                  type: object
+                  properties:
+                    keep:
+                      description: Number of DRReports to keep for the plan (default 20).
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 1000
                 historyLimit:
                   description: "Number of finished executions to keep. Older ones are deleted unless still needed (default: the bridge's setting, which keeps all)."
                   type: integer
@@ -526,9 +857,119 @@ spec:
                           namespaceId:
                             description: ID of the Temporal namespace.
                             type: string
+                      runMode:
+                        description: "Execute: its runMode, if set."
+                        type: string
+                      measured:
+                        description: Recovery time, if the plan has an rto and the run recovered.
+                        type: string
                       revertOf:
                         description: "Revert: UID of the execution that it undoes."
                         type: string
+                    required:
+                      - name
+                      - operationType
+                      - phase
+                currentDrill:
+                  description: The running fenced drill. Other executions do not wait for it; they cancel it.
+                  type: object
+                  properties:
+                    apiVersion:
+                      description: API version of the object.
+                      type: string
+                    kind:
+                      description: Kind of the object.
+                      type: string
+                    name:
+                      description: Name of the object.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    namespace:
+                      description: Namespace of the object.
+                      maxLength: 253
+                      type: string
+                    uid:
+                      description: UID of the object.
+                      type: string
+                  required:
+                    - name
+                drillHistory:
+                  description: Recent fenced drills, newest first. Entries outlive the executions.
+                  maxItems: 10
+                  type: array
+                  items:
+                    description: One fenced drill of the plan, or the revert of its leftovers.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the execution.
+                        type: string
+                      namespace:
+                        description: Namespace of the execution.
+                        type: string
+                      uid:
+                        description: UID of the execution; one entry per UID.
+                        type: string
+                      operationType:
+                        description: Execute or Revert.
+                        type: string
+                      mode:
+                        description: "Execute: its mode, if set."
+                        type: string
+                      phase:
+                        description: Pending, Running, Succeeded, Failed or Cancelled.
+                        type: string
+                      startTime:
+                        description: When it started.
+                        type: string
+                        format: date-time
+                      completionTime:
+                        description: When it ended.
+                        type: string
+                        format: date-time
+                      temporal:
+                        description: Where it was started in Temporal; outlives the execution.
+                        type: object
+                        properties:
+                          clusterId:
+                            description: ID of the Temporal cluster.
+                            type: string
+                          namespaceId:
+                            description: ID of the Temporal namespace.
+                            type: string
+                      runMode:
+                        description: "Execute: its runMode, if set."
+                        type: string
+                      measured:
+                        description: Recovery time, if the plan has an rto and the run recovered.
+                        type: string
+                      revertOf:
+                        description: "Revert: UID of the execution that it undoes."
+                        type: string
+                      cleanedUp:
+                        description: Whether the drill undid its changes.
+                        type: boolean
+                      coverage:
+                        description: How much of the plan a fenced drill has exercised.
+                        type: object
+                        properties:
+                          ran:
+                            description: Actions that ran.
+                            type: integer
+                            format: int64
+                          dryRun:
+                            description: Actions that were only checked by dry run.
+                            type: integer
+                            format: int64
+                          skipped:
+                            description: Actions that were neither run nor checked.
+                            type: integer
+                            format: int64
+                        required:
+                          - ran
+                          - dryRun
+                          - skipped
                     required:
                       - name
                       - operationType
@@ -537,3 +978,78 @@ spec:
                   description: Generation of the spec that was checked.
                   type: integer
                   format: int64
+                readiness:
+                  description: Result of the latest readiness evaluation.
+                  type: object
+                  properties:
+                    evaluatedAt:
+                      description: When the checks last ran.
+                      type: string
+                      format: date-time
+                    checks:
+                      description: The configured checks.
+                      maxItems: 20
+                      type: array
+                      items:
+                        description: Result of one check.
+                        type: object
+                        properties:
+                          name:
+                            description: PlanValid, ActionsAccepted, DrillRecent, DrillWithinRTO or DataWithinRPO.
+                            type: string
+                          status:
+                            description: True, False or Unknown.
+                            enum:
+                              - "True"
+                              - "False"
+                              - Unknown
+                            type: string
+                          required:
+                            description: Whether RecoveryReady is False when this check is.
+                            type: boolean
+                          message:
+                            description: Human-readable details.
+                            type: string
+                        required:
+                          - name
+                          - status
+                          - required
+                          - message
+                    findings:
+                      description: "The first 20 findings of the preflight: problems, then warnings."
+                      maxItems: 20
+                      type: array
+                      items:
+                        description: A problem or warning that the preflight found in one action.
+                        type: object
+                        properties:
+                          at:
+                            description: Position of the action, such as 0/1/2.
+                            type: string
+                          action:
+                            description: Name of the action.
+                            type: string
+                          level:
+                            description: "Problem: the action would fail. Warning: it would run."
+                            enum:
+                              - Problem
+                              - Warning
+                            type: string
+                          reason:
+                            description: Stable CamelCase reason; for a problem, the one that a run would fail with.
+                            type: string
+                          message:
+                            description: Human-readable details.
+                            type: string
+                        required:
+                          - at
+                          - action
+                          - level
+                          - reason
+                          - message
+                    inputDigest:
+                      description: Digest of the plan, workflows, policies and drills that were checked.
+                      type: string
+                    request:
+                      description: The check-readiness annotation that this result answers.
+                      type: string

@@ -10,10 +10,10 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
   # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -34,6 +34,10 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  # Stores the reports of runs, and deletes those beyond spec.report.keep.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drreports]
+    verbs: [get, list, create, delete]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]
@@ -71,10 +75,9 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -13,7 +13,7 @@ metadata:
 rules:
   # kinds of view, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
     verbs: [get, list, watch]
   # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -37,11 +37,11 @@ metadata:
 rules:
   # kinds of edit, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
-    verbs: [execute, revert, cancel, approve, drill]
+    verbs: [execute, revert, cancel, approve, drill, steer, override]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [create, update, patch, delete, deletecollection]
@@ -72,12 +72,12 @@ metadata:
 rules:
   # kinds of operator, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
-    verbs: [execute, revert, cancel, approve, drill]
-  # patch: sets the annotations that cancel a run or answer an approval.
+    verbs: [execute, revert, cancel, approve, drill, steer, override]
+  # patch: sets the annotations that cancel or steer a run, or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -106,12 +106,12 @@ metadata:
 rules:
   # kinds of driller, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [drill, cancel]
-  # patch: sets the annotations that cancel a run or answer an approval.
+  # patch: sets the annotations that cancel or steer a run, or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]

@@ -8,10 +8,9 @@ metadata:
   labels:
     {{- include "drover.labels" $ | nindent 4 }}
 rules:
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
   # Rechecks policies before each action.
