@@ -12,8 +12,8 @@ import type { PreflightActivities, PreflightOutcome } from './contract-preflight
 import { SERVER_GRACE_MS } from './options.js';
 
 /** A preflight has no effect to settle, so a cancel does not wait for it and a lost attempt is simply repeated. */
-export const preflightActivityOptions = (cluster: string): ActivityOptions => ({
-  taskQueue: taskQueues(cluster).worker,
+export const preflightActivityOptions = (taskQueue: string): ActivityOptions => ({
+  taskQueue,
   startToCloseTimeout: PREFLIGHT_MS + SERVER_GRACE_MS,
   heartbeatTimeout: '15s',
   cancellationType: ActivityCancellationType.TRY_CANCEL,
@@ -27,7 +27,9 @@ export const preflightActivityOptions = (cluster: string): ActivityOptions => ({
  * @throws if the current scope is cancelled; `isCancellation` recognizes the error
  */
 export async function runPreflight(run: RunIdentity): Promise<PreflightOutcome> {
-  const { preflight } = proxyActivities<PreflightActivities>(preflightActivityOptions(run.cluster));
+  const { preflight } = proxyActivities<PreflightActivities>(
+    preflightActivityOptions(taskQueues(run.cluster).worker),
+  );
   try {
     return await preflight({ run });
   } catch (error) {

@@ -1,6 +1,9 @@
 import type { PreflightActivities } from '../../../workflows/plan/contract-preflight.js';
+import { sealedReadinessInput, sealedReadinessResult } from '../../../workflows/plan/contract-readiness.js';
+import type { ReadinessActivities } from '../../../workflows/plan/contract-readiness.js';
 import { createIdentityCheck } from '../../core/identity.js';
 import { createPolicyCache } from '../attempt/policies.js';
+import { assertSealedInput } from '../attempt/sealed-input.js';
 import { createSnapshotStore } from '../attempt/snapshots.js';
 import {
   createTaskVerifier,
@@ -13,7 +16,8 @@ import { checkSnapshot } from './check-snapshot.js';
 import type { SnapshotCheckDeps } from './check-snapshot.js';
 
 /** Creates the activities that check a plan without running it. */
-export function createPreflightActivities(deps: ActivityDeps): PreflightActivities {
+export function createPreflightActivities(deps: ActivityDeps): PreflightActivities & ReadinessActivities {
+  const { sealer } = deps;
   const verifier = createTaskVerifier(deps);
   const checkDeps: SnapshotCheckDeps = {
     kube: deps.kube,
@@ -35,6 +39,11 @@ export function createPreflightActivities(deps: ActivityDeps): PreflightActiviti
         throw error;
       }
       return checkSnapshot(run, checkDeps);
+    },
+    async checkReadiness(input) {
+      await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
+      const outcome = await checkSnapshot(input.run, checkDeps);
+      return { outcome, seal: sealer.seal('readiness', sealedReadinessResult(input.workflowId, outcome)) };
     },
   };
 }

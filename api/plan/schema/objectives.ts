@@ -1,20 +1,33 @@
 import { z } from 'zod';
-import { duration, time } from '../../core/schema.js';
+import { DURATION, PRESERVE, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
 
 /** Maximum number of critical path segments in an execution's status (O6.4). */
 export const MAX_CRITICAL_SEGMENTS = 50;
 
+export const POSITIVE_DURATION_RULE = 'must be a duration above zero, such as 30s, 15m or 1h30m';
+
+/**
+ * The CRD accepts any type, so that `rto: 0` reaches admission. The API server's own error for a number would name
+ * neither the value nor the format.
+ */
+const target = (text: string) =>
+  z
+    .union([z.string().regex(DURATION, POSITIVE_DURATION_RULE).max(32), z.never()], POSITIVE_DURATION_RULE)
+    .meta(PRESERVE)
+    .optional()
+    .describe(text);
+
 export const objectivesSpecSchema = z
   .object({
-    rto: duration('Recovery time objective: the longest that a recovery may take, such as 15m.').optional(),
+    rto: target('Recovery time objective: the longest that a recovery may take, such as 15m.'),
     recoveredAfter: z
       .string()
       .min(1)
       .max(253)
       .optional()
       .describe('Stage after which the service counts as recovered (default: all stages).'),
-    rpo: duration('Recovery point objective: the most data, in time, that may be lost.').optional(),
+    rpo: target('Recovery point objective: the oldest that the last replication may be, such as 5m.'),
     lastSyncFrom: parameterSchema.shape.valueFrom.describe(
       'Reads the time of the last replication (RFC 3339) from a cluster object. Required with rpo.',
     ),
@@ -39,6 +52,7 @@ export const objectivesStatusSchema = z
         recoveredAfter: z.string().optional().describe('The stage that stops the clock (default: all).'),
         startTime: time('When the clock started.'),
         deadline: time('When the target is reached.'),
+        recoveredAt: time('When the clock stopped.'),
         measured: z.string().optional().describe('Recovery time. Absent until the service has recovered.'),
         waitingForPeople: z
           .string()

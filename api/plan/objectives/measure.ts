@@ -1,0 +1,107 @@
+/** Measures a run against its recovery time objective, from its status alone (O6.1 to O6.4). */
+import { formatDuration, parseDuration } from '../../core/duration.js';
+import { isTerminalExecution } from '../../core/phase.js';
+import { findCriticalPath } from '../critical-path.js';
+import type { PathSegment } from '../critical-path.js';
+import { MAX_CRITICAL_SEGMENTS } from '../schema/objectives.js';
+import type { ObjectivesStatus } from '../schema/objectives.js';
+import type { DRPlanExecutionStatus, StageStatus } from '../types.js';
+import { formatMeasured, isWithinTarget } from './measured.js';
+import { sumWaitingForPeople } from './waiting-for-people.js';
+
+type RtoStatus = NonNullable<ObjectivesStatus['rto']>;
+
+/** The share of the target from which a run is `AtRisk`. */
+const AT_RISK_SHARE = 0.8;
+
+/**
+ * Brings `status.objectives` up to date. Once the clock has stopped, nothing changes any more.
+ *
+ * @param created the execution's creation time
+ * @param now Unix milliseconds
+ */
+export function measureObjectives(
+  status: DRPlanExecutionStatus,
+  created: string | undefined,
+  now: number,
+): ObjectivesStatus | undefined {
+  const { objectives, stageStatuses: stages = [] } = status;
+  if (objectives?.rto === undefined || objectives.rto.measured !== undefined) return objectives;
+  // A drill's preflight is not part of a real recovery.
+  const start = status.drillCoverage === undefined ? Date.parse(created ?? '') : findFirstStart(stages);
+  const rto = { ...objectives.rto, ...(Number.isFinite(start) && startClock(objectives.rto, start)) };
+  const end = findRecoveryTime(stages, rto.recoveredAfter);
+  if (end === undefined || !Number.isFinite(start)) {
+    const state = isTerminalExecution(status.phase) ? 'Missed' : findRunningState(rto, now);
+    return { ...objectives, rto: { ...rto, state } };
+  }
+  const window = { start, end: Math.max(start, end) };
+  const measured = formatMeasured(window.end - start);
+  return {
+    ...objectives,
+    rto: {
+      ...rto,
+      recoveredAt: toTime(window.end),
+      measured,
+      waitingForPeople: formatDuration(sumWaitingForPeople(status, window)),
+      state: isWithinTarget(measured, rto.target) ? 'Met' : 'Missed',
+    },
+    criticalPath: keepLongestSegments(findCriticalPath(stages, window)),
+  };
+}
+
+/** Returns when the service had recovered, in Unix milliseconds, or undefined if it has not. */
+export function findRecoveryTime(
+  stages: readonly StageStatus[],
+  recoveredAfter: string | undefined,
+): number | undefined {
+  const needed = recoveredAfter === undefined ? stages : stages.filter(({ name }) => name === recoveredAfter);
+  if (needed.length === 0 || !needed.every(hasEndedWithoutFailure)) return undefined;
+  const end = Math.max(...needed.map(({ completionTime = '' }) => Date.parse(completionTime)));
+  return Number.isNaN(end) ? undefined : end;
+}
+
+/** A stage that is skipped because of a failure has no start time, unlike one whose condition is false. */
+const hasEndedWithoutFailure = ({ phase, reason, startTime }: StageStatus): boolean =>
+  phase === 'Succeeded' || (phase === 'Skipped' && startTime !== undefined && reason !== 'Cancelled');
+
+/** Infinity if no stage has started. */
+const findFirstStart = (stages: readonly StageStatus[]): number =>
+  Math.min(...stages.map(({ startTime }) => (startTime === undefined ? Infinity : Date.parse(startTime))));
+
+/** The last time that RFC 3339 can express. */
+const MAX_TIME_MS = Date.UTC(9999, 11, 31);
+
+const toTime = (ms: number): string => new Date(Math.min(ms, MAX_TIME_MS)).toISOString();
+
+const startClock = ({ target }: RtoStatus, start: number): Pick<RtoStatus, 'startTime' | 'deadline'> => ({
+  startTime: toTime(start),
+  deadline: toTime(start + (parseDuration(target) ?? 0)),
+});
+
+/** The times at which a run that has not recovered becomes `AtRisk` and `Missed`. NaN until its clock starts. */
+export function findRtoThresholds({ startTime = '', deadline = '' }: RtoStatus): {
+  atRisk: number;
+  missed: number;
+} {
+  const [start, end] = [Date.parse(startTime), Date.parse(deadline)];
+  return { atRisk: start + (end - start) * AT_RISK_SHARE, missed: end + 1 };
+}
+
+/** The state never goes back, even if the clocks of two replicas differ. */
+function findRunningState(rto: RtoStatus, now: number): string {
+  const { atRisk, missed } = findRtoThresholds(rto);
+  if (now >= missed || rto.state === 'Missed') return 'Missed';
+  return now >= atRisk || rto.state === 'AtRisk' ? 'AtRisk' : 'OnTrack';
+}
+
+const keepLongestSegments = (path: readonly PathSegment[]): ObjectivesStatus['criticalPath'] =>
+  path
+    .toSorted((a, b) => b.end - b.start - (a.end - a.start))
+    .slice(0, MAX_CRITICAL_SEGMENTS)
+    .sort((a, b) => a.start - b.start)
+    .map(({ start, end, ...action }) => ({
+      ...action,
+      startTime: toTime(start),
+      duration: formatDuration(end - start),
+    }));

@@ -1,0 +1,24 @@
+import type { Command } from 'commander';
+import { addExamples, outputOption, type CommandRunner } from '../../core/commands/shared.js';
+import type { ReadyOptions } from '../work/ready.js';
+
+export function addReady(program: Command, perform: CommandRunner): void {
+  const command = program
+    .command('ready')
+    .summary("show a plan's readiness checks")
+    .description(
+      'Show the latest readiness checks of a plan that has spec.readiness. Exits with code 1 unless the condition RecoveryReady is True.',
+    )
+    .argument('<plan>', 'name of the plan')
+    .option('--now', 'request a new evaluation and wait for it (requires permission to patch the plan)')
+    .addOption(outputOption())
+    .action((plan: string, options: ReadyOptions, self: Command) =>
+      perform(self, async (context) =>
+        (await import('../work/ready.js')).showReadiness(context, plan, options),
+      ),
+    );
+  addExamples(command, [
+    ['ready shop-switchover', 'show the result of the latest evaluation'],
+    ['ready shop-switchover --now', 'check again, for example after granting a permission'],
+  ]);
+}

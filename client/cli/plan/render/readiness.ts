@@ -1,0 +1,59 @@
+import { findRecoveryReady } from '../../../../api/plan/readiness/names.js';
+import type { DRPlan } from '../../../../api/plan/types.js';
+import { fieldLines, timeWithAge } from '../../core/render/fields.js';
+import type { Style } from '../../core/render/style.js';
+import { renderTextTable } from '../../core/render/table.js';
+import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
+
+const toneOf = (style: Style, status: string, isRequired = true): ((text: string) => string) =>
+  status === 'True' ? style.good : status === 'False' && isRequired ? style.bad : style.warn;
+
+/** Renders `RecoveryReady`, the checks and their findings. Empty for a plan without readiness checks. */
+export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; now: number }): string[] {
+  if (plan.spec.readiness === undefined) return [];
+  const {
+    status = 'Unknown',
+    reason = 'NotEvaluated',
+    message = '',
+    observedGeneration,
+  } = findRecoveryReady(plan) ?? {};
+  const { evaluatedAt, checks = [], findings = [] } = plan.status?.readiness ?? {};
+  const isOutdated = evaluatedAt !== undefined && observedGeneration !== plan.metadata.generation;
+  const checked = timeWithAge(evaluatedAt, age(evaluatedAt, now));
+  const lines = fieldLines(
+    [
+      ['Recovery ready', toneOf(style, status)(oneLine(`${status} (${reason})`))],
+      // Otherwise the checks below explain the status.
+      ['Message', status === 'Unknown' ? oneLine(message) : undefined],
+      ['Checked', isOutdated ? `${checked}, before the plan last changed` : checked],
+    ],
+    style,
+  );
+  const table = (header: string[], rows: string[][]): string[] =>
+    rows.length === 0 ? [] : ['', ...renderTextTable(header, rows).map((line) => `  ${line}`)];
+  return [
+    ...lines,
+    ...table(
+      ['CHECK', 'REQUIRED', 'STATUS', 'MESSAGE'],
+      checks.map((check) => [
+        oneLine(check.name),
+        check.required ? 'yes' : 'no',
+        toneOf(style, check.status, check.required)(check.status),
+        oneLine(check.message),
+      ]),
+    ),
+    ...table(
+      ['AT', 'ACTION', 'LEVEL', 'REASON', 'MESSAGE'],
+      findings.map((one) => [one.at, one.action, one.level, one.reason, one.message].map(oneLine)),
+    ),
+  ];
+}
+
+/** The MESSAGE cell of a valid plan that is not ready. */
+export function summarizeReadinessProblem(plan: Pick<DRPlan, 'status'>): string {
+  const condition = findRecoveryReady(plan);
+  return condition?.status === 'False' || condition?.reason === 'Stale'
+    ? oneLine(`RecoveryReady=${condition.status} ${condition.message}`)
+    : '';
+}

@@ -1,0 +1,105 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatDuration } from '../../../../api/core/duration.js';
+import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../../../../api/plan/readiness/names.js';
+import type { DRPlan } from '../../../../api/plan/types.js';
+import { READINESS_TIMEOUT_MS } from '../../../../workflows/plan/contract-readiness.js';
+import { CliError } from '../../core/cli-error.js';
+import type { ClusterConnection } from '../../core/cluster.js';
+import type { CommandContext } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import { printValue } from '../../core/output.js';
+import type { OutputFormat } from '../../core/output-format.js';
+import { parseNameArgument } from '../name-argument.js';
+import { describeReadiness } from '../render/readiness.js';
+import { getObject, keyFor } from '../resources.js';
+
+/** Options of `drover ready`. */
+export interface ReadyOptions {
+  now?: boolean;
+  output?: OutputFormat;
+}
+
+const POLL_MS = 300;
+const PROGRESS_MS = 15_000;
+
+/** Prints a plan's readiness checks. Exits with code 1 unless the plan is ready. */
+export async function showReadiness(
+  context: CommandContext,
+  text: string,
+  options: ReadyOptions,
+): Promise<number> {
+  const { name } = parseNameArgument(text, ['DRPlan']);
+  const { terminal } = context;
+  const cluster = await context.openCluster();
+  const read = (): Promise<DRPlan> => readCheckedPlan(context, cluster, name);
+  let plan = await read();
+  if (options.now === true) plan = await evaluateNow(context, cluster, { plan, read });
+  const condition = findRecoveryReady(plan);
+  if (options.output === undefined) {
+    for (const line of describeReadiness(plan, { style: terminal.outStyle, now: context.now() }))
+      terminal.out(line);
+  } else {
+    const { evaluatedAt, checks = [], findings = [] } = plan.status?.readiness ?? {};
+    await printValue(terminal, { plan: name, condition, evaluatedAt, checks, findings }, options.output);
+  }
+  return condition?.status === 'True' ? EXIT.ok : EXIT.invalid;
+}
+
+async function readCheckedPlan(
+  context: CommandContext,
+  { kube, namespace }: ClusterConnection,
+  name: string,
+): Promise<DRPlan> {
+  const plan = await getObject(kube, 'DRPlan', namespace, name, context.formatCommand);
+  if (plan.spec.readiness !== undefined) return plan;
+  throw new CliError(`plan "${name}" has no readiness checks`, {
+    hints: [
+      'to enable them, add "readiness: {}" to its spec',
+      `to check it once: ${context.formatCommand(`preflight ${name}`)}`,
+    ],
+  });
+}
+
+/** Requests an evaluation, and returns the plan once it has the result or is executed. */
+async function evaluateNow(
+  { terminal, now, formatCommand }: CommandContext,
+  { kube, namespace }: ClusterConnection,
+  { plan: first, read }: { plan: DRPlan; read: () => Promise<DRPlan> },
+): Promise<DRPlan> {
+  const { name } = first.metadata;
+  assertNotLocked(first);
+  const patch = { metadata: { annotations: { [CHECK_READINESS_ANNOTATION]: randomUUID() } } };
+  let plan = await kube.patch<DRPlan>(keyFor('DRPlan', namespace, name), patch, { kind: 'merge' });
+  terminal.note(`checking plan ${namespace}/${name}`);
+  const began = now();
+  let reported = began;
+  while (!isAnswered(plan)) {
+    if (now() - began > READINESS_TIMEOUT_MS) {
+      throw new CliError(`the evaluation of plan "${name}" has no result after 15 minutes`, {
+        hints: [`check that a bridge and a worker are running: ${formatCommand('status')}`],
+      });
+    }
+    if (now() - reported >= PROGRESS_MS) {
+      reported = now();
+      terminal.note(`waiting for the bridge and a worker (${formatDuration(reported - began)})`);
+    }
+    await sleep(POLL_MS);
+    plan = await read();
+    assertNotLocked(plan);
+  }
+  return plan;
+}
+
+/** If another user has replaced the request, the answer to theirs is new enough. */
+const isAnswered = (plan: DRPlan): boolean =>
+  plan.status?.readiness?.request === plan.metadata.annotations?.[CHECK_READINESS_ANNOTATION] ||
+  findRecoveryReady(plan)?.reason === 'PlanExecuted';
+
+function assertNotLocked({ metadata, status }: DRPlan): void {
+  if (status?.currentExecution === undefined) return;
+  throw new CliError(
+    `plan "${metadata.name}" cannot be checked while execution "${status.currentExecution.name}" is running`,
+    { hints: ['the bridge checks the plan again after the run; omit --now to see the last result'] },
+  );
+}

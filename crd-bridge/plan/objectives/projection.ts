@@ -1,0 +1,73 @@
+/** Adds the objectives and the condition `ObjectiveMet` to an execution's status (O6.2). */
+import { isTerminalExecution } from '../../../api/core/phase.js';
+import { findRecoveryTime, measureObjectives } from '../../../api/plan/objectives/measure.js';
+import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
+import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
+import { setCondition } from '../../core/conditions.js';
+import type { ConditionUpdate } from '../../core/conditions.js';
+import { applyFinish } from '../status/projection.js';
+
+export const OBJECTIVE_MET = 'ObjectiveMet';
+
+type Verdict = Pick<ConditionUpdate, 'status' | 'reason' | 'message'>;
+
+/** @param now Unix milliseconds */
+export function projectObjectives(
+  { metadata }: Pick<DRPlanExecution, 'metadata'>,
+  status: DRPlanExecutionStatus,
+  now: number,
+): DRPlanExecutionStatus {
+  const objectives = measureObjectives(status, metadata.creationTimestamp, now);
+  if (objectives === undefined) return status;
+  const { observedGeneration } = status;
+  const condition = {
+    type: OBJECTIVE_MET,
+    ...decideVerdict(objectives, status),
+    ...(observedGeneration !== undefined && { observedGeneration }),
+  };
+  const conditions = setCondition(status.conditions, condition, new Date(now).toISOString());
+  return { ...status, objectives, conditions };
+}
+
+function decideVerdict({ rto, rpo }: ObjectivesStatus, status: DRPlanExecutionStatus): Verdict {
+  const hasRecovered =
+    rto === undefined
+      ? findRecoveryTime(status.stageStatuses ?? [], undefined) !== undefined
+      : rto.measured !== undefined;
+  if (!hasRecovered) {
+    const goal = rto?.recoveredAfter === undefined ? 'every stage' : `stage "${rto.recoveredAfter}"`;
+    return isTerminalExecution(status.phase)
+      ? { status: 'False', reason: 'NotRecovered', message: `the run ended before ${goal} had succeeded` }
+      : { status: 'Unknown', reason: 'Recovering', message: `waiting for ${goal} to succeed` };
+  }
+  const message = [
+    ...(rto === undefined ? [] : [`recovered in ${rto.measured} (RTO ${rto.target})`]),
+    ...(rpo === undefined ? [] : [describeReplicationLag(rpo)]),
+  ].join('; ');
+  if (rto?.state === 'Missed') return { status: 'False', reason: 'RTOMissed', message };
+  if (rpo?.state === 'Missed') return { status: 'False', reason: 'RPOMissed', message };
+  if (rpo?.state === 'Unknown') return { status: 'Unknown', reason: 'RPOUnknown', message };
+  return { status: 'True', reason: 'ObjectivesMet', message };
+}
+
+export const describeReplicationLag = ({
+  measured,
+  target,
+  message,
+}: NonNullable<ObjectivesStatus['rpo']>): string =>
+  measured === undefined
+    ? `the replication lag is unknown: ${message}`
+    : `the last replication was ${measured} old (RPO ${target})`;
+
+/** The recovery time for the plan's history row, which is written before the execution's final status. */
+export function measureAtFinish(
+  execution: DRPlanExecution | undefined,
+  update: FinishUpdate,
+): { measured?: string } {
+  if (execution?.status?.objectives?.rto === undefined) return {};
+  const ended = applyFinish(execution.status, update) ?? execution.status;
+  const at = Date.parse(update.completionTime);
+  const measured = measureObjectives(ended, execution.metadata.creationTimestamp, at)?.rto?.measured;
+  return measured === undefined ? {} : { measured };
+}

@@ -1,0 +1,73 @@
+/** Reads how old a plan's last replication is (O6.1). */
+import { errorMessage } from '../../../api/core/errors.js';
+import { formatFieldValue } from '../../../api/core/fields.js';
+import { cutText, printable } from '../../../api/core/text.js';
+import { formatMeasured, isWithinTarget } from '../../../api/plan/objectives/measured.js';
+import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
+import { mergeStageParameters } from '../../../api/plan/snapshot/snapshot.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { renderString } from '../../../api/plan/template/render.js';
+import type { ManifestRef } from '../../../api/plan/template/value-from.js';
+import { lookUpValue } from '../start/look-up-value.js';
+import type { ResolveContext } from '../start/resolve-values.js';
+
+export type RpoStatus = NonNullable<ObjectivesStatus['rpo']>;
+
+const LOOKUP_MS = 2000;
+/** The clock of the replication's controller may be this far ahead of the API server's. */
+const MAX_SKEW_MS = 60_000;
+const FIELD = 'spec.objectives.lastSyncFrom';
+const RFC_3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
+/** The lookup's advice about parameters and starts does not apply here. */
+const ADVICE_FOR_PARAMETERS = /; nothing was started$|, or set the parameter in the execution$/;
+
+/**
+ * Compares the replication lag with the plan's `rpo`. Never rejects: a lookup that fails or takes more than two seconds
+ * leaves the lag unknown.
+ *
+ * @returns undefined if the plan has no `rpo`
+ */
+export async function readReplicationLag(
+  snapshot: Snapshot,
+  context: ResolveContext,
+): Promise<RpoStatus | undefined> {
+  const { rpo: target, lastSyncFrom } = snapshot.plan.spec.objectives ?? {};
+  const ref = lastSyncFrom?.manifestRef;
+  if (target === undefined || ref === undefined) return undefined;
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(reject, LOOKUP_MS, new Error(`${FIELD}: no response within ${LOOKUP_MS / 1000}s`));
+  });
+  try {
+    const measured = formatMeasured(await Promise.race([lookUpLagMs(ref, snapshot, context), late]));
+    return { target, measured, state: isWithinTarget(measured, target) ? 'Met' : 'Missed' };
+  } catch (error) {
+    const message = printable(errorMessage(error)).replace(ADVICE_FOR_PARAMETERS, '');
+    return { target, state: 'Unknown', message: cutText(message, 1000, '…') };
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+async function lookUpLagMs(ref: ManifestRef, snapshot: Snapshot, context: ResolveContext): Promise<number> {
+  const scope = {
+    params: mergeStageParameters(snapshot).values,
+    planName: snapshot.plan.name,
+    executionName: context.executionName,
+    operation: snapshot.operation,
+    outputs: {},
+  };
+  const render = (template = ''): string => renderString(template, scope).trim();
+  const rendered = {
+    ...ref,
+    namespace: render(ref.namespace) || context.namespace,
+    name: render(ref.name),
+    labelSelector: render(ref.labelSelector),
+  };
+  const { value, source } = await lookUpValue(rendered, context, FIELD);
+  const lagMs = context.kube.now() - (RFC_3339.test(String(value)) ? Date.parse(String(value)) : NaN);
+  if (lagMs >= -MAX_SKEW_MS) return Math.max(0, lagMs);
+  throw new Error(
+    `${FIELD}: ${source.from} is ${formatFieldValue(value)}; must be a time in the past, such as 2026-03-01T02:00:00Z`,
+  );
+}

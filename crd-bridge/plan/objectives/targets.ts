@@ -1,0 +1,39 @@
+import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { buildAccountContext } from '../start/account-context.js';
+import { readReplicationLag } from './replication-lag.js';
+
+export interface StartingRun {
+  execution: DRPlanExecution;
+  snapshot: Snapshot;
+  account: string | undefined;
+  /** An earlier attempt started the run, which may have changed the replication since. */
+  isResumed: boolean;
+}
+
+/**
+ * Builds the first `status.objectives` of a run: the plan's targets and the replication lag (O6.2). Never rejects, so
+ * the caller can start the run while the lag is being read.
+ */
+export async function readObjectiveTargets(
+  kube: KubeClient,
+  { execution: { metadata, spec }, snapshot, account, isResumed }: StartingRun,
+): Promise<ObjectivesStatus | undefined> {
+  const { objectives } = snapshot.plan.spec;
+  if (objectives === undefined || spec.operationType !== 'Execute' || spec.runMode === 'Preview')
+    return undefined;
+  const { rto, recoveredAfter, rpo } = objectives;
+  const context = buildAccountContext(kube, snapshot, { account, executionName: metadata.name });
+  const lag =
+    isResumed && rpo !== undefined
+      ? { target: rpo, state: 'Unknown', message: 'the bridge was interrupted while it started the run' }
+      : await readReplicationLag(snapshot, context);
+  return {
+    ...(rto !== undefined && {
+      rto: { target: rto, ...(recoveredAfter !== undefined && { recoveredAfter }), state: 'OnTrack' },
+    }),
+    ...(lag !== undefined && { rpo: lag }),
+  };
+}

@@ -1,0 +1,61 @@
+import type { DRPolicy } from '../../../api/plan/schema/policy.js';
+import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
+import type { Cacheable, Change, Informer } from '../../../kube/informer.js';
+import { findCondition } from '../../core/conditions.js';
+import { enqueueOn } from '../../core/controller.js';
+import type { Controller } from '../../core/controller.js';
+import { keyOf } from '../../core/object-ref.js';
+import type { Services } from '../../core/services.js';
+import { listWorkflowRefs } from '../kinds/plan-references.js';
+import { trackLiveExecutions } from '../metrics/live-runs.js';
+import type { DrDeps } from '../types.js';
+import { createReadinessMetrics } from './metrics.js';
+import { createReadinessReconciler, usesReadiness } from './reconciler.js';
+
+/** Creates the controller that evaluates the readiness of plans. It has its own queue, so it never delays a run. */
+export function createReadinessController(
+  { gate, metrics, workflows }: Pick<Services, 'gate' | 'metrics' | 'workflows'>,
+  deps: DrDeps,
+  policies: Informer<DRPolicy>,
+): Controller {
+  const { caches } = deps;
+  const listLive = trackLiveExecutions(caches.executions);
+  let enqueue: (key: string) => void = () => undefined;
+  const reconcile = createReadinessReconciler({
+    ...deps,
+    workflows,
+    areRunsQueued: () =>
+      [...listLive()].some(
+        ({ status }) => findCondition(status?.conditions, 'Progressing')?.reason === 'WaitingForTurn',
+      ),
+    enqueue: (key) => enqueue(key),
+    onEvaluated: createReadinessMetrics(metrics.registry, () => caches.plans.list()),
+  });
+  const listPlans = (): DRPlan[] => caches.plans.list().filter(usesReadiness);
+  return {
+    cache: caches.plans,
+    name: 'DRPlanReadiness',
+    reconciler: {
+      reconcile: async (key) => (gate.closed() === undefined ? reconcile(key) : undefined),
+      watches: [
+        { connect: (queue) => void (enqueue = (key) => queue.add(key)) },
+        enqueueOn(caches.plans, ({ object }) => (usesReadiness(object) ? [keyOf(object)] : [])),
+        enqueueOn(caches.workflows, (change) =>
+          changesSpec(change) ? listPlans().filter(usesWorkflow(change.object)).map(keyOf) : [],
+        ),
+        enqueueOn(policies, (change) => (changesSpec(change) ? listPlans().map(keyOf) : [])),
+      ],
+      resyncKeys: () => listPlans().map(keyOf),
+    },
+  };
+}
+
+const changesSpec = (change: Change<DRWorkflow> | Change<DRPolicy>): boolean =>
+  change.kind !== 'set' || change.previous?.metadata.generation !== change.object.metadata.generation;
+
+const usesWorkflow =
+  ({ metadata }: Cacheable) =>
+  (plan: DRPlan): boolean =>
+    listWorkflowRefs(plan).some(
+      ({ namespace, name }) => namespace === metadata.namespace && name === metadata.name,
+    );

@@ -1,0 +1,107 @@
+/** Projects readiness results onto a plan's status (O5.3). The functions are pure. */
+import { findRecoveryReady, RECOVERY_READY } from '../../../api/plan/readiness/names.js';
+import { MAX_READINESS_FINDINGS } from '../../../api/plan/schema/readiness.js';
+import type { ReadinessCheck, ReadinessStatus } from '../../../api/plan/schema/readiness.js';
+import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
+import { setCondition } from '../../core/conditions.js';
+import type { ConditionUpdate } from '../../core/conditions.js';
+import type { EventNote } from '../../core/events.js';
+import { isPlanExecuted } from '../lock/plan-state.js';
+import { buildReadinessChecks } from './checks.js';
+import type { ReadinessFacts } from './checks.js';
+import { findStaleTime, readRequest } from './schedule.js';
+
+type Verdict = Pick<ConditionUpdate, 'status' | 'reason' | 'message'>;
+
+/** @param now Unix milliseconds */
+export function buildReadinessStatus(
+  plan: DRPlan,
+  { facts, inputDigest }: { facts: ReadinessFacts; inputDigest: string },
+  now: number,
+): ReadinessStatus {
+  const report =
+    facts.kind === 'tried' && facts.outcome.kind === 'checked' ? facts.outcome.report : undefined;
+  const request = readRequest(plan);
+  return {
+    evaluatedAt: new Date(now).toISOString(),
+    checks: buildReadinessChecks(plan, facts, now),
+    ...(report?.findings !== undefined && { findings: report.findings.slice(0, MAX_READINESS_FINDINGS) }),
+    inputDigest,
+    ...(request !== undefined && { request }),
+  };
+}
+
+/**
+ * Returns the plan's status with `RecoveryReady` as of `now`, or without any readiness if the checks are disabled.
+ *
+ * @param result a new result, for the plan's current generation
+ */
+export function projectReadiness(
+  plan: DRPlan,
+  now: number,
+  result?: ReadinessStatus,
+): DRPlanStatus | undefined {
+  if (plan.status === undefined) return undefined;
+  if (plan.spec.readiness === undefined) {
+    const { readiness: _, conditions, ...rest } = plan.status;
+    return {
+      ...rest,
+      ...(conditions && { conditions: conditions.filter(({ type }) => type !== RECOVERY_READY) }),
+    };
+  }
+  const status = { ...plan.status, ...(result !== undefined && { readiness: result }) };
+  // `kubectl wait` ignores a condition of an older generation, so it waits for the result after an edit.
+  const observedGeneration =
+    (result === undefined ? findRecoveryReady(plan)?.observedGeneration : undefined) ??
+    plan.metadata.generation;
+  const condition = {
+    type: RECOVERY_READY,
+    ...decideVerdict({ ...plan, status }, now),
+    ...(observedGeneration !== undefined && { observedGeneration }),
+  };
+  return { ...status, conditions: setCondition(status.conditions, condition, new Date(now).toISOString()) };
+}
+
+function decideVerdict(plan: DRPlan, now: number): Verdict {
+  const { readiness, currentExecution } = plan.status ?? {};
+  const unknown = (reason: string, message: string): Verdict => ({ status: 'Unknown', reason, message });
+  const cause =
+    currentExecution === undefined
+      ? 'the checks need Temporal and a worker, and wait while runs are queued'
+      : `the checks wait until execution "${currentExecution.name}" has ended`;
+  if (isPlanExecuted(plan.status))
+    return unknown('PlanExecuted', 'the plan is executed; the checks continue once it is reverted');
+  if (readiness === undefined) return unknown('NotEvaluated', `no result yet; ${cause}`);
+  if (now >= findStaleTime(plan))
+    return unknown('Stale', `no result since ${readiness.evaluatedAt}; ${cause}`);
+  const failed = listFailedRequired(readiness);
+  if (failed.length > 0) return { status: 'False', reason: 'ChecksFailed', message: describeChecks(failed) };
+  const open = (readiness.checks ?? []).filter(({ status }) => status !== 'True');
+  return {
+    status: 'True',
+    reason: open.some(({ status }) => status === 'False') ? 'Warnings' : 'ChecksPassed',
+    message: open.length === 0 ? 'all checks passed' : `the required checks passed; ${describeChecks(open)}`,
+  };
+}
+
+const listFailedRequired = (readiness: ReadinessStatus | undefined): ReadinessCheck[] =>
+  (readiness?.checks ?? []).filter(({ required, status }) => required && status === 'False');
+
+const describeChecks = (checks: readonly ReadinessCheck[]): string =>
+  checks.map(({ name, message }) => `${name}: ${message}`).join('; ');
+
+/**
+ * Returns the Event for a new result (O5.6). It compares results and not conditions, so that a time in which the
+ * condition was Unknown neither repeats nor hides an Event.
+ */
+export function findReadinessEvent(
+  before: ReadinessStatus | undefined,
+  after: ReadinessStatus | undefined,
+): EventNote | undefined {
+  const failed = listFailedRequired(after);
+  if (after === undefined || failed.length > 0 === listFailedRequired(before).length > 0) return undefined;
+  const common = { action: 'Check', key: before?.evaluatedAt ?? after.inputDigest ?? '' };
+  return failed.length > 0
+    ? { ...common, type: 'Warning', reason: 'ReadinessRegressed', message: describeChecks(failed) }
+    : { ...common, type: 'Normal', reason: 'ReadinessRestored', message: 'the required checks pass again' };
+}
