@@ -384,3 +384,77 @@ tests:
               summary: The Drover webhook certificate is expiring and has not been renewed
               description: b1 serves a certificate with 10% of its lifetime left. After it expires, the API server rejects all changes to plans and executions.
               runbook_url: docs/operate/runbooks.md#drovercertificateexpires
+
+  - name: plans are ready or executed, a drill is slow, and a run has met its objectives
+    interval: 1m
+    input_series:
+      - series: 'drover_bridge_plans_by_readiness{status="True", reason="Warnings", instance="b1"}'
+        values: '3x60'
+      - series: 'drover_bridge_plans_by_readiness{status="Unknown", reason="PlanExecuted", instance="b1"}'
+        values: '1x60'
+      - series: 'drover_bridge_plans_by_readiness{status="Unknown", reason="NotEvaluated", instance="b1"}'
+        values: '1x5 0x55'
+      - series: 'drover_bridge_plans_by_readiness{status="False", reason="ChecksFailed", instance="b1"}'
+        values: '0x37 1 1 1 0x20'
+      - series: 'drover_bridge_runs_by_rto{run_mode="Drill", state="Missed", instance="b1"}'
+        values: '1x60'
+      - series: 'drover_bridge_runs_by_rto{run_mode="Emergency", state="OnTrack", instance="b1"}'
+        values: '1x60'
+      - series: 'drover_bridge_objectives_total{run_mode="Planned", result="ObjectivesMet", instance="b1"}'
+        values: '0x9 1x50'
+      - series: 'drover_bridge_objectives_total{run_mode="Planned", result="RTOMissed", instance="b1"}'
+        values: '2x60'
+    alert_rule_test:
+      - { alertname: DroverPlanNotReady, eval_time: 40m }
+      - { alertname: DroverReadinessUnknown, eval_time: 40m }
+      - { alertname: DroverRecoveryLate, eval_time: 40m }
+      - { alertname: DroverObjectiveMissed, eval_time: 40m }
+
+  - name: plans are not ready, and recoveries are late
+    interval: 1m
+    input_series:
+      - series: 'drover_bridge_plans_by_readiness{status="False", reason="ChecksFailed", instance="b1"}'
+        values: '2x60'
+      - series: 'drover_bridge_plans_by_readiness{status="False", reason="ChecksFailed", instance="b2"}'
+        values: '2x60'
+      - series: 'drover_bridge_plans_by_readiness{status="Unknown", reason="Stale", instance="b1"}'
+        values: '1x60'
+      - series: 'drover_bridge_plans_by_readiness{status="Unknown", reason="Stale", instance="b2"}'
+        values: '1x60'
+      - series: 'drover_bridge_runs_by_rto{run_mode="Emergency", state="AtRisk", instance="b1"}'
+        values: '0x9 1x5'
+      - series: 'drover_bridge_objectives_total{run_mode="Drill", result="RTOMissed", instance="b1"}'
+        values: '0x9 1x50'
+    alert_rule_test:
+      - alertname: DroverPlanNotReady
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: A plan would fail if it ran now
+              description: Readiness checks fail for 2 of the plans. The RecoveryReady condition of each plan has the cause.
+              runbook_url: docs/operate/runbooks.md#droverplannotready
+      - alertname: DroverReadinessUnknown
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The readiness of a plan is unknown
+              description: Readiness checks have no recent result for 1 of the plans.
+              runbook_url: docs/operate/runbooks.md#droverreadinessunknown
+      - alertname: DroverRecoveryLate
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: critical, run_mode: Emergency, state: AtRisk }
+            exp_annotations:
+              summary: 'A recovery is late: AtRisk'
+              description: A run in mode Emergency has used at least 80% of its RTO and has not recovered yet.
+              runbook_url: docs/operate/runbooks.md#droverrecoverylate
+      - alertname: DroverObjectiveMissed
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, run_mode: Drill, result: RTOMissed }
+            exp_annotations:
+              summary: 'A run has missed a recovery objective: RTOMissed'
+              description: A run in mode Drill missed an objective in the last hour. Its ObjectiveMet condition has the figures.
+              runbook_url: docs/operate/runbooks.md#droverobjectivemissed

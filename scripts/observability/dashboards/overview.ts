@@ -121,6 +121,67 @@ export const OVERVIEW_DASHBOARD: Dashboard = {
       ],
     },
     {
+      title: 'Readiness and objectives',
+      panels: [
+        {
+          title: 'Plans by readiness',
+          description: 'Plans with readiness checks, by status and reason of the RecoveryReady condition.',
+          unit: 'short',
+          stacked: true,
+          queries: [maxAcrossReplicas('drover_bridge_plans_by_readiness', ['status', 'reason'])],
+        },
+        {
+          title: 'Readiness evaluations',
+          none: 'No evaluations',
+          description:
+            'Evaluations in the last hour. A lost one had no result, usually for lack of a worker.',
+          unit: 'short',
+          queries: [
+            {
+              expr: 'sum by (result) (increase(drover_bridge_readiness_evaluations_total[1h]))',
+              legend: '{{result}}',
+            },
+          ],
+        },
+        {
+          title: 'Runs against their RTO',
+          description: 'Runs that have not recovered yet. A run is at risk from 80% of its RTO.',
+          unit: 'short',
+          stacked: true,
+          queries: [
+            {
+              expr: 'sum by (state) (max by (run_mode, state) (drover_bridge_runs_by_rto))',
+              legend: '{{state}}',
+            },
+          ],
+        },
+        {
+          title: 'Objectives met and missed',
+          none: 'No measured runs',
+          description: 'Runs of plans with objectives in the last day, by run mode and result.',
+          unit: 'short',
+          queries: [
+            {
+              expr: 'sum by (run_mode, result) (increase(drover_bridge_objectives_total[1d])) > 0',
+              legend: '{{run_mode}} {{result}}',
+            },
+          ],
+        },
+        {
+          title: 'Recovery time',
+          none: 'No measured runs',
+          description: 'Mean recovery time of the runs in the last day whose plan has an RTO.',
+          unit: 's',
+          queries: [
+            {
+              expr: 'sum by (run_mode) (increase(drover_bridge_recovery_seconds_sum[1d])) / (sum by (run_mode) (increase(drover_bridge_recovery_seconds_count[1d])) > 0)',
+              legend: '{{run_mode}}',
+            },
+          ],
+        },
+      ],
+    },
+    {
       title: 'Dependencies',
       panels: [
         {
