@@ -32,6 +32,7 @@ import { canonicalJson } from './json.js';
  * - `request`: a manual request on an object, as recorded by admission
  * - `resolve`: a user's decision for a waiting workflow, as delivered by the bridge
  * - `adoption`: the identity of a run that a release without seals started
+ * - `readiness`: the input or the result of a readiness evaluation
  */
 export const SEAL_PURPOSES = [
   'run',
@@ -57,6 +58,7 @@ export const SEAL_PURPOSES = [
   'request',
   'resolve',
   'adoption',
+  'readiness',
 ] as const;
 export type SealPurpose = (typeof SEAL_PURPOSES)[number];
 

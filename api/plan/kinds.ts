@@ -89,6 +89,13 @@ export const DR_KINDS = [
         priority: 1,
       },
       MESSAGE,
+      {
+        name: 'Recovery-Ready',
+        type: 'string',
+        jsonPath: '.status.conditions[?(@.type=="RecoveryReady")].status',
+        description: 'Result of the readiness checks',
+        priority: 1,
+      },
     ],
     reviewed: true,
     access: [

@@ -25,6 +25,7 @@ import { addLogs } from './plan/commands/logs.js';
 import { addPlacementCommands } from './placement/commands/placement.js';
 import { addPreflight } from './plan/commands/preflight.js';
 import { addResolve, addRunRequests } from './plan/commands/resolve.js';
+import { addReady } from './plan/commands/ready.js';
 import { addRestore } from './plan/commands/restore.js';
 import { addRevert } from './plan/commands/revert.js';
 import { addRun } from './plan/commands/run.js';
@@ -131,7 +132,8 @@ export function buildProgram(parts: CliDependencies): Command {
   ])
     add(program, perform);
   program.commandsGroup('Inspection and troubleshooting:');
-  for (const add of [addGet, addDescribe, addLogs, addCodec, addCheck, addKubectl]) add(program, perform);
+  for (const add of [addGet, addDescribe, addReady, addLogs, addCodec, addCheck, addKubectl])
+    add(program, perform);
   program.commandsGroup('Cluster management:');
   for (const add of [addUpgrade, addBackup, addRestore, addUninstall]) add(program, perform);
   program.commandsGroup('Terraform:');

@@ -24,6 +24,9 @@ import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
 import { createNestedPlans } from './nested/nested-plans.js';
 import { createParentRefreshHandler } from './nested/refresh-parent.js';
+import { createObjectiveTimers } from './objectives/controller.js';
+import { withObjectives } from './objectives/measuring-writer.js';
+import { createReadinessController } from './readiness/controller.js';
 import { createRetentionSweep } from './retention/retention-sweep.js';
 import { createSnapshotSweep } from './retention/snapshot-sweep.js';
 import { createPlanAuthorizer } from './review/authorizer.js';
@@ -109,6 +112,8 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     }),
     { cache: policies, review },
     createTriggerController(services, deps),
+    createReadinessController(services, deps, policies),
+    createObjectiveTimers(services, deps),
   ];
 }
 
@@ -129,7 +134,7 @@ function buildDependencies(
   };
   return {
     ...services,
-    writer: withCompletionMetrics(services.writer, planMetrics),
+    writer: withCompletionMetrics(withObjectives(services, caches.executions), planMetrics),
     caches,
     snapshots: createSnapshotStore(kube, metrics.onWrite),
     pace: createMirrorPace(caches.executions, {

@@ -3,6 +3,8 @@ import { Registry } from 'prom-client';
 import { createBridgeMetrics } from '../../crd-bridge/core/metrics.js';
 import { createPlacementMetrics } from '../../crd-bridge/placement/metrics.js';
 import { createPlanMetrics } from '../../crd-bridge/plan/metrics/plan-metrics.js';
+import { createObjectiveMetrics } from '../../crd-bridge/plan/objectives/metrics.js';
+import { createReadinessMetrics } from '../../crd-bridge/plan/readiness/metrics.js';
 import { createComponentMetrics } from '../../runtime/program-metrics.js';
 import type { CoreComponentName } from '../../runtime/program-metrics.js';
 import { createServerMetrics } from '../../components/terraform/server/metrics.js';
@@ -50,6 +52,8 @@ export function collectMetrics(): MetricTable {
   const bridge = new Registry();
   createBridgeMetrics(bridge);
   createPlanMetrics(bridge);
+  createReadinessMetrics(bridge, () => []);
+  createObjectiveMetrics(bridge, () => []);
   const server = new Registry();
   createServerMetrics(server);
   const placement = new Registry();

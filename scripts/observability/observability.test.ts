@@ -85,7 +85,7 @@ describe('metrics', () => {
         'outcome',
         'phase',
       ],
-      ...['reason', 'state', 'type', 'by'],
+      ...['reason', 'state', 'type', 'by', 'status', 'run_mode'],
     ]);
     for (const { name, labels } of table.own)
       expect(

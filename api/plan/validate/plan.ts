@@ -36,7 +36,9 @@ import type { ActionUse } from './localizations.js';
 import { checkReferable, checkUnique } from './names.js';
 import { checkNesting } from './nesting.js';
 import type { PlanLookup } from './nesting.js';
+import { checkObjectives } from './objectives.js';
 import { checkReachable } from './reachable.js';
+import { checkReadiness } from './readiness.js';
 import { validateSpecLeniently } from './lenient-spec.js';
 import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkRenderedNames } from './rendered-names.js';
@@ -147,6 +149,7 @@ class PlanCheck {
       ...checkOnFailure(this.#spec),
       ...checkReserved(globalParams),
       ...checkReachable(this.#spec),
+      ...checkReadiness(this.#spec),
     );
     const uses = stages.map((stage, index) => {
       this.#checkStage(stage, `${path}[${index}]`);
@@ -158,7 +161,7 @@ class PlanCheck {
       const message = `has ${actions} actions in total, but the limit for a run is ${MAX_ACTIONS}: split the plan`;
       this.#problems.push(error(path, 'PlanTooLarge', message));
     } else {
-      this.#problems.push(...planKeptValues(uses).problems);
+      this.#problems.push(...planKeptValues(uses).problems, ...checkObjectives(this.#spec, uses));
     }
     const actionsByWorkflow = new Map(
       [...this.#workflows].map(([key, found]) => [key, found?.spec.actions ?? []]),
@@ -173,6 +176,11 @@ class PlanCheck {
       this.#problems.push(
         ...warnAboutUnknownParameters(globalParams, this.#known, 'spec.globalParams'),
         ...warnAboutUnknownParameters(this.#spec.drill?.params ?? [], this.#known, 'spec.drill.params'),
+        ...warnAboutUnknownParameters(
+          this.#spec.readiness?.params ?? [],
+          this.#known,
+          'spec.readiness.params',
+        ),
         ...warnAboutUnknownParameters(changeable, this.#known, 'spec.steering.changeableParams'),
       );
     }

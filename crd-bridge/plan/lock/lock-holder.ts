@@ -100,6 +100,7 @@ export function readExecutionEnd({ status }: DRPlanExecution): ExecutionEnd | un
     ...(startTime !== undefined && { startTime }),
     completionTime: completionTime ?? new Date().toISOString(),
     ...drillRecordOf(status),
+    measured: status?.objectives?.rto?.measured,
   };
 }
 

@@ -22,6 +22,7 @@ export interface ExecutionIdentity {
   operation: 'Execute' | 'Revert';
   /** The mode of an Execute. */
   mode?: string;
+  runMode?: string;
   /** The execution that a Revert undoes. The UID is set once the target has been looked up. */
   target?: { name: string; uid?: string };
   /** Set when a fenced drill, or the revert of one, acquires its lock. From then on, the plan's status shows it. */
@@ -87,6 +88,7 @@ export function acquirePlanLock(
       uid: execution.uid,
       operationType: execution.operation,
       ...(execution.mode !== undefined && { mode: execution.mode }),
+      ...(execution.runMode !== undefined && { runMode: execution.runMode }),
       phase: 'Running',
       ...(execution.target?.uid !== undefined && { revertOf: execution.target.uid }),
       startTime: findHistoryEntry(status?.executionHistory, execution.uid)?.startTime ?? now,
@@ -101,7 +103,7 @@ export function acquirePlanLock(
 }
 
 /** How an execution ended. */
-export interface ExecutionEnd extends Pick<DrillRecord, 'cleanedUp' | 'coverage'> {
+export interface ExecutionEnd extends Pick<DrillRecord, 'cleanedUp' | 'coverage' | 'measured'> {
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
   startTime?: string;
   completionTime: string;
@@ -134,6 +136,7 @@ export function recordEndOnPlan(
       ...(execution.target?.uid !== undefined && { revertOf: execution.target.uid }),
       ...(end.startTime !== undefined && { startTime: end.startTime }),
       completionTime: end.completionTime,
+      ...(end.measured !== undefined && { measured: end.measured }),
     }),
   };
   if (!isHolder) return next;

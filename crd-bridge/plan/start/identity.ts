@@ -5,13 +5,14 @@ import type { ExecutionIdentity } from '../lock/plan-state.js';
 /** Returns the fields of an execution that its plan's status refers to. */
 export function executionIdentityOf(execution: DRPlanExecution): ExecutionIdentity {
   const { name, namespace = 'default', uid = '' } = execution.metadata;
-  const { operationType: operation, revertExecutionRef: target, mode } = execution.spec;
+  const { operationType: operation, revertExecutionRef: target, mode, runMode } = execution.spec;
   return {
     name,
     namespace,
     uid,
     operation,
     ...(operation === 'Execute' && mode !== undefined && { mode }),
+    ...(operation === 'Execute' && runMode !== undefined && { runMode }),
     ...(operation === 'Revert' && target !== undefined && { target: { name: target } }),
   };
 }

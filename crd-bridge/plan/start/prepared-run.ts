@@ -1,6 +1,7 @@
 /** Starts a run that has passed all checks, and records it in its execution's status. Both steps are idempotent. */
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
+import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { RunDescription, RunMemo } from '../../../client/runs/runs.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
@@ -21,6 +22,8 @@ export interface RunToStart {
   execution: CachedExecution;
   run: RunIdentity;
   work: RunWork;
+  /** Only the record of the start waits for it, never the run. */
+  objectives: Promise<ObjectivesStatus | undefined>;
   /**
    * Whether any parameter values were looked up. If so, another replica may have started the run with different values.
    */
@@ -101,11 +104,12 @@ async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Prom
   const { execution, run, isLookedUp, work, sealKey } = toStart;
   const workflowId = runWorkflowId(run);
   const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
+  const objectives = await toStart.objectives;
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     // Another replica was faster, and its status is newer.
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
       ? undefined
-      : startedStatus(status, {
+      : startedStatus(objectives === undefined ? status : { ...status, objectives }, {
           // Use the API server's clock, so that start times order runs correctly across replicas.
           startTime: new Date(deps.kube.now()).toISOString(),
           generation: metadata.generation,

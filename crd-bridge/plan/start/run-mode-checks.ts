@@ -1,8 +1,9 @@
-/** The checks that only drills and previews have to pass. Admission and the start share them. */
+/** The checks that depend on the run mode. Admission and the start share them. */
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
 import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
+import { checkReadinessGate } from '../readiness/gate.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 export const MAX_CONCURRENT_PREVIEWS = 3;
@@ -17,7 +18,7 @@ export async function checkRunMode(
   const { operationType, runMode, requireFence } = execution.spec;
   if (operationType !== 'Execute') return undefined;
   if (runMode === 'Preview') return checkPreviewCount(execution, listSiblings(deps, execution, plan));
-  if (runMode !== 'Drill') return undefined;
+  if (runMode !== 'Drill') return checkReadinessGate(execution, plan);
   const { drill } = plan.spec;
   if (drill === undefined) return requireFence === true ? drillNotFenced(plan) : undefined;
   return checkNoLeftovers(plan, listSiblings(deps, execution, plan)) ?? checkDrillTargets(deps, drill.fence);

@@ -15,9 +15,11 @@ import type { PlanLock } from '../lock/plan-lock.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { awaitApproval } from '../proposals/await-approval.js';
+import { readObjectiveTargets } from '../objectives/targets.js';
 import { holdRevertTarget } from '../status/finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { resolvePlanServiceAccount } from './account.js';
+import { buildAccountContext } from './account-context.js';
 import { endUnstartedExecution } from './end-unstarted.js';
 import {
   checkAbandoned,
@@ -33,7 +35,6 @@ import { checkPlanPhase, planNotFound } from './plan-checks.js';
 import { prepareRun } from './prepared-run.js';
 import { StartRejectedError, problemsToRefusal, throwIfRejected } from './start-rejected.js';
 import { resolveParameterValues } from './resolve-values.js';
-import type { ResolveContext } from './resolve-values.js';
 import { buildRunIdentity } from './run-identity.js';
 import { readVerifiedMemo } from './run-memo.js';
 import { awaitAdmission, awaitTemporal, createPlanWait } from './waits.js';
@@ -138,7 +139,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   if (proposed !== undefined) return proposed;
   const snapshot = await resolveParameterValues(
     found,
-    buildResolveContext(deps, { execution, plan, account }),
+    buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
   );
   const prepared = await lockAndPrepare(
     context,
@@ -203,6 +204,8 @@ async function lockAndPrepare(
     ...(work.target !== undefined && { target: work.target }),
     ...(work.fence !== undefined && { isFenced: true }),
   };
+  const isResumed = existingMemo !== undefined;
+  const objectives = readObjectiveTargets(deps.kube, { execution, snapshot, account, isResumed });
   const locking = isPreview(execution) ? Promise.resolve(true) : plans.take(execution, plan, holder);
   const [locked] = await Promise.all([locking, located.write()]);
   // The plan was edited between the snapshot and the lock. Retry with the edited plan.
@@ -214,6 +217,7 @@ async function lockAndPrepare(
       execution,
       run,
       work,
+      objectives,
       isLookedUp: snapshot.resolved !== undefined,
       refuse: (refusal) => endUnstartedExecution(deps, plans, execution, { phase: 'Failed', refusal }),
       sealKey: existingMemo === undefined ? deps.sealer.keyId() : existingMemo.sealKey,
@@ -246,21 +250,6 @@ const wasWithdrawn = (before: CachedExecution, latest: CachedExecution | undefin
   // An execution that was already cancelled only gets this far if its run exists.
   (parseCancelAnnotation(latest?.metadata.annotations) !== undefined &&
     parseCancelAnnotation(before.metadata.annotations) === undefined);
-
-/** Values are looked up as the run's identity, so that a user who may run the plan gains no extra read access. */
-function buildResolveContext(
-  { kube }: Pick<DrDeps, 'kube'>,
-  { execution, plan, account }: Pick<ResolvedCandidate, 'execution' | 'plan' | 'account'>,
-): ResolveContext {
-  const { namespace = 'default', name } = execution.metadata;
-  const user = `system:serviceaccount:${plan.metadata.namespace ?? namespace}:${account ?? ''}`;
-  return {
-    kube: account === undefined ? kube : kube.as({ user }),
-    identity: account === undefined ? 'the bridge itself' : user,
-    namespace: plan.metadata.namespace ?? namespace,
-    executionName: name,
-  };
-}
 
 /**
  * Returns an execution's plan. Reads from the API server if the cached plan is missing or terminating.

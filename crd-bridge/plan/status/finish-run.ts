@@ -5,6 +5,7 @@ import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
 import { planRunLogFields } from '../log-fields.js';
+import { measureAtFinish } from '../objectives/projection.js';
 import type { CachedExecution } from '../types.js';
 import { releaseFinishedExecution } from './finalizer.js';
 import { NotRecordedError } from './mirror-deps.js';
@@ -66,9 +67,10 @@ export async function finishRun(deps: MirrorDeps, update: FinishUpdate): Promise
 /** The end as the plan records it. For a fenced drill, it includes what the execution's status will show. */
 export function toExecutionEnd(execution: CachedExecution | undefined, update: FinishUpdate): ExecutionEnd {
   const status = execution?.status;
+  const end = { ...update, ...measureAtFinish(execution, update) };
   return status !== undefined && isFencedDrill(status)
-    ? { ...update, ...drillRecordOf(applyFinish(status, update)) }
-    : update;
+    ? { ...end, ...drillRecordOf(applyFinish(status, update)) }
+    : end;
 }
 
 /** Records in the status of a revert's target what has been undone. */

@@ -12,6 +12,8 @@ const GOOD_WHEN_TRUE = new Set([
   'FullyReverted',
   'RolledBack',
   'Ready',
+  'ObjectiveMet',
+  'RecoveryReady',
 ]);
 /** Conditions whose False status only repeats the phase. */
 const IMPLIED_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);

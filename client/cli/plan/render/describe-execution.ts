@@ -5,6 +5,7 @@ import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { describeCondition } from './attention.js';
 import { executionTree } from './execution-tree.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
+import { describeCriticalPath, listObjectiveFields } from './objectives.js';
 import { progressText } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
 import { withoutRepeats } from '../../core/render/repeats.js';
@@ -49,6 +50,7 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
         ['Parameters', spec.params?.map(({ name, value }) => `${name}=${oneLine(String(value))}`).join(' ')],
         ['Phase', `${style.sign(phase)} ${style.phase(phase)}${phaseTime(status.phase, time)}`],
         ['Progress', progressText(status)],
+        ...listObjectiveFields(status.objectives, style),
         ['Reason', status.reason],
         ['Message', oneLine(status.message ?? '')],
         ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
@@ -76,6 +78,7 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
       }),
     );
   }
+  lines.push(...describeCriticalPath(status.objectives, style));
   if (stages.length > 0) {
     const layout = { style, wrapNotes: true, ...(width !== undefined && { width }) };
     lines.push('', style.dim('Stages:'), ...renderTree(executionTree(stages, now), layout));

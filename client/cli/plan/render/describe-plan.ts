@@ -1,10 +1,13 @@
 import type { Action, DRPlan, DRWorkflow, Parameter, WorkflowReference } from '../../../../api/plan/types.js';
 import { blockOf, operationOf } from '../../../../api/plan/actions/action-defaults.js';
 import { findDescriptor } from '../../../../api/plan/actions/table.js';
+import { RECOVERY_READY } from '../../../../api/plan/readiness/names.js';
 import { describeCondition } from './attention.js';
 import type { DescribeOptions } from './describe-execution.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import { findLastFinishedExecution } from './last-finished.js';
+import { summarizeObjectives } from './objectives.js';
+import { describeReadiness } from './readiness.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
@@ -35,6 +38,7 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
       ['Failure policy', spec.failurePolicy ?? 'Stop'],
       ['On failure', spec.onFailure ?? 'Stop'],
       ['Runs as', spec.serviceAccountName ?? 'the installation default'],
+      ['Objectives', summarizeObjectives(spec.objectives)],
       ['Parameters', parametersText(spec.globalParams)],
       ['Changeable', spec.steering?.changeableParams?.map(oneLine).join(', ')],
       ['Drill fence', spec.drill && describeFence(spec.drill.fence)],
@@ -42,10 +46,13 @@ export function describePlan(plan: DRPlan, lookup: WorkflowLookup, options: Desc
     ],
     style,
   );
-  const ready = (status.conditions ?? []).filter(({ status: value }) => value !== 'True');
+  const ready = (status.conditions ?? []).filter(
+    ({ type, status: value }) => value !== 'True' && type !== RECOVERY_READY,
+  );
   if (ready.length > 0) {
     lines.push('', ...ready.map((condition) => style.bad(oneLine(describeCondition(condition)))));
   }
+  if (spec.readiness !== undefined) lines.push('', ...describeReadiness(plan, options));
   const layout = { style, wrapNotes: true, ...(width !== undefined && { width }) };
   lines.push('', style.dim('Stages:'), ...renderTree(planTree(plan, lookup), layout));
 

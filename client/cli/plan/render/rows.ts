@@ -2,6 +2,7 @@ import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { PlanKind, PlanObjects } from '../resources.js';
 import { findLastFinishedExecution } from './last-finished.js';
+import { summarizeReadinessProblem } from './readiness.js';
 import { progressCell } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
@@ -40,7 +41,7 @@ const plans: Columns<DRPlan> = {
       last === undefined ? '' : style.phase(last.phase),
       age(last?.completionTime, now),
       age(metadata.creationTimestamp, now),
-      problemOf(status),
+      problemOf(status) || summarizeReadinessProblem({ status }),
     ];
   },
 };
