@@ -24,11 +24,16 @@ import { demoPostgres, preparePostgres } from './postgres/demo.js';
 import { stopDatabaseServers } from './postgres/servers.js';
 import { demoTerraform, prepareEngine } from './terraform.js';
 import type { DemoTools } from './tools.js';
-import { stopTrafficProcess } from './traffic-process.js';
+import { stopTrafficProcesses } from './traffic-process.js';
+import type { DataPaths } from '../local/paths.js';
+import { demoDrill } from './drill/demo.js';
+import { configureEnvironment } from './drill/surroundings.js';
 
 interface Demo {
   /** Obtains what the demo needs, before anything is started. */
   prepare?: () => Promise<void>;
+  /** Writes what `drover up` reads, into the emptied data directory. */
+  configure?: (paths: DataPaths) => Promise<void>;
   /** Flags for `drover up`. */
   up: string[];
   run: (tools: DemoTools) => Promise<void>;
@@ -41,6 +46,7 @@ const { out, outStyle: style } = terminal;
 
 const DEMOS: Record<DemoSystem, Demo> = {
   plans: { up: [], run: demoPlans, explore: 'get executions -n shop' },
+  drill: { configure: configureEnvironment, up: [], run: demoDrill, explore: 'describe plan/shop-failover -n shop' },
   postgres: { prepare: preparePostgres, up: [], run: demoPostgres, explore: 'get executions -n database' },
   terraform: { prepare: () => prepareEngine(terminal), up: [], run: demoTerraform, explore: 'tf get -n iac' },
   placement: { up: ['--placement'], run: demoPlacement, explore: 'placement list -n retail' },
@@ -58,7 +64,7 @@ const interrupt = new AbortController();
 const commandLine = (args: string[]): string => [request.program, ...args.map(quoteShellWord)].join(' ');
 
 function drover(args: string[], signal?: AbortSignal): Promise<number> {
-  const command = [...args, '--data-dir', dataDir];
+  const command = args.includes('--kubeconfig') ? args : [...args, '--data-dir', dataDir];
   out(style.dim(`$ ${commandLine(command)}`));
   return runCli(request.program, command, signal);
 }
@@ -87,7 +93,7 @@ function report(checks: Check[]): void {
 }
 
 async function stopEnvironment(): Promise<number> {
-  await stopTrafficProcess(paths.root);
+  await stopTrafficProcesses(paths.root);
   await stopDatabaseServers(paths, out);
   return drover(['down']);
 }
@@ -105,9 +111,10 @@ async function clearEarlierDemo(): Promise<void> {
 }
 
 /** @returns the error that ended the demo early, if one did */
-async function runDemo({ up, run }: Demo): Promise<string | undefined> {
+async function runDemo({ configure, up, run }: Demo): Promise<string | undefined> {
   try {
     heading('1. Start Kubernetes, Temporal and Drover on this machine');
+    await configure?.(paths);
     await expectExit(0, 'up', '--ephemeral', ...up);
     const kube = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
     await run({

@@ -18,16 +18,19 @@ interface TrafficProcessRecord extends TrafficProcess {
 }
 
 const READY_MS = 10_000;
-const recordFile = (dataDir: string): string => join(dataDir, 'traffic-manager.json');
+/** The drill demo has a second one, for its drill. */
+const NAMES = ['traffic-manager', 'test-traffic-manager'] as const;
+type TrafficManagerName = (typeof NAMES)[number];
+const recordFile = (dataDir: string, name: TrafficManagerName): string => join(dataDir, `${name}.json`);
 
 /**
  * Starts the traffic manager on a free port.
  * @throws Error if it does not respond within 10 s
  */
-export async function startTrafficProcess(dataDir: string): Promise<TrafficProcess> {
+export async function startTrafficProcess(dataDir: string, name: TrafficManagerName = 'traffic-manager'): Promise<TrafficProcess> {
   const logs = join(dataDir, 'logs');
   await mkdir(logs, { recursive: true });
-  const log = join(logs, 'traffic-manager.log');
+  const log = join(logs, `${name}.log`);
   const { port } = await choosePorts({ names: ['port'], remembered: {}, keep: () => false });
   const url = `http://127.0.0.1:${port}`;
   const output = await open(log, 'a');
@@ -44,7 +47,7 @@ export async function startTrafficProcess(dataDir: string): Promise<TrafficProce
   await output.close();
   const pid = child.pid ?? 0;
   const record: TrafficProcessRecord = { url, pid, log, identity: await processIdentity(pid) };
-  await writeFile(recordFile(dataDir), JSON.stringify(record));
+  await writeFile(recordFile(dataDir, name), JSON.stringify(record));
   const deadline = Date.now() + READY_MS;
   while (!(await isHealthy(url))) {
     if (Date.now() > deadline)
@@ -54,14 +57,18 @@ export async function startTrafficProcess(dataDir: string): Promise<TrafficProce
   return record;
 }
 
-/** Stops the traffic manager of a data directory, if it is still running. */
-export async function stopTrafficProcess(dataDir: string): Promise<void> {
-  const text = await readFile(recordFile(dataDir), 'utf8').catch(() => undefined);
+/** Stops the traffic managers of a data directory that are still running. */
+export async function stopTrafficProcesses(dataDir: string): Promise<void> {
+  for (const name of NAMES) await stopTrafficProcess(dataDir, name);
+}
+
+async function stopTrafficProcess(dataDir: string, name: TrafficManagerName): Promise<void> {
+  const text = await readFile(recordFile(dataDir, name), 'utf8').catch(() => undefined);
   if (text === undefined) return;
   const { pid, identity } = JSON.parse(text) as TrafficProcessRecord;
   // PIDs are reused, so verify that this is the process that was started.
   if (identity !== undefined && (await processIdentity(pid)) === identity) process.kill(pid, 'SIGTERM');
-  await rm(recordFile(dataDir), { force: true });
+  await rm(recordFile(dataDir, name), { force: true });
 }
 
 const isHealthy = (url: string): Promise<boolean> =>

@@ -11,6 +11,7 @@ import type {
 } from './control-plane-options.js';
 import { fakeNodeSelector } from './fake-node/node.js';
 import type { ProcessSpec } from './processes.js';
+import { existsSync } from 'node:fs';
 
 const startTimeoutMs = 60_000;
 
@@ -131,6 +132,7 @@ function apiServerArguments(
     ...['--service-account-signing-key-file', serviceAccounts.privateKey],
     ...['--authorization-mode', 'Node,RBAC', '--anonymous-auth=false'],
     ...['--service-cluster-ip-range', SERVICE_RANGE, '--allow-privileged', '--profiling=false'],
+    ...(existsSync(paths.auditPolicy) ? ['--audit-policy-file', paths.auditPolicy, '--audit-log-path', paths.auditLog] : []),
   ];
 }
 

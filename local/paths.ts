@@ -9,6 +9,9 @@ export interface DataPaths {
   state: string;
   lock: string;
   logs: string;
+  /** If this file exists, the API server writes the requests that it selects to `auditLog`. */
+  auditPolicy: string;
+  auditLog: string;
   data: string;
   etcd: string;
   /** The etcd data of an ephemeral `up`. It is separate from the durable data, so that deleting it is safe. */
@@ -49,6 +52,8 @@ export function dataPaths(dataDir: string): DataPaths {
     state: join(root, 'state.json'),
     lock: join(root, 'up.lock'),
     logs: join(root, 'logs'),
+    auditPolicy: join(root, 'audit-policy.yaml'),
+    auditLog: join(root, 'logs', 'audit.log'),
     data,
     etcd: join(data, 'etcd'),
     etcdEphemeral: join(data, 'etcd-ephemeral'),

@@ -22,6 +22,7 @@ import { throughputScenario } from './throughput.js';
 import { waitsScenario } from './waits.js';
 import { wideScenario } from './wide.js';
 import { writesScenario } from './writes.js';
+import { steeringScenario } from './steering.js';
 
 /** All scenarios, in the order in which they are run and shown. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -32,6 +33,7 @@ export const SCENARIOS: readonly Scenario[] = [
   concurrencyScenario,
   lagScenario,
   cancelScenario,
+  steeringScenario,
   resumeScenario,
   wideScenario,
   waitsScenario,

@@ -36,7 +36,7 @@ describe('recorded histories', () => {
 });
 
 describe('today’s workflow code', { timeout: 600_000 }, () => {
-  it('replays every recorded history [S6.1] [S6.21] [M11.1]', async () => {
+  it('replays every recorded history [S6.1] [S6.21] [M11.1] [O11.1]', async () => {
     expect(await replay(recorded)).toEqual([]);
   });
 

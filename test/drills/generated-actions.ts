@@ -117,7 +117,7 @@ const ROUTES: Record<string, (draw: Draw) => Block> = {
     target: { kubeconfigSecretRef: { name: world.secrets.kubeconfig } },
   }),
   job: ({ to }) => ({ type: 'Job', job: { namespace: to.namespace, template: { spec: { template: pod } } } }),
-  wait: ({ world }) => ({ type: 'Wait', wait: { for: { ...feed, namespace: world.production.namespace } } }),
+  wait: ({ world }) => ({ type: 'Wait', wait: { for: { ...feed, namespace: world.production.namespace }, ready: true } }),
   approval: () => ({
     type: 'Approval',
     approval: { message: 'go?', approvers: { users: ['a'] }, timeout: '1s', defaultOutcome: 'Approve' },

@@ -99,7 +99,7 @@ describe('a fenced drill', () => {
       false,
     ]);
     expect((await stack.getPlan(plan)).status).toMatchObject({ currentDrill: { name: plan } });
-    await expect(startDrill(plan)).rejects.toThrow('PlanBusy');
+    await expect(startDrill(plan)).rejects.toThrow('is in use');
     await expect(annotate(stack.kube, drill, 'pause', '')).rejects.toThrow('NotWhileUndoing');
     expect(await cli('clean-up', plan, '--wait', '--yes')).toMatchObject({ code: 0 });
 
@@ -282,7 +282,7 @@ describe('a real run', () => {
     const drill = await sleeping(plan);
     const real = await stack.execute(plan, { runMode: 'Emergency' });
     expect((await stack.ended(drill)).status).toMatchObject({ phase: 'Cancelled', reason: 'Preempted' });
-    await expect(startDrill(plan)).rejects.toThrow('PlanBusy');
+    await expect(startDrill(plan)).rejects.toThrow('is in use');
     sandbox.release('/real-run');
     expect((await stack.ended(real)).status.phase).toBe('Succeeded');
     expect([await exists('contested'), await exists('contested', stack.namespace)]).toEqual([false, true]);
@@ -310,7 +310,7 @@ describe('a real run', () => {
 describe('a drill without a fence', () => {
   it('executes the plan as before, unless it requires a fence [O3.3]', async () => {
     const plan = (await stack.simplePlan(unique('plan'), [call('unfenced')])).metadata.name;
-    await expect(startDrill(plan, { requireFence: true })).rejects.toThrow('DrillNotFenced');
+    await expect(startDrill(plan, { requireFence: true })).rejects.toThrow('has no spec.drill');
     expect(await cli('drill', plan, '--yes')).toMatchObject({
       code: 3,
       err: expect.stringContaining('has no spec.drill'),
@@ -388,7 +388,7 @@ describe('a preview', () => {
     await kill('worker');
     const previews = await Promise.all([1, 2, 3].map(() => stack.execute(plan, { runMode: 'Preview' })));
     for (const preview of previews) await stack.until(preview, ({ status }) => status?.phase === 'Running');
-    await expect(stack.execute(plan, { runMode: 'Preview' })).rejects.toThrow('PreviewBusy');
+    await expect(stack.execute(plan, { runMode: 'Preview' })).rejects.toThrow('3 running previews');
     await restartDeadComponents();
     for (const preview of previews) expect((await stack.ended(preview)).status.phase).toBe('Succeeded');
   });

@@ -245,7 +245,7 @@ describe('a skip', () => {
     const watch = {
       name: 'watch',
       type: 'Wait',
-      wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name: 'never' } },
+      wait: { for: { apiVersion: 'v1', kind: 'ConfigMap', name: 'never' }, ready: true },
     };
     const ask = {
       name: 'ask',

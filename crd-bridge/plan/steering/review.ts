@@ -62,7 +62,15 @@ export function stampSteerRequests(
     const changes = await sealParamChanges(deps.dr, execution, args);
     return changes !== undefined && 'reason' in changes ? changes : undefined;
   };
-  return stampRequests(request, object, { rules: STEERING_RULES, sealer: deps.dr.sealer, check });
+  return stampRequests(request, object, {
+    rules: STEERING_RULES,
+    sealer: deps.dr.sealer,
+    // The message names the reason, as the audit trail does when the run itself refuses a request.
+    check: async (requested, subject) => {
+      const refusal = await check(requested, subject);
+      return refusal && { ...refusal, message: `${refusal.reason}: ${refusal.message}` };
+    },
+  });
 }
 
 /** A user who may start a fenced drill may also steer it. */

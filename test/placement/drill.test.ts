@@ -1,0 +1,38 @@
+/** A Failover action in a fenced drill (O4.3). */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { openStack, actionAt, condition } from '../support/stack.js';
+import type { Stack } from '../support/stack.js';
+import { steer, untilWaiting } from '../support/steering.js';
+import { readEndpoints } from '../../local/endpoints.js';
+import { dataPaths } from '../../local/paths.js';
+import { TestApplication } from './support/application.js';
+import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+
+let env: PlacementTestEnv;
+let stack: Stack;
+beforeAll(async () => {
+  env = await startPlacementTestEnv();
+  const paths = dataPaths(env.dataDir);
+  const { temporal } = await readEndpoints(paths.endpoints);
+  stack = await openStack('drill', { at: { kubeconfig: paths.kubeconfig, temporal } });
+});
+afterAll(async () => {
+  await stack.close();
+  await env.close();
+});
+
+it('tests the failover of a listed placement, ends the test, and refuses any other [O4.3] [O4.7]', { timeout: 600_000 }, async () => {
+  const apps = await Promise.all(['listed', 'other'].map((name) => new TestApplication(env, name).deploy()));
+  const [listed, other] = apps;
+  await listed.allowLossOfLinesNotOn('east');
+  const actions = apps.map(({ namespace }) => ({ name: namespace, type: 'Failover', placement: { name: 'app', namespace, cluster: 'west' } }));
+  const drill = { fence: { placements: [`${listed.namespace}/app`] }, default: 'Run' as const, holdFor: '1h' };
+  await stack.simplePlan('plan', actions, { plan: { drill } });
+  const held = await untilWaiting(stack, await stack.execute('plan', { runMode: 'Drill' }), 'Hold');
+  expect([actionAt(held, 0, 0, 0).phase, actionAt(held, 0, 0, 1).reason]).toEqual(['Succeeded', 'PolicyRefused']);
+  expect((await listed.get()).status.progression).toBe('TestingFailover');
+  await steer(stack, held, 'clean-up');
+  expect(condition(await stack.ended(held), 'CleanedUp').reason).toBe('Undone');
+  expect((await listed.waitUntilIdleOn('east')).status.phase).toBe('Deployed');
+  expect((await other.get()).metadata.generation).toBe(1);
+});
