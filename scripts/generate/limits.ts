@@ -41,6 +41,9 @@ import {
   MAX_RUN_VALUE_BYTES,
   MAX_VALUE_BYTES,
 } from '../../api/plan/snapshot/kept-values.js';
+import { MAX_HOLD_MS } from '../../api/plan/drill/fenced.js';
+import { MAX_CONCURRENT_PREVIEWS } from '../../crd-bridge/plan/start/run-mode-checks.js';
+import { MAX_ANSWERED_REQUESTS, MAX_OPEN_REQUESTS } from '../../crd-bridge/plan/steering/review.js';
 
 export const LIMITS_PAGE = 'docs/reference/limits.md';
 
@@ -106,6 +109,13 @@ const RUN: readonly Row[] = [
     'rejected',
   ],
   ['concurrent runs of one plan', '1', 'the new execution fails with `PlanBusy`; it is not queued'],
+  ['concurrent previews of one plan', number(MAX_CONCURRENT_PREVIEWS), 'rejected with `PreviewBusy`'],
+  ['hold of a drill', formatDuration(MAX_HOLD_MS), 'rejected'],
+  [
+    'steering requests of one execution',
+    `${number(MAX_OPEN_REQUESTS)} without a result; ${number(MAX_ANSWERED_REQUESTS)} in total, except for resume, abort and clean-up`,
+    'rejected with `TooManyRequests`',
+  ],
 ];
 
 const ACTION: readonly Row[] = [
