@@ -4,22 +4,15 @@
  */
 import { isVrg } from '../../api/placement/managed-objects.js';
 import { createGunzip } from 'node:zlib';
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
 import type { Readable } from 'node:stream';
-import type { S3Client } from '@aws-sdk/client-s3';
-import { isObject, parseJson } from '../../api/core/json.js';
+import { parseJson } from '../../api/core/json.js';
 import type { S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
+import { describeS3Error, openS3Bucket, type S3Credentials } from '../../runtime/s3.js';
 
 /** Size limit of a stored (compressed) object (P3.7). */
 export const MAX_STORED_BYTES = 1 << 20;
 /** Size limit after decompression. */
 export const MAX_UNPACKED_BYTES = 8 << 20;
-
-export interface S3Credentials {
-  accessKeyId: string;
-  secretAccessKey: string;
-}
 
 /** The result of reading a VRG from an S3 store. */
 export type StoredVrg =
@@ -35,63 +28,38 @@ export interface S3Store {
   close(): void;
 }
 
-/** Opens a profile's store. The AWS SDK is imported lazily, so that installations without stores do not load it. */
+/** Opens a profile's store. */
 export async function openS3(profile: S3Profile, credentials: S3Credentials): Promise<S3Store> {
-  const { S3Client, GetObjectCommand, ListObjectsV2Command } = await import('@aws-sdk/client-s3');
-  const endpoint = profile.s3CompatibleEndpoint;
-  const ca =
-    profile.caCertificates === undefined
-      ? undefined
-      : Buffer.from(profile.caCertificates, 'base64').toString();
-  const client: S3Client = new S3Client({
-    endpoint,
-    credentials,
-    forcePathStyle: true,
-    maxAttempts: 1,
-    region: profile.s3Region || 'us-east-1',
-    // Many S3-compatible stores do not support the newer checksums.
-    requestChecksumCalculation: 'WHEN_REQUIRED',
-    responseChecksumValidation: 'WHEN_REQUIRED',
-    requestHandler: {
-      httpAgent: new HttpAgent({ keepAlive: false }),
-      httpsAgent: new HttpsAgent({ keepAlive: false, ...(ca !== undefined && { ca }) }),
-    },
-  });
-  const bucket = { Bucket: profile.s3Bucket };
+  const { s3CompatibleEndpoint: endpoint, s3Bucket: name, s3Region: region, caCertificates } = profile;
+  const ca = caCertificates === undefined ? undefined : Buffer.from(caCertificates, 'base64').toString();
+  const bucket = await openS3Bucket({ endpoint, name, region, ca }, credentials);
   return {
-    async read(key, abortSignal) {
+    async read(key, signal) {
       try {
-        const { Body, ContentLength } = await client.send(new GetObjectCommand({ ...bucket, Key: key }), {
-          abortSignal,
-        });
-        if ((ContentLength ?? 0) > MAX_STORED_BYTES) {
-          (Body as Readable | undefined)?.destroy();
-          return unknown(`${key} is ${ContentLength} bytes; the limit is ${MAX_STORED_BYTES}`);
+        const object = await bucket.get(key, signal);
+        if (object === undefined) return { kind: 'none' };
+        if (object.size > MAX_STORED_BYTES) {
+          object.body.destroy();
+          return unknown(`${key} is ${object.size} bytes; the limit is ${MAX_STORED_BYTES}`);
         }
-        return await unpack(key, Body as Readable);
+        return await unpack(key, object.body);
       } catch (error) {
-        if (isObject(error) && error['name'] === 'NoSuchKey') return { kind: 'none' };
         return unknown(`${key}: ${describeS3Error(error)}`);
       }
     },
-    async list(abortSignal) {
+    async list(signal) {
       try {
-        await client.send(new ListObjectsV2Command({ ...bucket, MaxKeys: 1 }), { abortSignal });
+        await bucket.list(signal);
         return { ok: true };
       } catch (error) {
-        return { ok: false, message: `bucket ${profile.s3Bucket} at ${endpoint}: ${describeS3Error(error)}` };
+        return { ok: false, message: `bucket ${name} at ${endpoint}: ${describeS3Error(error)}` };
       }
     },
-    close: () => client.destroy(),
+    close: () => bucket.close(),
   };
 }
 
 const unknown = (message: string): StoredVrg => ({ kind: 'unknown', message });
-
-function describeS3Error(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.name === 'AbortError' ? 'request timed out' : `${error.name}: ${error.message}`.slice(0, 300);
-}
 
 /** Decompresses a stored object, limiting both its compressed and its decompressed size. */
 async function unpack(key: string, body: Readable): Promise<StoredVrg> {

@@ -1,0 +1,91 @@
+/** A client for one S3 bucket. The installation configures the endpoint, not a user, so no egress policy applies. */
+import { createHash } from 'node:crypto';
+import { Agent as HttpAgent } from 'node:http';
+import { Agent as HttpsAgent } from 'node:https';
+import type { Readable } from 'node:stream';
+
+export interface S3Credentials {
+  accessKeyId: string;
+  secretAccessKey: string;
+}
+
+export interface S3BucketAddress {
+  endpoint: string;
+  name: string;
+  /** Empty means `us-east-1`, which S3-compatible stores accept. */
+  region: string;
+  /** PEM certificates to trust instead of the system's. */
+  ca?: string | undefined;
+}
+
+/** Each method makes one attempt, and throws what {@link describeS3Error} describes. */
+export interface S3Bucket {
+  /** Returns undefined if the object does not exist. The caller must read or destroy the body. */
+  get(key: string, signal: AbortSignal): Promise<{ body: Readable; size: number } | undefined>;
+  /** Creates an object. It never replaces one, provided that the store honors `If-None-Match`. */
+  put(
+    key: string,
+    object: { body: Uint8Array; contentType: string },
+    signal: AbortSignal,
+  ): Promise<'created' | 'exists'>;
+  /** Checks that the bucket can be listed. */
+  list(signal: AbortSignal): Promise<void>;
+  close(): void;
+}
+
+/** Opens a bucket. The AWS SDK is imported lazily, so that installations without stores do not load it. */
+export async function openS3Bucket(address: S3BucketAddress, credentials: S3Credentials): Promise<S3Bucket> {
+  const { S3Client, GetObjectCommand, ListObjectsV2Command, PutObjectCommand } =
+    await import('@aws-sdk/client-s3');
+  const { endpoint, name: Bucket, region, ca } = address;
+  const client = new S3Client({
+    endpoint,
+    credentials,
+    forcePathStyle: true,
+    maxAttempts: 1,
+    region: region || 'us-east-1',
+    // Many S3-compatible stores do not support the newer checksums.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    requestHandler: {
+      httpAgent: new HttpAgent({ keepAlive: false }),
+      httpsAgent: new HttpsAgent({ keepAlive: false, ...(ca !== undefined && { ca }) }),
+    },
+  });
+  return {
+    async get(Key, abortSignal) {
+      try {
+        const { Body, ContentLength } = await client.send(new GetObjectCommand({ Bucket, Key }), {
+          abortSignal,
+        });
+        return { body: Body as Readable, size: ContentLength ?? 0 };
+      } catch (error) {
+        if (hasName(error, 'NoSuchKey')) return undefined;
+        throw error;
+      }
+    },
+    async put(Key, { body: Body, contentType: ContentType }, abortSignal) {
+      // A bucket with Object Lock rejects an upload that has no checksum.
+      const ContentMD5 = createHash('md5').update(Body).digest('base64');
+      const command = new PutObjectCommand({ Bucket, Key, Body, ContentType, ContentMD5, IfNoneMatch: '*' });
+      try {
+        await client.send(command, { abortSignal });
+        return 'created';
+      } catch (error) {
+        if (hasName(error, 'PreconditionFailed')) return 'exists';
+        throw error;
+      }
+    },
+    async list(abortSignal) {
+      await client.send(new ListObjectsV2Command({ Bucket, MaxKeys: 1 }), { abortSignal });
+    },
+    close: () => client.destroy(),
+  };
+}
+
+const hasName = (error: unknown, name: string): boolean => error instanceof Error && error.name === name;
+
+export function describeS3Error(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.name === 'AbortError' ? 'request timed out' : `${error.name}: ${error.message}`.slice(0, 300);
+}
