@@ -1,0 +1,102 @@
+/** Merges steering requests, the cancel and the answers to approvals into one audit trail (O1.9). */
+import { ANNOTATIONS } from '../../core/group.js';
+import { REDACTED } from '../../core/redact.js';
+import type { AuditEntry } from '../../core/view-model.js';
+import type { ApprovalState } from '../actions/approval-answers.js';
+import { SECRET_NAME } from '../template/secret-names.js';
+import type { DRPlanExecution, Intervention, StageStatus } from '../types.js';
+
+export interface ViewOptions {
+  /**
+   * Whether admission guards the execution's annotations, so that the users that they name are verified. Only the bridge
+   * can know that (default false).
+   */
+  trustsStamps?: boolean;
+}
+
+export function listAuditEntries(execution: DRPlanExecution, options: ViewOptions = {}): AuditEntry[] {
+  const { approval, stageStatuses = [], interventions = [] } = execution.status ?? {};
+  const entries = [
+    ...listAnswers(approval, undefined),
+    ...listActionAnswers(stageStatuses),
+    ...interventions.map(fromIntervention),
+    ...listCancel(execution, options),
+  ];
+  const timeOf = ({ time }: AuditEntry): number => Date.parse(time ?? '') || Number.MAX_SAFE_INTEGER;
+  return entries.sort((a, b) => timeOf(a) - timeOf(b));
+}
+
+function fromIntervention(intervention: Intervention): AuditEntry {
+  const { time, verb, user, verified, at, reason, params, result, refusal, message } = intervention;
+  // Such a parameter cannot be changed, but a refused request still records its value.
+  const shown = Object.entries(params ?? {}).map(
+    ([name, value]) => [name, SECRET_NAME.test(name) ? REDACTED : value] as const,
+  );
+  return {
+    time,
+    verb,
+    user,
+    verified,
+    step: at,
+    comment: reason,
+    params: params && Object.fromEntries(shown),
+    result,
+    refusal,
+    message,
+  };
+}
+
+const listAnswers = (
+  state: Pick<ApprovalState, 'answers'> | undefined,
+  step: string | undefined,
+): AuditEntry[] =>
+  (state?.answers ?? []).map(({ time, decision, user, verified, comment }) => ({
+    time,
+    verb: decision === 'Approve' ? 'approve' : 'reject',
+    user,
+    verified,
+    step,
+    comment,
+    result: 'Applied',
+  }));
+
+const listActionAnswers = (stages: readonly StageStatus[]): AuditEntry[] =>
+  stages.flatMap(({ workflowExecutions = [] }, stage) =>
+    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
+      actionStatuses.flatMap(({ outputs }, action) =>
+        listAnswers(outputs?.approval, `${stage}/${workflow}/${action}`),
+      ),
+    ),
+  );
+
+function listCancel(
+  { metadata, status }: DRPlanExecution,
+  { trustsStamps = false }: ViewOptions,
+): AuditEntry[] {
+  if (status?.cancelRequest === undefined) return [];
+  const { time, requestedBy, reason, via } = status.cancelRequest;
+  // Anyone who can reach Temporal can send the signal with any name, so the name counts only if admission recorded it too.
+  const isStamped =
+    requestedBy !== undefined && requestedBy === metadata.annotations?.[ANNOTATIONS.cancelRequestedBy];
+  return [
+    {
+      time,
+      verb: 'cancel',
+      user: requestedBy,
+      verified: trustsStamps && isStamped,
+      comment: reason,
+      result: 'Applied',
+      message: via && `via ${via}`,
+    },
+  ];
+}
+
+/** Names who made a request. A cancel by Drover itself or by a deletion has no user. */
+export const describeAuditUser = ({ user, verified }: Pick<AuditEntry, 'user' | 'verified'>): string =>
+  user === undefined ? 'no user recorded' : `${user}${verified ? '' : ' (not verified)'}`;
+
+/** Formats the parameters of a request as `name=value` pairs. */
+export const describeAuditParams = ({ params = {} }: Pick<AuditEntry, 'params'>): string =>
+  Object.entries(params)
+    .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
+    .join(' ');

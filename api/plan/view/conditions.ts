@@ -1,0 +1,42 @@
+import type { Condition } from '../../core/schema.js';
+import type { ViewProblem } from '../../core/view-model.js';
+
+/** Conditions that are healthy when True. Any other condition needs attention when True. */
+const GOOD_WHEN_TRUE = new Set([
+  'Succeeded',
+  'Finished',
+  'Progressing',
+  'FullyReverted',
+  'RolledBack',
+  'Ready',
+  'Approved',
+  'CleanedUp',
+  'ObjectiveMet',
+  'RecoveryReady',
+  'ReportStored',
+  'Active',
+]);
+/** Conditions whose False status only repeats the phase. */
+const IMPLIED_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);
+/** Reasons that report a problem although the status does not. */
+const WARNING_REASONS = new Set(['StoreFailing', 'RequestsNotUndone', 'Stale']);
+
+/**
+ * Returns the conditions that need the user's attention, such as Progressing=False (no worker) or FullyReverted=False.
+ * Progressing is ignored for a finished run.
+ */
+export function findConditionsNeedingAttention(
+  conditions: readonly Condition[],
+  ended: boolean,
+): Condition[] {
+  return conditions.filter(({ type, status, reason }) => {
+    if (IMPLIED_BY_PHASE.has(type)) return false;
+    if (type === 'Progressing' && ended) return false;
+    return GOOD_WHEN_TRUE.has(type) ? status === 'False' || WARNING_REASONS.has(reason) : status === 'True';
+  });
+}
+
+export const conditionProblem = (
+  { type, status, reason, message, lastTransitionTime }: Condition,
+  tone: ViewProblem['tone'] = 'warning',
+): ViewProblem => ({ subject: `${type}=${status}`, tone, reason, message, since: lastTransitionTime });

@@ -1,0 +1,23 @@
+/** One-line descriptions of a run's measurements. Each is undefined if the run has no such measurement. */
+import type { DRPlanExecutionStatus } from '../types.js';
+
+export function describeRecoveryPoint({ objectives }: DRPlanExecutionStatus): string | undefined {
+  if (objectives?.rpo === undefined) return undefined;
+  const { state, target, measured, message = 'the lag is unknown' } = objectives.rpo;
+  return `${state}: ${measured === undefined ? message : `replication lag ${measured}`}, target ${target}`;
+}
+
+export const describeDrillCoverage = ({
+  drillCoverage: coverage,
+}: DRPlanExecutionStatus): string | undefined =>
+  coverage && `${coverage.ran} ran, ${coverage.dryRun} checked by dry run, ${coverage.skipped} skipped`;
+
+export function describeCleanUp({ conditions, holdUntil }: DRPlanExecutionStatus): string | undefined {
+  if (holdUntil !== undefined) return `starts at ${holdUntil}`;
+  const condition = conditions?.find(({ type }) => type === 'CleanedUp');
+  return condition && [condition.reason, condition.message].filter((part) => part !== '').join(': ');
+}
+
+export const describePreflight = ({ preflight }: DRPlanExecutionStatus): string | undefined =>
+  preflight &&
+  `${preflight.accepted} accepted, ${preflight.warnings} with warnings, ${preflight.problems} would fail, ${preflight.untried} not checked`;

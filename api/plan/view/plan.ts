@@ -1,0 +1,66 @@
+import { toFacts, toLinks } from '../../core/view-model.js';
+import type { ViewModel, ViewProblem } from '../../core/view-model.js';
+import type { DRPlan, DRPlanStatus } from '../types.js';
+import { conditionProblem, findConditionsNeedingAttention } from './conditions.js';
+import { findingProblem } from './problems.js';
+
+/** Builds the view of a plan: whether it is valid, locked and ready for a recovery. */
+export function buildPlanView({ status = {} }: DRPlan): ViewModel {
+  const {
+    phase = 'Pending',
+    conditions = [],
+    currentExecution,
+    currentDrill,
+    executedBy,
+    readiness,
+  } = status;
+  const ready = conditions.find(({ type }) => type === 'Ready');
+  const recovery = conditions.find(({ type }) => type === 'RecoveryReady');
+  const problems = listPlanProblems(status);
+  const isLocked = (currentExecution ?? currentDrill) !== undefined;
+  return {
+    phase,
+    tone: problems[0]?.tone ?? (isLocked ? 'running' : ready === undefined ? 'idle' : 'success'),
+    reason: phase === 'Executed' ? 'PlanExecuted' : ready?.reason,
+    message: phase === 'Executed' ? undefined : ready?.message,
+    steps: [],
+    waits: [],
+    problems,
+    operations: [],
+    audit: [],
+    facts: toFacts({
+      Readiness: recovery && `${recovery.status} (${recovery.reason})`,
+      'Last check': readiness?.evaluatedAt,
+    }),
+    links: [
+      ...toLinks('Running', 'DRPlanExecution', currentExecution?.name),
+      ...toLinks('Running drill', 'DRPlanExecution', currentDrill?.name),
+      ...toLinks('Executed by', 'DRPlanExecution', executedBy?.name),
+    ],
+  };
+}
+
+function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): ViewProblem[] {
+  const notReady = conditions.filter(({ type, status }) => type === 'Ready' && status === 'False');
+  const recovery = findConditionsNeedingAttention(
+    conditions.filter(({ type }) => type === 'RecoveryReady'),
+    false,
+  );
+  // The checks of an executed plan date from before its run.
+  const { checks = [], findings = [] } = phase === 'Executed' ? {} : (readiness ?? {});
+  const all = [
+    ...notReady.map((condition) => conditionProblem(condition, 'failure')),
+    ...findings.map(findingProblem),
+    ...checks
+      .filter(({ status }) => status === 'False')
+      .map(({ name, required, message }): ViewProblem => ({
+        subject: `Check ${name} failed`,
+        tone: required ? 'failure' : 'warning',
+        message,
+      })),
+    ...recovery.map((condition) =>
+      conditionProblem(condition, condition.status === 'False' ? 'failure' : 'warning'),
+    ),
+  ];
+  return [...all.filter(({ tone }) => tone === 'failure'), ...all.filter(({ tone }) => tone === 'warning')];
+}

@@ -1,0 +1,47 @@
+import { isTerminalExecution } from '../../core/phase.js';
+import type { ViewProblem, ViewStep } from '../../core/view-model.js';
+import type { ActionFinding } from '../schema/preflight.js';
+import type { DRPlanExecutionStatus } from '../types.js';
+import { conditionProblem, findConditionsNeedingAttention } from './conditions.js';
+
+/** Reasons of `Progressing=False` that a wait already describes. */
+const WAIT_REASONS = new Set(['Paused', 'PausedByUser', 'AwaitingApproval', 'Holding']);
+
+/** Lists what is wrong with a run: failed steps, findings of the preflight, conditions, and then tolerated failures. */
+export function listRunProblems(
+  status: DRPlanExecutionStatus,
+  { steps, isWaiting }: { steps: readonly ViewStep[]; isWaiting: boolean },
+): ViewProblem[] {
+  const troubled = steps.filter(({ tone }) => tone === 'failure' || tone === 'warning');
+  // A stage or workflow that failed because of one of its own steps adds nothing.
+  const parents = new Set(troubled.filter(({ tone }) => tone === 'failure').map(({ parent }) => parent));
+  const causes = troubled.filter(({ id }) => !parents.has(id)).map(stepProblem);
+  const conditions = findConditionsNeedingAttention(
+    status.conditions ?? [],
+    isTerminalExecution(status.phase),
+  )
+    .filter(
+      ({ type, reason }) =>
+        reason !== status.reason && !(isWaiting && type === 'Progressing' && WAIT_REASONS.has(reason)),
+    )
+    .map((condition) => conditionProblem(condition));
+  const all = [...causes, ...(status.preflight?.findings ?? []).map(findingProblem), ...conditions];
+  return [...all.filter(({ tone }) => tone === 'failure'), ...all.filter(({ tone }) => tone === 'warning')];
+}
+
+const stepProblem = ({ id, level, name, tone, reason, message = '', end }: ViewStep): ViewProblem => ({
+  subject: `${level.charAt(0).toUpperCase()}${level.slice(1)} "${name}" ${tone === 'failure' ? 'failed' : 'was skipped'}`,
+  step: id,
+  tone: tone === 'failure' ? 'failure' : 'warning',
+  reason,
+  message,
+  since: end,
+});
+
+export const findingProblem = ({ at, action, level, reason, message }: ActionFinding): ViewProblem => ({
+  subject: `Action "${action}" ${level === 'Problem' ? 'would fail' : 'has a warning'}`,
+  step: at,
+  tone: level === 'Problem' ? 'failure' : 'warning',
+  reason,
+  message,
+});

@@ -1,0 +1,85 @@
+import { isGraph, resolveDependencies } from '../../core/graph.js';
+import type { Tone, ViewStep } from '../../core/view-model.js';
+import { workflowLabel } from '../progress.js';
+import { isWaitingAfterFailure } from '../steering/targets.js';
+import type { ActionStatus, DRPlanExecutionStatus, WorkflowExecutionStatus } from '../types.js';
+
+const PHASE_TONES = new Map<string, Tone>([
+  ['Running', 'running'],
+  ['Succeeded', 'success'],
+  ['Failed', 'failure'],
+  ['Cancelled', 'warning'],
+  ['Canceled', 'warning'],
+]);
+
+export const toneOfPhase = (phase: string): Tone => PHASE_TONES.get(phase) ?? 'idle';
+
+/** Skips that hide a failure or leave out work that the plan's author expected. */
+const NOTABLE_SKIPS: ReadonlySet<string | undefined> = new Set([
+  'SkippedByUser',
+  'ToleratedInEmergency',
+  'NotDelivered',
+]);
+
+type Item = Pick<
+  ActionStatus,
+  'phase' | 'startTime' | 'completionTime' | 'retryCount' | 'reason' | 'message' | 'effect'
+>;
+
+function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'name'>): ViewStep {
+  const { phase, reason, message, effect } = item;
+  return {
+    ...place,
+    phase,
+    tone: phase === 'Skipped' && NOTABLE_SKIPS.has(reason) ? 'warning' : toneOfPhase(phase),
+    start: item.startTime,
+    end: item.completionTime,
+    retries: item.retryCount ?? 0,
+    dependsOn: [],
+    reason,
+    message,
+    effect,
+  };
+}
+
+/** Lists the stages, workflows, actions and clusters of a run. The ID of a step is its position, such as `1/0/2`. */
+export function listRunSteps({ stageStatuses = [], undone = [] }: DRPlanExecutionStatus): ViewStep[] {
+  const undonePositions = new Set(undone);
+  // Without any dependsOn, stages run in list order.
+  const dependencies = isGraph(stageStatuses)
+    ? resolveDependencies(stageStatuses)
+    : stageStatuses.map((_, index) => (index === 0 ? [] : [index - 1]));
+  return stageStatuses.flatMap((stage, index) => [
+    {
+      ...toStep(stage, { id: String(index), level: 'stage', name: stage.name }),
+      dependsOn: (dependencies[index] ?? []).map(String),
+    },
+    ...(stage.workflowExecutions ?? []).flatMap((workflow, at) =>
+      listWorkflowSteps(workflow, { id: `${index}/${at}`, parent: String(index) }, undonePositions),
+    ),
+  ]);
+}
+
+function listWorkflowSteps(
+  workflow: WorkflowExecutionStatus,
+  place: { id: string; parent: string },
+  undone: ReadonlySet<string>,
+): ViewStep[] {
+  const own = toStep(workflow, { ...place, level: 'workflow', name: workflowLabel(workflow) });
+  const actions = (workflow.actionStatuses ?? []).flatMap((action, index): ViewStep[] => {
+    const id = `${place.id}/${index}`;
+    const isAsking = action.phase === 'Running' && action.outputs?.approval !== undefined;
+    return [
+      {
+        ...toStep(action, { id, parent: place.id, level: 'action', name: action.name }),
+        type: action.type,
+        ...(isAsking && { tone: 'waiting' }),
+        ...(undone.has(id) && { effect: 'Undone' }),
+      },
+      ...(action.clusterStatuses ?? []).map((one) =>
+        toStep(one, { id: `${id}@${one.cluster}`, parent: id, level: 'cluster', name: one.cluster }),
+      ),
+    ];
+  });
+  return [isWaitingAfterFailure(workflow) ? { ...own, tone: 'waiting' } : own, ...actions];
+}

@@ -1,0 +1,46 @@
+import { toFacts, toLinks } from '../../core/view-model.js';
+import type { ViewModel, ViewProblem } from '../../core/view-model.js';
+import type { DRTrigger } from '../schema/trigger.js';
+
+/** Builds the view of a trigger: whether it is active, and what it fires on. */
+export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
+  const active = status.conditions?.find(({ type }) => type === 'Active');
+  const { nextTime, lastFiring } = status;
+  const problems: ViewProblem[] = [];
+  if (lastFiring?.result === 'Missed') {
+    const { message = '', time: since } = lastFiring;
+    problems.push({
+      subject: 'The last firing was skipped',
+      tone: 'warning',
+      reason: 'ScheduleMissed',
+      message,
+      since,
+    });
+  }
+  const isActive = active?.status === 'True';
+  const isBroken = active?.status === 'False' && active.reason !== 'Suspended';
+  return {
+    phase: active === undefined ? 'Pending' : isActive ? 'Active' : 'Inactive',
+    tone: isBroken ? 'failure' : (problems[0]?.tone ?? (isActive ? 'success' : 'idle')),
+    reason: active?.reason,
+    message: active?.message,
+    steps: [],
+    waits: [],
+    problems,
+    operations: [],
+    audit: [],
+    facts: toFacts({
+      'Run mode': spec.runMode,
+      Schedule: spec.schedule && `${spec.schedule.cron} (${spec.schedule.timeZone})`,
+      'Alert labels': Object.entries(spec.alarm?.matchLabels ?? {})
+        .map(([name, value]) => `${name}=${value}`)
+        .join(', '),
+      'Next firing': nextTime,
+      'Last firing': lastFiring?.time,
+    }),
+    links: [
+      ...toLinks('Plan', 'DRPlan', spec.planRef),
+      ...toLinks('Last execution', 'DRPlanExecution', lastFiring?.execution),
+    ],
+  };
+}

@@ -1,0 +1,70 @@
+import { isTerminalExecution } from '../../core/phase.js';
+import type { ViewWait } from '../../core/view-model.js';
+import { pendingApprovals, type ApprovalState } from '../actions/approval-answers.js';
+import { listWaitingWorkflows } from '../steering/targets.js';
+import { findActivePause } from '../steering/waiting.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
+
+/** `kind` has the values of `status.waitingFor`. */
+export type RunWait = ViewWait & { kind: 'Proposal' | 'Failure' | 'Approval' | 'Pause' | 'Hold' };
+
+/** Lists everything that a run waits for. `status.waitingFor` names only the first. */
+export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
+  if (status === undefined || isTerminalExecution(status.phase)) return [];
+  const { stageStatuses = [], holdUntil } = status;
+  const pause = findActivePause(status);
+  const waits = [
+    ...listProposalWait(status, metadata.creationTimestamp),
+    ...listWaitingWorkflows(stageStatuses).map(({ at, stage, failed }): RunWait => ({
+      kind: 'Failure',
+      step: at,
+      message: `stage "${stage}" needs a decision about ${failed.map(({ name }) => `"${name}"`).join(', ')}`,
+      since: failed
+        .flatMap(({ completionTime }) => completionTime ?? [])
+        .sort()
+        .at(-1),
+    })),
+    ...pendingApprovals(stageStatuses).map(({ at, action, state }): RunWait => ({
+      kind: 'Approval',
+      step: at,
+      message: `action "${action.name}" ${describeMissingApprovals(state)}`,
+      since: action.startTime,
+      until: state.expires,
+    })),
+  ];
+  if (pause !== undefined) {
+    const message = `${pause.user} paused the run${pause.reason === undefined ? '' : `: ${pause.reason}`}`;
+    waits.push({ kind: 'Pause', message, since: pause.time });
+  }
+  if (holdUntil !== undefined)
+    waits.push({
+      kind: 'Hold',
+      message: 'the drill keeps its result for inspection before it cleans up',
+      until: holdUntil,
+    });
+  return waits;
+}
+
+function listProposalWait(
+  { approval, conditions }: DRPlanExecutionStatus,
+  since: string | undefined,
+): RunWait[] {
+  const isOpen = conditions?.some(({ type, status }) => type === 'Approved' && status === 'Unknown') === true;
+  if (approval === undefined || !isOpen) return [];
+  return [
+    {
+      kind: 'Proposal',
+      message: `the proposal ${describeMissingApprovals(approval)}`,
+      since,
+      until: approval.expires,
+    },
+  ];
+}
+
+function describeMissingApprovals({ approvers, quorum, answers, message }: ApprovalState): string {
+  const { users = [], groups = [] } = approvers;
+  const who = [...users, ...groups.map((group) => `group ${group}`)].join(', ');
+  const missing = quorum - answers.length;
+  const count = `${missing}${answers.length > 0 ? ' more' : ''} approval${missing === 1 ? '' : 's'}`;
+  return `needs ${count} from ${who}${message === '' ? '' : `: ${message}`}`;
+}
