@@ -1,0 +1,31 @@
+/** The catalog of the reasons of DR plans (O9.2). `drover explain`, reports and the reference page all read it. */
+import { ANY_ACTION, KUBERNETES_ACTIONS, NETWORK_ACTIONS, SYSTEM_ACTIONS } from './reasons/actions.js';
+import type { ReasonGroup } from './reasons/entry.js';
+import { CONDITIONS, REQUESTS, TRIGGERS } from './reasons/operations.js';
+import { NOT_PROGRESSING, RUN_ENDED, SKIPS } from './reasons/run.js';
+import { NOT_STARTED, REVERTS } from './reasons/start.js';
+
+export const REASON_GROUPS: readonly ReasonGroup[] = [
+  NOT_STARTED,
+  NOT_PROGRESSING,
+  RUN_ENDED,
+  ANY_ACTION,
+  NETWORK_ACTIONS,
+  KUBERNETES_ACTIONS,
+  SYSTEM_ACTIONS,
+  SKIPS,
+  REVERTS,
+  REQUESTS,
+  CONDITIONS,
+  TRIGGERS,
+];
+
+const ENTRIES = new Map(REASON_GROUPS.flatMap(({ reasons }) => Object.entries(reasons)));
+
+/** Returns undefined for a reason that the catalog lacks. The caller then shows only the status message. */
+export function findReason(
+  reason: string | undefined,
+): { cause: string; fix: string | undefined } | undefined {
+  const entry = ENTRIES.get(reason ?? '');
+  return entry && { cause: entry[0], fix: entry[1] };
+}

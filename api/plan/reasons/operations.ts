@@ -1,0 +1,114 @@
+import type { ReasonGroup } from './entry.js';
+
+const STORE =
+  'Fix the cause in the message. If the DRReport does not exist, `drover report get` renders an unsigned report.';
+
+export const REQUESTS: ReasonGroup = {
+  title: 'A request was refused',
+  intro:
+    'Admission rejects a pause, resume, retry, skip, abort or clean-up with these reasons, or the audit trail records them.',
+  reasons: {
+    ApprovalNotSkippable: [
+      'An approval cannot be skipped.',
+      'Approve or reject it. If it has failed, retry it or abort.',
+    ],
+    EffectInDoubt: [
+      'The failed action may have taken effect with the old parameters.',
+      'Check what it did, then repeat the request with `--force`.',
+    ],
+    InvalidRequest: ['The request is malformed.', 'Correct the field that the message names.'],
+    NotVerified: [
+      'The plan accepts only requests whose user admission has verified.',
+      'Check that the webhooks are running, then repeat the request.',
+    ],
+    NotWhileUndoing: ['A run cannot be paused during a rollback, a hold or a clean-up.'],
+    ParameterNotChangeable: [
+      'The plan does not allow this parameter to change during a run.',
+      'Cancel the run, and start a new one with the other value.',
+    ],
+    RequestNotVerified: [
+      'The request bypassed the admission webhook, so it is ignored.',
+      'Check that the webhooks are running, then repeat the request.',
+    ],
+    RunEnded: ['The run ended before the request reached it.'],
+    StateChanged: [
+      'The step is not in the state that the request applies to.',
+      'Read the current state, then repeat the request if it is still needed.',
+    ],
+    TooManyRequests: [
+      'The execution has reached its limit of requests.',
+      'Wait for the pending requests, or abort or cancel the run.',
+    ],
+  },
+};
+
+export const CONDITIONS: ReasonGroup = {
+  title: 'A condition needs attention',
+  intro:
+    'These are reasons of RecoveryReady on a plan, and of ObjectiveMet, CleanedUp, ReportStored and StopUnconfirmed on an execution.',
+  reasons: {
+    ChecksFailed: [
+      'A required readiness check fails, so a recovery would probably fail too.',
+      'Fix the findings, then run `drover ready PLAN --now`.',
+    ],
+    ClusterDidNotConfirm: [
+      'Deleted workloads may still be running in a member cluster.',
+      'Check that cluster before you start them elsewhere.',
+    ],
+    NameTaken: [
+      'Something that Drover did not create has the name that it needs.',
+      'Check who created the object that the message names.',
+    ],
+    NotEvaluated: ['The readiness checks have not run yet.'],
+    NotRecovered: ['The run ended before the service had recovered.'],
+    ObjectiveUnreachable: [
+      'The fixed waits of the plan are longer than its RTO.',
+      'Shorten the waits, or raise `objectives.rto`.',
+    ],
+    PodsDidNotEnd: ['The pods of a stopped Job may still be running.', 'Check their nodes.'],
+    RequestsNotUndone: [
+      'The drill sent HTTP requests that have no rollback.',
+      'Undo them yourself, or add a `rollback` to those actions.',
+    ],
+    RPOMissed: ['The replication lag exceeded the recovery point objective.', 'Check the replication.'],
+    RPOUnknown: [
+      'The replication lag could not be read.',
+      'Check `objectives.lastSyncFrom` and the permission to read its object.',
+    ],
+    RTOMissed: [
+      'The recovery took longer than the recovery time objective.',
+      'Shorten the longest actions on the critical path.',
+    ],
+    Stale: [
+      'The readiness checks have had no result for three intervals.',
+      'Check that a worker is running.',
+    ],
+    StoreFailing: [
+      'The report cannot be stored or uploaded yet.',
+      'Fix the cause in the message. The bridge retries for 24 hours.',
+    ],
+    StoreUnreachable: ['The report could not be stored or uploaded within 24 hours.', STORE],
+    TooLarge: [
+      'The report is too large to store.',
+      'Split the plan. `drover report get` renders an unsigned report.',
+    ],
+    Warnings: ['An optional readiness check fails.', 'Read the checks with `drover ready PLAN`.'],
+  },
+};
+
+export const TRIGGERS: ReasonGroup = {
+  title: 'A trigger does not fire',
+  intro:
+    'The condition `Active=False` also uses DrillNotFenced, InvalidSpec, NotAdmitted, NotAuthorized, PlanNotFound and RestoredCopy.',
+  reasons: {
+    AlarmsDisabled: [
+      'The bridge does not receive alarms.',
+      'Start it with `--alarm-port`, `--alarm-cert` and `--alarm-key`.',
+    ],
+    ScheduleMissed: [
+      'A scheduled run was skipped.',
+      'Start the run yourself, or wait for the next occurrence.',
+    ],
+    Suspended: ['The trigger is suspended.', 'Set `spec.suspend` to false.'],
+  },
+};

@@ -1,0 +1,198 @@
+import type { ReasonGroup } from './entry.js';
+
+const AGAIN = 'Create a new execution.';
+
+export const NOT_STARTED: ReasonGroup = {
+  title: 'An execution did not start',
+  intro: 'Admission rejects the execution with these reasons, or it fails before any action runs.',
+  reasons: {
+    AbandonedByPreviousController: [
+      'The previous controller left this execution unfinished.',
+      'Check what its actions did, then create a new execution.',
+    ],
+    AccountChanged: [
+      "The plan's ServiceAccount changed after the request was authorized.",
+      'Check the plan, then create a new execution.',
+    ],
+    AlarmResolved: ['The alert stopped firing before the proposal was approved.'],
+    DrillNotFenced: [
+      'A fenced drill is required, but the plan has no fence or a nested plan is not run as a drill.',
+      'Add `spec.drill` to the plan, and remove `runMode` from its Plan actions.',
+    ],
+    DrillTargetNotAllowed: [
+      'A target of the drill is not marked as safe for drills.',
+      'Ask an administrator to label it `dr.bkbcs.tencent.com/drill-target: allowed`.',
+    ],
+    InvalidParameter: [
+      'A parameter has a value that does not match its type.',
+      'Pass a value of the declared type.',
+    ],
+    InvalidServiceAccount: [
+      'The ServiceAccount name is not valid.',
+      "Correct the plan's `serviceAccountName`.",
+    ],
+    InvalidSpec: ['The spec is not valid.', 'Correct the field that the message names.'],
+    MissingParameter: [
+      'A required parameter has no value.',
+      'Set it in the plan, or pass it with `-p NAME=VALUE`.',
+    ],
+    NameReused: [
+      'An execution with this name has run before, so a tool may have recreated it.',
+      'Use a new name to run the plan again.',
+    ],
+    NoServiceAccount: [
+      'The plan has no ServiceAccount for its actions.',
+      'Set `spec.serviceAccountName`, or start the bridge with `--default-service-account`.',
+    ],
+    NotAdmitted: [
+      'The admission webhook did not verify who wrote this object.',
+      'Check that the webhooks are running, then create the object again.',
+    ],
+    NotAuthorized: ['The user lacks a permission.', 'Grant the RBAC verb that the message names.'],
+    PlanBusy: [
+      'Another execution holds the lock of the plan.',
+      'Wait for that execution or cancel it, then create a new one.',
+    ],
+    PlanChanged: [
+      'The plan or its workflows changed after the proposal was made.',
+      'Review the change, then make a new proposal.',
+    ],
+    PlanExecuted: [
+      'The plan has been executed and not reverted.',
+      'Revert that execution, or set `rerun: Allowed` to run the plan again.',
+    ],
+    PlanInvalid: ['The plan is not valid.', "Correct what the plan's Ready condition reports."],
+    PlanNotFound: ['The plan does not exist in this namespace.', 'Create the plan, or correct `planRef`.'],
+    PlanNotObserved: [
+      'The bridge has not validated the newest version of the plan.',
+      "Check the plan's status and the bridge's log.",
+    ],
+    PlanNotReady: [
+      'The plan gates planned runs on readiness, and a required check fails.',
+      'Fix what `drover ready PLAN` reports. Emergency runs are never gated.',
+    ],
+    PlanTooLarge: ['The plan exceeds a size limit.', 'Split it into nested plans.'],
+    PreviewBusy: ['The plan already has three running previews.', 'Wait for one of them to end.'],
+    RequestedAhead: [
+      'The request time is more than five minutes in the future.',
+      'Correct `spec.requestedAt` or the clock that produced it.',
+    ],
+    RequestTooOld: [
+      'The request time is missing or too old.',
+      'Create a new execution with the current time in `spec.requestedAt`.',
+    ],
+    RestoredCopy: [
+      'The object is a copy from a backup or another cluster, and Drover does not act on copies.',
+      'Create a new execution, or remove the restore label from a trigger.',
+    ],
+    SnapshotTooLarge: [
+      'The plan with its workflows and parameters exceeds 8 MiB.',
+      'Move large manifests out of the workflows, or split the plan.',
+    ],
+    StartDeadlineExceeded: ['The run could not start within its start deadline.', AGAIN],
+    UndefinedOutput: [
+      'An action reads an output that no earlier action provides.',
+      'Correct the placeholder or the order of the actions.',
+    ],
+    UndefinedParameter: [
+      'A placeholder names a parameter that has no value.',
+      'Declare the parameter, or correct the placeholder.',
+    ],
+    UnsupportedField: [
+      'The spec uses a field that Drover cannot honor.',
+      'Remove the field that the message names.',
+    ],
+    ValueAmbiguous: [
+      'Several objects match the `valueFrom` of a parameter.',
+      'Narrow its `labelSelector`, or change `select`.',
+    ],
+    ValueForbidden: [
+      "The plan's ServiceAccount may not read the object of a `valueFrom`.",
+      'Grant it `get` or `list` on that object.',
+    ],
+    ValueInvalid: [
+      'The `valueFrom` of a parameter does not yield a single value.',
+      'Correct its `jsonPath`.',
+    ],
+    ValueNotFound: [
+      'The object or field of a `valueFrom` does not exist.',
+      'Create it, or pass the parameter with `-p NAME=VALUE`.',
+    ],
+    WorkflowIdTaken: [
+      'A Temporal workflow with the ID of this run exists, and no bridge started it.',
+      'Check who may start workflows in the Temporal namespace, then create a new execution.',
+    ],
+    WorkflowInvalid: [
+      'A workflow of the plan is not valid.',
+      "Correct what the workflow's Ready condition reports.",
+    ],
+    WorkflowNotFound: ['A workflow of the plan does not exist.', 'Create it, or correct `workflowRef`.'],
+  },
+};
+
+export const REVERTS: ReasonGroup = {
+  title: 'A revert did not start or finish',
+  intro:
+    'These reasons appear on a Revert, on its steps, and in the conditions FullyReverted and RolledBack.',
+  reasons: {
+    AlreadyReverted: ['The execution has already been reverted.'],
+    AlreadyUndone: ['An earlier revert or rollback has undone the action.'],
+    ConflictSkipped: [
+      'An object changed after the run, so it was not restored.',
+      'Revert again with `overwriteActions`, or restore the object yourself.',
+    ],
+    NoEffect: ['The action changed nothing, so it needs no undo.'],
+    NoRollback: [
+      'The action defines no rollback, so its effect remains.',
+      'Undo it yourself, and add a `rollback` to the action.',
+    ],
+    NoSnapshot: ['The execution has no record of what it ran.', 'Undo its changes yourself.'],
+    NotExecuted: ['The action never ran, so it needs no undo.'],
+    NotFullyReverted: [
+      'Some changes of the execution were not undone.',
+      'Check the actions that the message lists.',
+    ],
+    NothingToUndo: ['There are no changes to undo.'],
+    NotNewest: [
+      'A later execution of the plan builds on this one.',
+      'Revert the later execution first, or set `spec.force`.',
+    ],
+    PriorStateForged: [
+      'The saved state from before the action has no valid seal.',
+      'Check who can write Secrets in the namespace, then restore the object yourself.',
+    ],
+    PriorStateMissing: [
+      'The saved state from before the action is gone.',
+      'Restore the object yourself, and revert again with `skipActions`.',
+    ],
+    RollbackIncomplete: [
+      'The automatic rollback did not undo everything.',
+      'Fix the cause in the message, then revert the execution.',
+    ],
+    RolledBack: ['The run failed, and its changes were undone automatically.'],
+    SnapshotUnreadable: [
+      'The snapshot of the run is gone or was modified.',
+      "Restore its ControllerRevision from a backup, or undo the run's changes yourself.",
+    ],
+    Superseded: [
+      'Another request has changed the placement since this action.',
+      'Check the placement, and move it yourself if needed.',
+    ],
+    TargetBeingDeleted: ['The execution to revert is being deleted.', 'Undo its changes yourself.'],
+    TargetNotAnExecute: [
+      'Only an Execute can be reverted.',
+      'Name the original execution in `revertExecutionRef`.',
+    ],
+    TargetNotFinished: [
+      'The execution to revert has not ended.',
+      'Wait for it or cancel it, then revert it.',
+    ],
+    TargetNotFound: ['The execution to revert does not exist.', 'Correct `revertExecutionRef`.'],
+    TargetOfAnotherPlan: ['The execution to revert belongs to another plan.', 'Correct `planRef`.'],
+    UndoFailed: [
+      'An undo step failed, and the later ones did not run.',
+      'Fix the cause, then revert the same execution again.',
+    ],
+    UndoStopped: ['The revert stopped before it reached the action.', 'Revert the same execution again.'],
+  },
+};
