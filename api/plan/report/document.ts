@@ -1,0 +1,77 @@
+/**
+ * The content of `report.json` (O7.2). Auditors keep these files for years, so a property never changes its name or
+ * meaning. Times are RFC 3339, and durations are in Go's format.
+ */
+import type { AuditEntry, Tone, ViewProblem, ViewStep } from '../../core/view-model.js';
+import type { ObjectivesStatus } from '../schema/objectives.js';
+import type { PreflightReport } from '../schema/preflight.js';
+import type { DrillCoverage, DrillFence, Scalar } from '../types.js';
+
+export const REPORT_DOCUMENT_TYPE = 'drover.report/v1';
+
+export interface RunReport {
+  type: typeof REPORT_DOCUMENT_TYPE;
+  /** The ID of the signing key. Absent in an unsigned report. */
+  keyId?: string | undefined;
+  execution: ReportedExecution;
+  result: {
+    phase: string;
+    tone: Tone;
+    reason?: string | undefined;
+    message?: string | undefined;
+    startTime?: string | undefined;
+    completionTime?: string | undefined;
+    /** For a run that has not ended: when the report was made. */
+    asOf?: string | undefined;
+  };
+  objectives: Pick<ObjectivesStatus, 'rto' | 'rpo'>;
+  criticalPath: ReportedSegment[];
+  /** Set for a fenced drill. */
+  drill?: ReportedDrill | undefined;
+  preflight?: Omit<PreflightReport, 'findings'> | undefined;
+  problems: ViewProblem[];
+  parameters: ReportedParameter[];
+  steps: ViewStep[];
+  audit: AuditEntry[];
+  /** What the report lacks, and why. */
+  omitted: string[];
+}
+
+export interface ReportedExecution {
+  name: string;
+  namespace: string;
+  uid: string;
+  /** The first eight characters of the UID of the cluster's kube-system namespace. */
+  cluster?: string | undefined;
+  plan: string;
+  operation: 'Execute' | 'Revert';
+  revertOf?: string | undefined;
+  mode?: string | undefined;
+  runMode: string;
+  requester?: { user: string; verified: boolean } | undefined;
+  reason?: string | undefined;
+  creationTime?: string | undefined;
+  snapshotDigest?: string | undefined;
+}
+
+/** An action on the critical path or, without `step`, a gap between two. */
+export interface ReportedSegment {
+  step?: string | undefined;
+  start: string;
+  end: string;
+}
+
+export interface ReportedDrill {
+  coverage: DrillCoverage;
+  fence?: DrillFence | undefined;
+  /** Absent until the clean-up has ended. */
+  cleanUp?: { isComplete: boolean; reason: string; message: string } | undefined;
+}
+
+/** The value of a parameter when the run started. Later changes are in the audit trail. */
+export interface ReportedParameter {
+  name: string;
+  value: Scalar;
+  /** If workflows had different values: the positions of those that had this one. */
+  workflows?: string[] | undefined;
+}
