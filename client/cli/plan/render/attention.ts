@@ -1,61 +1,36 @@
-import { pendingApprovals } from '../../../../api/plan/actions/approval-answers.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { Condition } from '../../../../api/core/schema.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { listRunWaits, type RunWait } from '../../../../api/plan/view/waits.js';
 
-/** Conditions that are healthy when True. Any other condition needs attention when True. */
-const GOOD_WHEN_TRUE = new Set([
-  'Approved',
-  'Succeeded',
-  'Finished',
-  'Progressing',
-  'FullyReverted',
-  'RolledBack',
-  'Ready',
-  'ObjectiveMet',
-  'RecoveryReady',
-]);
-/** Conditions whose False status only repeats the phase. */
-const IMPLIED_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);
-
-/**
- * Returns the conditions that need the user's attention, such as Progressing=False (no worker) or FullyReverted=False.
- * Progressing is ignored for a finished run.
- */
-export function findConditionsNeedingAttention(
-  conditions: readonly Condition[],
-  ended: boolean,
-): Condition[] {
-  return conditions.filter(({ type, status }) => {
-    if (IMPLIED_BY_PHASE.has(type)) return false;
-    if (type === 'Progressing' && ended) return false;
-    return GOOD_WHEN_TRUE.has(type) ? status === 'False' : status === 'True';
-  });
-}
+export { findConditionsNeedingAttention } from '../../../../api/plan/view/conditions.js';
 
 /** Formats a condition on one line: `Progressing=False NoWorker: <message>`. */
 export function describeCondition({ type, status, reason, message }: Condition): string {
   return `${type}=${status} ${[reason, message].filter((part) => part !== '').join(': ')}`.trim();
 }
 
-/**
- * Returns the command that continues a run that is waiting for a user (onFailure: Pause, Approval), if it is waiting.
- */
+const HINTS: Record<RunWait['kind'], readonly [purpose: string, command: string, others: string]> = {
+  Proposal: ['to approve', 'approve', ' (or reject)'],
+  Approval: ['to approve', 'approve', ' (or reject)'],
+  Failure: ['to continue', 'retry', ' (or skip, or abort)'],
+  Pause: ['to continue', 'resume', ''],
+  Hold: ['to clean up now', 'clean-up', ''],
+};
+
+/** Returns the command that continues a run that is waiting for a user, if it is waiting. */
 export function pauseHint(
   execution: DRPlanExecution,
   formatCommand: (command: string) => string,
 ): string | undefined {
-  if (isTerminalExecution(execution.status?.phase)) return undefined;
-  const isPaused = execution.status?.conditions?.some(
-    ({ type, status, reason }) => type === 'Progressing' && status === 'False' && reason === 'Paused',
+  const { metadata, status } = execution;
+  if (isTerminalExecution(status?.phase)) return undefined;
+  const kinds = listRunWaits(execution).map(({ kind }) => kind);
+  const isPaused = status?.conditions?.some(
+    ({ type, status: is, reason }) => type === 'Progressing' && is === 'False' && reason === 'Paused',
   );
-  if (
-    execution.status?.waitingFor === 'Proposal' ||
-    pendingApprovals(execution.status?.stageStatuses ?? []).length > 0
-  ) {
-    return `to approve: ${formatCommand(`approve ${execution.metadata.name}`)} (or reject)`;
-  }
-  return isPaused === true
-    ? `to continue: ${formatCommand(`retry ${execution.metadata.name}`)} (or skip, or abort)`
-    : undefined;
+  const kind = kinds.includes('Approval') ? 'Approval' : isPaused === true ? 'Failure' : kinds[0];
+  if (kind === undefined) return undefined;
+  const [purpose, command, others] = HINTS[kind];
+  return `${purpose}: ${formatCommand(`${command} ${metadata.name}`)}${others}`;
 }

@@ -1,11 +1,17 @@
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { readNesting } from '../../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
-import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../../api/plan/types.js';
+import {
+  describeCleanUp,
+  describeDrillCoverage,
+  describePreflight,
+} from '../../../../api/plan/view/facts.js';
+import { describeAuditTrail, describeFindings } from './run-details.js';
 import { describeCondition } from './attention.js';
 import { executionTree } from './execution-tree.js';
-import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import { describeCriticalPath, listObjectiveFields } from './objectives.js';
+import { fieldLines, timeWithAge, type Field } from '../../core/render/fields.js';
 import { progressText } from './run-progress.js';
 import type { Style } from '../../core/render/style.js';
 import { withoutRepeats } from '../../core/render/repeats.js';
@@ -51,8 +57,10 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
         ['Phase', `${style.sign(phase)} ${style.phase(phase)}${phaseTime(status.phase, time)}`],
         ['Progress', progressText(status)],
         ...listObjectiveFields(status.objectives, style),
+        ['Waiting for', oneLine(status.waitingFor ?? '')],
         ['Reason', status.reason],
         ['Message', oneLine(status.message ?? '')],
+        ...listRehearsalFields(status),
         ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
         ['Started', timeWithAge(status.startTime, age(status.startTime, now))],
         ['Ended', timeWithAge(status.completionTime, age(status.completionTime, now))],
@@ -83,7 +91,16 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
     const layout = { style, wrapNotes: true, ...(width !== undefined && { width }) };
     lines.push('', style.dim('Stages:'), ...renderTree(executionTree(stages, now), layout));
   }
-  return lines;
+  return [...lines, ...describeFindings(status, style), ...describeAuditTrail(execution, style)];
+}
+
+function listRehearsalFields(status: DRPlanExecutionStatus): Field[] {
+  const texts = {
+    'Drill coverage': describeDrillCoverage(status),
+    'Clean-up': describeCleanUp(status),
+    Preflight: describePreflight(status),
+  };
+  return Object.entries(texts).map(([name, text = '']) => [name, oneLine(text)]);
 }
 
 /** For a nested execution, describes the parent execution and action. */
