@@ -55,6 +55,7 @@ export const ALLOWED_IMPORTS = {
     'workflows/plan/run-digest.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'client/runs',
+    'components/report',
     TERRAFORM_SHARED,
     MIGRATION_SHARED,
   ],
@@ -74,10 +75,13 @@ export const ALLOWED_IMPORTS = {
     'activities/plan/preflight',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
+    'components/report',
     'components/task-flow/kit/generate',
     TERRAFORM_SHARED,
     MIGRATION_SHARED,
   ],
+
+  'components/report': ['api'],
 
   [TERRAFORM_SHARED]: ['runtime'],
   // The runner wraps one engine process. It must not be able to reach Kubernetes or Temporal.

@@ -220,4 +220,5 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   { scenario: 'migration-large', figure: 'native 2000 history', must: { atMost: 5120 } },
   { scenario: 'migration-large', figure: 'native 2000 agent peak', must: { atMost: 250 } },
   { scenario: 'migration-large', figure: 'pairs gain', must: { atLeast: 3 } },
+  { scenario: 'report', figure: 'stored after the run', must: { atMost: 3 }, sizes: { workflows: 100 } },
 ];

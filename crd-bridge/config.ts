@@ -29,6 +29,7 @@ import {
   valueType,
 } from '../runtime/options/types.js';
 import { ALARMS, checkAlarmOptions } from './plan/alarms/options.js';
+import { checkReportSettings, REPORT_OPTIONS } from './plan/report/settings.js';
 
 const HOUR_MS = 3_600_000;
 
@@ -344,6 +345,7 @@ const OPTIONS = {
   ...PLACEMENTS,
   ...TIMEOUTS,
   ...RETENTION,
+  ...REPORT_OPTIONS,
   ...MIGRATIONS,
   ...RATE_LIMITS,
   ...PREVIOUS_CONTROLLER,
@@ -371,6 +373,7 @@ export const BRIDGE: ComponentDefinition<typeof OPTIONS> = {
         ? []
         : ['--codec-port needs --encryption-keys: there is nothing to decode']),
       ...checkAlarmOptions(values),
+      ...checkReportSettings(values),
       ...findPortConflicts({
         ...probePortsByFlag(values),
         '--webhook-port': values['webhook-port'],

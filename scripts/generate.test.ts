@@ -81,6 +81,7 @@ describe('generated files', () => {
       'docs/reference/settings.md',
       'docs/reference/commands.md',
       'docs/reference/limits.md',
+      'docs/reference/reasons.md',
       'docs/reference/placement-steps.md',
       'deploy/webhook/configurations.yaml',
       'docs/reference/metrics.md',

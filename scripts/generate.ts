@@ -21,6 +21,7 @@ import { generateChartFiles, generateSystemRbacTemplate } from './generate/chart
 import { buildCrd } from '../api/core/crd.js';
 import { LIMITS_PAGE, renderLimitsPage } from './generate/limits.js';
 import { PLACEMENT_STEPS_PAGE, renderPlacementStepsPage } from './generate/placement-steps.js';
+import { REASONS_PAGE, renderReasonsPage } from './generate/reasons.js';
 import { RBAC_FILES, withKindRules } from './generate/rbac.js';
 import { renderFieldReference } from '../api/core/reference.js';
 import { generateSchemaFiles } from './generate/schemas.js';
@@ -52,6 +53,7 @@ export function generateFiles(): Map<string, string> {
   files.set('docs/reference/settings.md', renderSettingsPage());
   files.set(COMMANDS_PAGE, renderCommandsPage());
   files.set(LIMITS_PAGE, renderLimitsPage());
+  files.set(REASONS_PAGE, renderReasonsPage());
   files.set(PLACEMENT_STEPS_PAGE, renderPlacementStepsPage());
   files.set('deploy/webhook/configurations.yaml', webhooks(webhookConfigurations(INSTALLATION, KINDS)));
   for (const [path, text] of generateObservabilityFiles(readFileSync(ALERTS_FILE, 'utf8')))

@@ -14,6 +14,7 @@ import { placementScenario, placementIdleScenario } from './placement.js';
 import { migrationScenario, migrationLargeScenario } from './migration.js';
 import { pollsScenario } from './polls.js';
 import { readmissionScenario } from './readmission.js';
+import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
 import { retainedScenario } from './retained.js';
 import { scaleScenario } from './scale.js';
@@ -34,6 +35,7 @@ export const SCENARIOS: readonly Scenario[] = [
   cancelScenario,
   resumeScenario,
   wideScenario,
+  reportScenario,
   waitsScenario,
   pollsScenario,
   longScenario,

@@ -15,6 +15,7 @@ import { addDoctor } from './installation/commands/doctor.js';
 import { addDown } from './installation/commands/down.js';
 import { addEngines } from './terraform/commands/engines.js';
 import { addTf } from './terraform/tf-commands.js';
+import { addExplain } from './plan/commands/explain.js';
 import { addGet } from './plan/commands/get.js';
 import { addImport } from './plan/commands/import.js';
 import { addInit } from './plan/commands/init.js';
@@ -26,6 +27,7 @@ import { addPlacementCommands } from './placement/commands/placement.js';
 import { addPreflight } from './plan/commands/preflight.js';
 import { addResolve, addRunRequests } from './plan/commands/resolve.js';
 import { addReady } from './plan/commands/ready.js';
+import { addReport } from './plan/commands/report.js';
 import { addRestore } from './plan/commands/restore.js';
 import { addRevert } from './plan/commands/revert.js';
 import { addRun } from './plan/commands/run.js';
@@ -132,7 +134,17 @@ export function buildProgram(parts: CliDependencies): Command {
   ])
     add(program, perform);
   program.commandsGroup('Inspection and troubleshooting:');
-  for (const add of [addGet, addDescribe, addReady, addLogs, addCodec, addCheck, addKubectl])
+  for (const add of [
+    addGet,
+    addDescribe,
+    addExplain,
+    addReady,
+    addLogs,
+    addReport,
+    addCodec,
+    addCheck,
+    addKubectl,
+  ])
     add(program, perform);
   program.commandsGroup('Cluster management:');
   for (const add of [addUpgrade, addBackup, addRestore, addUninstall]) add(program, perform);

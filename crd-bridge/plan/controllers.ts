@@ -27,6 +27,7 @@ import { createParentRefreshHandler } from './nested/refresh-parent.js';
 import { createObjectiveTimers } from './objectives/controller.js';
 import { withObjectives } from './objectives/measuring-writer.js';
 import { createReadinessController } from './readiness/controller.js';
+import { createReportController } from './report/controller.js';
 import { createRetentionSweep } from './retention/retention-sweep.js';
 import { createSnapshotSweep } from './retention/snapshot-sweep.js';
 import { createPlanAuthorizer } from './review/authorizer.js';
@@ -114,6 +115,7 @@ export function createPlanControllers(services: Services, actionRuns: ActionRuns
     createTriggerController(services, deps),
     createReadinessController(services, deps, policies),
     createObjectiveTimers(services, deps),
+    createReportController(services, deps),
   ];
 }
 

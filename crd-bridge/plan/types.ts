@@ -41,9 +41,10 @@ export interface ExecutionStub {
  * - `Declared`: it was applied from a file or by a GitOps tool, which would recreate it and so run it again
  * - `StopUnconfirmed`: its status lists workloads that may still be running
  * - `DrillLeftovers`: it is a fenced drill that has not cleaned up
+ * - `ReportPending`: its report has not been delivered yet
  * - `Foreign`: another controller finished it, so it is not Drover's record
  */
-export type RetentionReason = 'Declared' | 'StopUnconfirmed' | 'DrillLeftovers' | 'Foreign';
+export type RetentionReason = 'Declared' | 'StopUnconfirmed' | 'DrillLeftovers' | 'ReportPending' | 'Foreign';
 
 /** Settings of the DR plan controllers. */
 export interface DrSettings {

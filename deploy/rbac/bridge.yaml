@@ -102,7 +102,8 @@ subjects:
     namespace: drover-system
 ---
 # The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
-# installation's claim on its cluster ID. The first bridge to start creates the keys.
+# installation's claim on its cluster ID. The first bridge to start creates the keys. The key that signs reports is
+# created and published with the first report.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -114,14 +115,14 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [drover-seal]
+    resourceNames: [drover-seal, drover-report-key]
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]

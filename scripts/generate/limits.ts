@@ -17,6 +17,7 @@ import { MAX_CONDITION_LENGTH } from '../../api/core/cel.js';
 import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from '../../api/plan/actions/action-defaults.js';
 import { MAX_COMMENT } from '../../api/plan/actions/approval-answers.js';
 import { MAX_NESTING } from '../../api/plan/order/nesting.js';
+import { MAX_STORED_REPORT_BYTES } from '../../api/plan/report/names.js';
 import { MAX_HISTORY } from '../../api/plan/schema/plan.js';
 import { MAX_STAGES } from '../../api/plan/snapshot/compile.js';
 import { MAX_ACTIONS } from '../../api/plan/snapshot/parts.js';
@@ -106,6 +107,11 @@ const RUN: readonly Row[] = [
     'rejected',
   ],
   ['concurrent runs of one plan', '1', 'the new execution fails with `PlanBusy`; it is not queued'],
+  [
+    'a signed report, compressed',
+    formatBytes(MAX_STORED_REPORT_BYTES),
+    'messages are omitted, and then the report is not stored (`TooLarge`)',
+  ],
 ];
 
 const ACTION: readonly Row[] = [

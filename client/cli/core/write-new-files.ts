@@ -12,7 +12,10 @@ type Undo = () => Promise<void>;
  * @param files content by path relative to `dir`
  * @throws CliError if a file exists or cannot be written
  */
-export async function writeNewFiles(dir: string, files: ReadonlyMap<string, string>): Promise<void> {
+export async function writeNewFiles(
+  dir: string,
+  files: ReadonlyMap<string, string | Uint8Array>,
+): Promise<void> {
   const existing: string[] = [];
   for (const file of files.keys()) if (await exists(join(dir, file))) existing.push(file);
   const [first, ...others] = existing;
@@ -41,7 +44,7 @@ const exists = (path: string): Promise<boolean> =>
     () => false,
   );
 
-async function createFile(path: string, content: string, undos: Undo[]): Promise<void> {
+async function createFile(path: string, content: string | Uint8Array, undos: Undo[]): Promise<void> {
   await createDirectory(dirname(path), undos);
   const handle = await open(path, 'wx');
   undos.push(() => rm(path));

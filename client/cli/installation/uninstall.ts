@@ -11,6 +11,7 @@ import {
 import type { KindName } from '../../../api/core/kind-descriptor.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { KINDS as OWN_KINDS } from '../../../api/kinds.js';
+import { REPORT_TYPE } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isConflict, isNotFound, KubeError } from '../../../kube/error.js';
@@ -32,6 +33,7 @@ export interface Installation {
   executions: readonly FoundExecution[];
   plans: number;
   workflows: number;
+  reports: number;
   /** The Deployments of the bridge and the worker. */
   deployments: readonly ObjectKey[];
   webhooks: readonly ObjectKey[];
@@ -58,10 +60,11 @@ export async function findInstallation(kube: KubeClient): Promise<Installation> 
   const others = OWN_KINDS.filter(({ group }) => group !== GROUP);
   const groupsInUse = await findGroupsInUse(kube, others);
   const removableKinds = OWN_KINDS.filter(({ group }) => !groupsInUse.includes(group));
-  const [executions, plans, workflows, deployments, webhooks, kinds] = await Promise.all([
+  const [executions, plans, workflows, reports, deployments, webhooks, kinds] = await Promise.all([
     findExecutions(kube),
     countObjects(kube, { apiVersion: API_VERSION, kind: 'DRPlan' }),
     countObjects(kube, { apiVersion: API_VERSION, kind: 'DRWorkflow' }),
+    countObjects(kube, REPORT_TYPE),
     kube.list({ apiVersion: 'apps/v1', kind: 'Deployment' }, { labelSelector: COMPONENT_SELECTOR }),
     findDroverWebhooks(kube),
     filterExisting(
@@ -79,7 +82,7 @@ export async function findInstallation(kube: KubeClient): Promise<Installation> 
     namespace,
     name,
   }));
-  return { executions, plans, workflows, deployments: programs, webhooks, kinds, groupsInUse };
+  return { executions, plans, workflows, reports, deployments: programs, webhooks, kinds, groupsInUse };
 }
 
 async function findGroupsInUse(kube: KubeClient, kinds: readonly KindName[]): Promise<string[]> {

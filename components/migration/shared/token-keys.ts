@@ -1,7 +1,6 @@
-import { randomBytes } from 'node:crypto';
-import { createSigner, SEED_BYTES, type Signer } from '../../../api/core/signature.js';
+import type { Signer } from '../../../api/core/signature.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isAlreadyExists } from '../../../kube/error.js';
+import { readSigningKeys } from '../../../kube/signing-keys.js';
 
 /** The Secret with the keys that sign migration tokens. The `current` entry signs, and every entry verifies. */
 export const TOKEN_KEYS_SECRET = 'drover-voucher';
@@ -22,26 +21,9 @@ export async function readMigrationTokenKeys(
   kube: Pick<KubeClient, 'get' | 'create'>,
   options: { namespace: string; create?: boolean },
 ): Promise<MigrationTokenKeys> {
-  const { namespace } = options;
-  const type = { apiVersion: 'v1', kind: 'Secret' };
-  const metadata = { namespace, name: TOKEN_KEYS_SECRET };
-  const secret = await kube.get<{ data?: Record<string, string> }>({ ...type, ...metadata });
-  if (secret === undefined && options.create === true) {
-    const data = { current: randomBytes(SEED_BYTES).toString('base64') };
-    await kube.create({ ...type, metadata, data }).catch((error: unknown) => {
-      if (!isAlreadyExists(error)) throw error;
-    });
-    return readMigrationTokenKeys(kube, { namespace });
-  }
-  const { current, ...others } = secret?.data ?? {};
-  if (current === undefined)
-    throw new Error(
-      `Secret ${namespace}/${TOKEN_KEYS_SECRET} is missing or has no "current" entry; a bridge that serves migrations creates it`,
-    );
-  const signerOf = (entry: string): Signer => createSigner(Buffer.from(entry, 'base64'));
-  const signer = signerOf(current);
-  return {
-    signer,
-    publicKeys: [signer, ...Object.values(others).map(signerOf)].map(({ publicKey }) => publicKey),
-  };
+  const keys = await readSigningKeys(kube, { ...options, name: TOKEN_KEYS_SECRET });
+  if (keys !== undefined) return keys;
+  throw new Error(
+    `Secret ${options.namespace}/${TOKEN_KEYS_SECRET} is missing or has no "current" entry; a bridge that serves migrations creates it`,
+  );
 }

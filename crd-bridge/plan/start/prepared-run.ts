@@ -8,6 +8,7 @@ import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.
 import type { PreparedRun } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import type { WriteResult } from '../../core/status-writer.js';
+import { withReportExpected } from '../report/condition.js';
 import { startDeadline } from './checks.js';
 import { startedStatus } from '../status/projection.js';
 import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';
@@ -105,26 +106,30 @@ async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Prom
   const workflowId = runWorkflowId(run);
   const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
   const objectives = await toStart.objectives;
+  const plan = deps.caches.plans.get(run.plan.namespace, run.plan.name);
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     // Another replica was faster, and its status is newer.
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
       ? undefined
-      : startedStatus(objectives === undefined ? status : { ...status, objectives }, {
-          // Use the API server's clock, so that start times order runs correctly across replicas.
-          startTime: new Date(deps.kube.now()).toISOString(),
-          generation: metadata.generation,
-          stages: work.statuses,
-          run: started,
-          temporal: {
-            workflowId,
-            runId,
-            ...(sealKey !== undefined && { sealKey }),
-            ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
-            namespaceId: deps.temporal.namespaceId,
-            namespace: deps.temporal.namespace,
-          },
-          message: `run "${workflowId}" was started`,
-        }),
+      : withReportExpected(
+          startedStatus(objectives === undefined ? status : { ...status, objectives }, {
+            // Use the API server's clock, so that start times order runs correctly across replicas.
+            startTime: new Date(deps.kube.now()).toISOString(),
+            generation: metadata.generation,
+            stages: work.statuses,
+            run: started,
+            temporal: {
+              workflowId,
+              runId,
+              ...(sealKey !== undefined && { sealKey }),
+              ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
+              namespaceId: deps.temporal.namespaceId,
+              namespace: deps.temporal.namespace,
+            },
+            message: `run "${workflowId}" was started`,
+          }),
+          { plan, runMode: execution.spec.runMode },
+        ),
   );
   await cancelIfOrphaned(deps, workflowId, result);
   if (result.kind === 'written') recordStartEvent(deps, execution, run);

@@ -8,6 +8,7 @@ import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/t
 import type { ManagedFields } from '../../../kube/object.js';
 import { findCondition } from '../../core/conditions.js';
 import { findGitOpsTrackingKey } from '../../core/foreign-marks.js';
+import { isReportPending } from '../report/condition.js';
 import { STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import type { CachedExecution, RetentionReason } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
@@ -97,6 +98,7 @@ function findRetentionReason(
   { metadata }: CachedExecution,
   status: DRPlanExecutionStatus,
 ): RetentionReason | undefined {
+  if (isReportPending(status)) return 'ReportPending';
   if (findCondition(status.conditions, 'Finished')?.status !== 'True') return 'Foreign';
   if (hasDrillLeftovers(status)) return 'DrillLeftovers';
   if (findCondition(status.conditions, STOP_UNCONFIRMED)?.status === 'True') return 'StopUnconfirmed';

@@ -121,6 +121,7 @@ function summarizeInstallation(found: Installation, keepKinds: boolean): [string
     pluralize(workflows, 'workflow'),
     pluralize(plans, 'plan'),
     pluralize(executions.length, 'execution'),
+    ...(found.reports > 0 ? [pluralize(found.reports, 'signed report')] : []),
   ].join(', ');
   return [
     ['deployments', named(deployments)],
