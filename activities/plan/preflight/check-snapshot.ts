@@ -7,18 +7,15 @@ import type { AbortReason } from '../../core/abort.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import { steadyHeartbeats } from '../../core/heartbeats.js';
-import { withIdentityCheck } from '../../core/identity.js';
-import { withPolicyGuard } from '../attempt/policies.js';
-import type { AttemptDeps } from '../attempt/prepare.js';
-import { clientForRun, runIdentityName } from '../attempt/run-identity.js';
+import { openPlanAccount } from '../attempt/plan-account.js';
+import type { PlanAccountDeps } from '../attempt/plan-account.js';
 import { SnapshotError } from '../attempt/snapshots.js';
+import type { SnapshotStore } from '../attempt/snapshots.js';
 import { preflight } from './preflight.js';
 import { summarizePreflight } from './report.js';
 
-export interface SnapshotCheckDeps extends Pick<
-  AttemptDeps,
-  'kube' | 'snapshots' | 'policies' | 'controllerIdentity' | 'confirmIdentity'
-> {
+export interface SnapshotCheckDeps extends PlanAccountDeps {
+  snapshots: SnapshotStore;
   egress: EgressPolicy;
 }
 
@@ -55,23 +52,13 @@ async function checkAsAccount(
   signal: AbortSignal,
   deps: SnapshotCheckDeps,
 ): Promise<PreflightOutcome> {
-  const client = clientForRun(run, deps.kube, deps.controllerIdentity);
-  if (!client.ok) return failed('NoServiceAccount', client.message);
-  const policy = await deps.policies.forNamespace(run.plan.namespace);
-  const refused = policy.refuseAccount(run.serviceAccountName);
-  if (refused !== undefined) return failed('PolicyRefused', refused);
-  const identity = runIdentityName(run);
-  const kube =
-    run.serviceAccountName === undefined
-      ? client.kube
-      : withIdentityCheck(client.kube, identity, { confirm: deps.confirmIdentity, signal });
+  const account = await openPlanAccount(run, signal, deps);
+  if ('reason' in account) return failed(account.reason, account.message);
   const snapshot = await deps.snapshots.read(run.snapshot);
   const actions = await preflight({
     snapshot,
     namespace: run.namespace,
-    kube: withPolicyGuard(kube, policy),
-    identity,
-    policy,
+    ...account,
     egress: deps.egress,
     skipsSites: true,
     signal,
