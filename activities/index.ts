@@ -1,6 +1,7 @@
 import type { PlacementActivities } from '../workflows/placement/contract-activities.js';
 import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
 import { createActionActivities } from './plan/actions/activities.js';
+import { createNotificationActivities } from './plan/notifications/activities.js';
 import { createPreflightActivities } from './plan/preflight/activities.js';
 import type { ActivityDeps } from './plan/deps.js';
 import { createEntityActivities } from './core/entities.js';
@@ -26,6 +27,7 @@ export const createActivities = (
   ...createEntityActivities(deps.sealer),
   ...createActionActivities(deps),
   ...createPreflightActivities(deps),
+  ...createNotificationActivities(deps),
   ...(systems.migration !== undefined && createMigrationActivities(systems.migration)),
   ...(systems.placement !== undefined && createPlacementActivities(systems.placement)),
   ...(systems.terraform !== undefined && createTerraformActivities(systems.terraform, deps)),

@@ -195,6 +195,7 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   },
   { scenario: 'placement-idle', figure: 'new events', must: { atMost: 0 } },
   { scenario: 'placement-idle', figure: 'writes after a restart', must: { atMost: 0 } },
+  { scenario: 'readiness', figure: 'all processes', must: { atMost: 5 }, sizes: { plans: 500 } },
   { scenario: 'flow', figure: 'bootstrap of 3 zones', must: { atMost: 12 } },
   { scenario: 'flow', figure: 'wake to the first effect', must: { atMost: 400 }, stretch: 300 },
   { scenario: 'flow', figure: 'change of a parameter', must: { atMost: 1000 } },

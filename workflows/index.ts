@@ -1,5 +1,6 @@
 /** The workflow types that a worker registers. */
 export { drPlanExecution } from './plan/execution.js';
+export { drNotification } from './plan/notification.js';
 export { drReadiness } from './plan/readiness.js';
 export { drStage } from './plan/stage.js';
 export { drStageRollback } from './plan/stage-rollback.js';

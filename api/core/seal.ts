@@ -33,6 +33,7 @@ import { canonicalJson } from './json.js';
  * - `resolve`: a user's decision for a waiting workflow, as delivered by the bridge
  * - `adoption`: the identity of a run that a release without seals started
  * - `readiness`: the input or the result of a readiness evaluation
+ * - `notification`: a message about a run or a plan, and its destination
  */
 export const SEAL_PURPOSES = [
   'run',
@@ -59,6 +60,7 @@ export const SEAL_PURPOSES = [
   'resolve',
   'adoption',
   'readiness',
+  'notification',
 ] as const;
 export type SealPurpose = (typeof SEAL_PURPOSES)[number];
 

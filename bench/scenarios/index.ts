@@ -13,6 +13,7 @@ import { longScenario } from './long.js';
 import { placementScenario, placementIdleScenario } from './placement.js';
 import { migrationScenario, migrationLargeScenario } from './migration.js';
 import { pollsScenario } from './polls.js';
+import { readinessScenario } from './readiness.js';
 import { readmissionScenario } from './readmission.js';
 import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
@@ -52,5 +53,6 @@ export const SCENARIOS: readonly Scenario[] = [
   terraformScenario,
   placementScenario,
   placementIdleScenario,
+  readinessScenario,
   idleScenario,
 ];

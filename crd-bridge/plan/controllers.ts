@@ -24,6 +24,8 @@ import { createPlanMetrics } from './metrics/plan-metrics.js';
 import type { PlanMetrics } from './metrics/plan-metrics.js';
 import { createNestedPlans } from './nested/nested-plans.js';
 import { createParentRefreshHandler } from './nested/refresh-parent.js';
+import { withNotifications } from './notifications/notifying-writer.js';
+import { createUndeliveredActivity } from './notifications/undelivered.js';
 import { createObjectiveTimers } from './objectives/controller.js';
 import { withObjectives } from './objectives/measuring-writer.js';
 import { createReadinessController } from './readiness/controller.js';
@@ -134,9 +136,12 @@ function buildDependencies(
       trim: trimExecution,
     }),
   };
+  const defaultAccount = config['default-service-account'];
+  // The innermost wrapper, because it must see the status with its objectives.
+  const writer = withNotifications(services.writer, { ...services, plans: caches.plans, defaultAccount });
   return {
     ...services,
-    writer: withCompletionMetrics(withObjectives(services, caches.executions), planMetrics),
+    writer: withCompletionMetrics(withObjectives({ ...services, writer }, caches.executions), planMetrics),
     caches,
     snapshots: createSnapshotStore(kube, metrics.onWrite),
     pace: createMirrorPace(caches.executions, {
@@ -212,6 +217,7 @@ function createActivities(deps: DrDeps, verifier: CallerVerifier, actionRuns: Ac
   const authority = createPlanAuthorizer(deps.kube, deps.settings.authorization);
   return {
     ...createUnfinishedActivity({ runs: deps.runs, verifier }),
+    ...createUndeliveredActivity(deps),
     ...createNestedPlans({ ...deps, verifier, authority, actionRuns }),
   };
 }

@@ -53,6 +53,8 @@ export interface Attempt {
   /** Whether an earlier attempt or round may already have done part of the work. */
   isRepeated: boolean;
   log: Logger;
+  /** Only for a plan's notification: the event that it reports. */
+  event?: string;
   /** Preflight only: the CRDs that earlier actions would have created by this point. */
   defined?: readonly KubeObject[];
   /** The policy for the run's namespace. {@link Attempt.kube} enforces it automatically. */

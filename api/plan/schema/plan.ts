@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { conditionsSchema, objectReferenceSchema, time } from '../../core/schema.js';
 import { parameterSchema, scalar } from './common.js';
+import { notificationsSchema } from './notifications.js';
 import { measuredRecordFields, objectivesSpecSchema } from './objectives.js';
 import { readinessSpecSchema, readinessStatusSchema } from './readiness.js';
 import { reportSettingsSchema } from './report.js';
@@ -103,6 +104,7 @@ export const planSpecSchema = z
       .describe("ServiceAccount, in the plan's namespace, that the actions act as."),
     readiness: readinessSpecSchema.optional(),
     objectives: objectivesSpecSchema.optional(),
+    notifications: notificationsSchema.optional(),
     report: reportSettingsSchema.optional(),
     historyLimit: z
       .int()

@@ -36,6 +36,7 @@ import type { ActionUse } from './localizations.js';
 import { checkReferable, checkUnique } from './names.js';
 import { checkNesting } from './nesting.js';
 import type { PlanLookup } from './nesting.js';
+import { checkNotifications } from './notifications.js';
 import { checkObjectives } from './objectives.js';
 import { checkReachable } from './reachable.js';
 import { checkReadiness } from './readiness.js';
@@ -150,6 +151,7 @@ class PlanCheck {
       ...checkReserved(globalParams),
       ...checkReachable(this.#spec),
       ...checkReadiness(this.#spec),
+      ...checkNotifications(this.#spec.notifications),
     );
     const uses = stages.map((stage, index) => {
       this.#checkStage(stage, `${path}[${index}]`);

@@ -15,6 +15,8 @@ export interface NotifyMessage {
   run: RunIdentity;
   /** Name of the action that sends it. */
   action: string;
+  /** Set for a plan's notification. If it is about the plan itself, the run has no name. */
+  event?: string | undefined;
 }
 
 /** Services that limit a message in bytes shorten it further. */
@@ -68,10 +70,11 @@ function mapScopeValues(scope: RenderScope, change: (text: string) => string): R
 }
 
 /** The fields included in every machine-readable message. */
-const eventData = ({ subject, text, run, action }: NotifyMessage): Record<string, unknown> => ({
+const eventData = ({ subject, text, run, action, event }: NotifyMessage): Record<string, unknown> => ({
   subject,
   text,
   action,
+  ...(event !== undefined && { event }),
   plan: run.plan.name,
   execution: run.name,
   namespace: run.namespace,
@@ -104,7 +107,7 @@ export function buildNotifyRequest(
         body: JSON.stringify({
           specversion: '1.0',
           id: message.key,
-          source: `/clusters/${message.run.cluster}/namespaces/${message.run.namespace}/drplanexecutions/${message.run.name}`,
+          source: `/clusters/${message.run.cluster}/namespaces/${message.run.namespace}/${message.run.name === '' ? `drplans/${message.run.plan.name}` : `drplanexecutions/${message.run.name}`}`,
           type: 'com.tencent.bkbcs.dr.notification',
           subject: message.subject,
           time: message.time.toISOString(),
@@ -115,7 +118,7 @@ export function buildNotifyRequest(
     case 'Slack':
       return json({ text: message.text });
     default: {
-      const source = `${message.run.namespace}/${message.run.name}`;
+      const source = `${message.run.namespace}/${message.run.name || message.run.plan.name}`;
       const severity = pagerDuty?.severity ?? 'critical';
       return {
         contentType: JSON_TYPE,

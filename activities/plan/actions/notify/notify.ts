@@ -100,6 +100,7 @@ async function prepare(attempt: Attempt): Promise<Prepared> {
     time: new Date(),
     run: task.run,
     action: task.name,
+    event: attempt.event,
   };
   const secrets = createSecretRedactor();
   return notify.type === 'Email'
