@@ -25,7 +25,8 @@ small, .note, footer { color: var(--soft); font-size: 12px; font-weight: 400; }
 .sign { flex: none; width: 44px; border-radius: 50%; background: var(--tone); color: #fff; font-size: 24px; font-weight: 700; line-height: 44px; text-align: center; }
 .tiles { display: flex; flex-wrap: wrap; gap: 10px; margin-top: 10px; }
 .tile { flex: 1 1 125px; padding: 12px 14px; border: 1px solid var(--line); border-radius: 8px; }
-.tile:first-child { flex-grow: 1.8; flex-basis: 160px; }
+.tile:first-child { flex-grow: 1.5; flex-basis: 150px; }
+.tile h2 { letter-spacing: 0; }
 .tile b { display: block; font-size: 23px; line-height: 1.35; }
 .tile:is(.success, .failure, .warning) b { color: var(--tone); }
 .tile p { color: var(--soft); font-size: 12.5px; }
@@ -100,7 +101,6 @@ footer p { margin-top: 4px; }
   .verdict { gap: 12px; padding: 14px; }
   .verdict h1 { font-size: 20px; }
   .tile { padding: 8px 12px; }
-  .tile h2 { letter-spacing: 0; }
   .tile:first-child { flex-basis: 100%; }
   .tile:not(:first-child) b { font-size: 19px; }
   .row { grid-template-columns: minmax(0, 33%) minmax(0, 1fr) 50px; font-size: 11.5px; }
@@ -128,7 +128,7 @@ footer p { margin-top: 4px; }
   .verdict h1 { font-size: 22px; }
   .tile { flex-basis: 105px; padding: 8px 10px; }
   .tile:first-child { flex: 1.2 1 135px; }
-  .tile h2 { font-size: 8.5px; letter-spacing: 0; }
+  .tile h2 { font-size: 8.5px; }
   .tile b { font-size: 18px; }
   .tile p { font-size: 10.5px; }
   .part { margin-top: 20px; }

@@ -103,9 +103,7 @@ export function renderRecord(
   { execution, result, drill, keyId }: RunReport,
   { digest, maxText }: { digest: string; maxText: number },
 ): Html {
-  const fence = Object.entries(drill?.fence ?? {}).map(
-    ([list, entries = []]) => `${list}: ${entries.join(', ')}`,
-  );
+  const fence = Object.entries(drill?.fence ?? {}).map(([list, entries]) => `${list}: ${entries.join(', ')}`);
   const pairs = {
     Execution: `${execution.namespace}/${execution.name}`,
     UID: execution.uid,

@@ -1,6 +1,7 @@
 /** Executions in the states that views and reports must show. */
 import { ANNOTATIONS, API_VERSION } from '../../core/group.js';
 import type { Condition } from '../../core/schema.js';
+import type { ApprovalState } from '../actions/approval-answers.js';
 import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus, StageStatus } from '../types.js';
 
 export const SAMPLE_START = Date.parse('2026-03-01T04:00:00Z');
@@ -67,7 +68,7 @@ export const sampleExecution = (
   status: { startTime: at(0), snapshotRef: { name: 'shop-1', digest: 'ab'.repeat(32) }, ...status },
 });
 
-export const sampleApproval = (...users: string[]) => ({
+export const sampleApproval = (...users: string[]): ApprovalState => ({
   message: 'Promote site B?',
   approvers: { groups: ['on-duty'] },
   quorum: 1,
