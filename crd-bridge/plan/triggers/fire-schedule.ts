@@ -42,8 +42,11 @@ export async function advanceSchedule(
     return { next: undefined };
   const due = Date.parse(trigger.status?.nextTime ?? '');
   // The schedule may have been edited since that time was written.
-  if (!isScheduleDue(trigger, now) || !isOccurrence(schedule, due))
-    return { next: isActive ? findNextOccurrence(schedule, now) : undefined };
+  if (!isScheduleDue(trigger, now) || !isOccurrence(schedule, due)) {
+    // A clock that is a little behind must not make the last occurrence due again.
+    const after = Math.max(now, Date.parse(trigger.status?.lastFiring?.time ?? '') || 0);
+    return { next: isActive ? findNextOccurrence(schedule, after) : undefined };
+  }
   const obstacle = isActive
     ? (describeLateness(schedule, due, now) ?? describeBusyPlan(deps, trigger, activation))
     : `the trigger is not active (${activation.reason}): ${activation.message}`;

@@ -67,6 +67,14 @@ describe('a schedule', () => {
     expect(test.trigger().status?.lastFiring?.result).toBe('Created');
   });
 
+  it('does not return to an occurrence when the clock steps back [O8.2]', async () => {
+    const test = await scheduledAt(DUE);
+    await test.reconcile();
+    test.setTime('2027-01-03T01:59:59Z');
+    await test.reconcile();
+    expect(test.trigger().status?.nextTime).toBe(NEXT_WEEK);
+  });
+
   it('does not fire from a stale cache [O8.2]', async () => {
     const test = await scheduledAt(DUE);
     const stale = test.trigger();
