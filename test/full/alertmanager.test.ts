@@ -49,20 +49,31 @@ afterAll(async () => {
   await repairStack();
 });
 
+/** The parts of Alertmanager's configuration that the test replaces. */
+interface Configuration {
+  route: { routes: [object] };
+  receivers: { name: string; webhook_configs?: [WebhookReceiver] }[];
+}
+
+interface WebhookReceiver {
+  url: string;
+  http_config: { authorization: { credentials_file: string }; tls_config: { ca_file: string } };
+}
+
 /** Writes the manual's configuration with this test's URL and files, and with short waits. */
 async function writeConfiguration(): Promise<string> {
   const page = await readFile('docs/plans/triggers.md', 'utf8');
-  const config = parse(/```yaml\n(route:[^`]+)```/.exec(page)![1]!);
+  const config = parse(/```yaml\n(route:[^`]+)```/.exec(page)![1]!) as Configuration;
   const file = (name: string): string => join(endpoint.folder, name);
   await writeFile(file('token'), await issueToken(stack, 'alertmanager'));
   await writeFile(file('ca.crt'), endpoint.ca);
-  const [webhook] = config.receivers.find(({ name }: { name: string }) => name === 'drover').webhook_configs;
+  const [webhook] = config.receivers.find(({ name }) => name === 'drover')!.webhook_configs!;
   webhook.url = `${endpoint.url}/${stack.namespace}/shop`;
   webhook.http_config.authorization.credentials_file = file('token');
   webhook.http_config.tls_config.ca_file = file('ca.crt');
   Object.assign(config.route.routes[0], { group_wait: '0s', group_interval: '1s' });
   // Every other receiver is emptied, so that nothing can be sent anywhere else.
-  config.receivers = config.receivers.map(({ name }: { name: string }) =>
+  config.receivers = config.receivers.map(({ name }) =>
     name === 'drover' ? { name, webhook_configs: [webhook] } : { name },
   );
   await writeFile(file('alertmanager.yml'), stringify(config));

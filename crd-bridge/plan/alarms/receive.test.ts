@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import { createTriggerTestWorld, unreachableError } from '../testing/triggers.js';
 import type { TriggerTestWorld } from '../testing/triggers.js';
 import type { AlertGroup } from './alerts.js';
@@ -40,7 +39,7 @@ const send = (test: TriggerTestWorld, alerts: Alert[], group: Partial<AlertGroup
   );
 
 function setStatus(test: TriggerTestWorld, status: object): void {
-  test.world.put({ ...test.execution(test.created.at(-1)!), status: status as DRPlanExecutionStatus });
+  test.world.put({ ...test.execution(test.created.at(-1)!), status });
 }
 
 describe('a firing alert', () => {
