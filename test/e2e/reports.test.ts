@@ -19,6 +19,9 @@ import { condition, http, openStack, poll, unique, type Stack } from '../support
 
 const FILES = ['report.html', 'report.html.sig', 'report.json', 'report.json.sig'];
 
+/** Makes the recorder respond with a body that contains the canary. Messages quote the URL, so the URL must not. */
+const CANARY_BODY = 'of=rycana&length=2';
+
 let stack: Stack;
 let recorder: Recorder;
 let store: TestS3Store;
@@ -93,8 +96,8 @@ describe('the report of a steered run', () => {
       'shop',
       [
         { name: 'echo', type: 'HTTP', http: { url: `${recorder.url}/echo?echo=authorization`, headersFrom } },
-        http('login', `${recorder.url}/{{ .params.apiToken }}?body=canary-body`),
-        http('promote', `${recorder.url}/promote?status={{ .params.status }}&body=canary-error`),
+        http('login', `${recorder.url}/{{ .params.apiToken }}?${CANARY_BODY}`),
+        http('promote', `${recorder.url}/promote?status={{ .params.status }}&${CANARY_BODY}`),
       ],
       {
         workflow: {
@@ -156,9 +159,9 @@ describe('the report of a steered run', () => {
       ],
       omitted: [],
     });
-    expect(JSON.stringify(run.status)).toContain('canary-body');
+    expect(JSON.stringify(run.status)).toContain('rycanarycana');
     for (const content of (await readFiles(evidence.path)).values())
-      expect(content.includes('canary')).toBe(false);
+      expect(content.toString().match(/.{0,80}canary.{0,40}/g)).toBeNull();
     expect((await cli('describe', run.metadata.name)).out).toContain(`${user}: retry 0/0`);
   });
 
