@@ -59,12 +59,9 @@ export const readinessScenario: Scenario = {
   },
 };
 
-async function createPlans(
-  { system: { kube }, size }: Bench,
-  namespace: string,
-  names: string[],
-): Promise<void> {
-  const actions = Array.from({ length: size('actions') }, (_, index): Action => {
+async function createPlans(bench: Bench, namespace: string, names: string[]): Promise<void> {
+  const { kube } = bench.system;
+  const actions = Array.from({ length: bench.size('actions') }, (_, index): Action => {
     const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `$(planName)-${index}` } };
     const resource = { operation: 'Apply', manifest: JSON.stringify(object) };
     return { name: `apply-${index}`, type: 'KubernetesResource', resource };
