@@ -103,7 +103,7 @@ describe('a plan with readiness checks', () => {
     expect(condition(plan, 'RecoveryReady')).toMatchObject({ status: 'False', reason: 'ChecksFailed' });
     expect([plan.status?.phase, condition(plan, 'Ready')?.status]).toEqual(['Ready', 'True']);
     await expect(stack.execute('shop', { params: [{ name: 'to', value: 'b' }] })).rejects.toThrow(
-      /PlanNotReady.*cannot create resource "configmaps"/,
+      /has spec\.readiness\.gate and is not ready.*cannot create resource "configmaps"/,
     );
     expect((await cli('get', 'plans')).out).toContain('RecoveryReady=False');
     expect((await cli('describe', 'shop')).out).toMatch(/ActionsAccepted +yes +False/);
