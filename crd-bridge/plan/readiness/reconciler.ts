@@ -91,7 +91,10 @@ export function createReadinessReconciler(deps: ReadinessDeps): (key: string) =>
 
   return async (key) => {
     const plan = getCachedObject(caches.plans, key);
-    if (plan === undefined || plan.metadata.deletionTimestamp !== undefined) return void forget(key);
+    if (plan === undefined || plan.metadata.deletionTimestamp !== undefined) {
+      forget(key);
+      return undefined;
+    }
     try {
       await writer.status(caches.plans, refOf(plan), (current) => projectReadiness(current, kube.now()));
       if (!canEvaluate(plan)) forget(key);
