@@ -260,6 +260,21 @@ done
     ],
   },
   {
+    page: 'docs/plans/reports.md',
+    steps: [
+      {
+        begins: 'drover report get shop-x7k2p',
+        before: `drover up
+kubectl apply -f examples/minimal/plan.yaml
+kubectl patch drplan hello --type merge -p '{"spec":{"report":{}}}'
+drover run hello --name shop-x7k2p --watch
+`,
+        shows: [/is authentic/],
+      },
+      { begins: 'openssl pkeyutl -verify', shows: [/Signature Verified Successfully/] },
+    ],
+  },
+  {
     page: 'docs/plans/modes.md',
     steps: [
       {
