@@ -39,6 +39,16 @@ export const STALL_REASONS: ReadonlySet<string> = new Set([
   'PlanNotObserved',
 ]);
 
+/** Reasons of `Progressing=False` that users cause or must answer. A proposal has the last three before it starts. */
+const WAIT_REASONS: ReadonlySet<string> = new Set([
+  'Paused',
+  'PausedByUser',
+  'Holding',
+  'AwaitingApproval',
+  'Approved',
+  'Rejected',
+]);
+
 /** Counts of unfinished executions. */
 export interface LiveRunCounts {
   states: Map<LiveRunState, number>;
@@ -85,14 +95,14 @@ function classifyExecution(
   if (status?.temporal === undefined) return 'Pending';
   if (stall !== undefined) return 'Stalled';
   const reason = findCondition(status.conditions, 'Progressing')?.reason;
-  if (reason === 'Paused') return 'Paused';
+  if (reason === 'Paused' || reason === 'PausedByUser') return 'Paused';
   if (reason === 'Cancelling') return 'Cancelling';
   return types.includes('Approval') ? 'AwaitingApproval' : 'Running';
 }
 
 function findStallReason({ status }: CachedExecution): string | undefined {
   const progressing = findCondition(status?.conditions, 'Progressing');
-  if (progressing?.status !== 'False' || progressing.reason === 'Paused') return undefined;
+  if (progressing?.status !== 'False' || WAIT_REASONS.has(progressing.reason)) return undefined;
   return STALL_REASONS.has(progressing.reason) ? progressing.reason : 'Other';
 }
 

@@ -86,6 +86,9 @@ describe('execution and plan metrics', () => {
       execution('runs', run(withRunningActions('HTTP', 'Wait'))),
       execution('asks', run(withRunningActions('Approval'))),
       execution('paused', run({ conditions: progressing('False', 'Paused') })),
+      execution('proposed', { phase: 'Pending', conditions: progressing('False', 'AwaitingApproval') }),
+      execution('stopped', run({ conditions: progressing('False', 'PausedByUser') })),
+      execution('holds', run({ conditions: progressing('False', 'Holding') })),
       execution('stuck', run({ conditions: progressing('False', 'NoWorker') })),
       execution('odd', run({ conditions: progressing('False', 'SomethingNew') })),
       execution('cancelled', run({ conditions: progressing('True', 'Cancelling') })),
@@ -93,10 +96,10 @@ describe('execution and plan metrics', () => {
     ];
     for (const one of all) executions.set(one);
     expect(await lines(registry, 'drover_bridge_runs')).toEqual([
-      'drover_bridge_runs{phase="Pending"} 2',
-      'drover_bridge_runs{phase="Running"} 1',
+      'drover_bridge_runs{phase="Pending"} 3',
+      'drover_bridge_runs{phase="Running"} 2',
       'drover_bridge_runs{phase="AwaitingApproval"} 1',
-      'drover_bridge_runs{phase="Paused"} 1',
+      'drover_bridge_runs{phase="Paused"} 2',
       'drover_bridge_runs{phase="Cancelling"} 1',
       'drover_bridge_runs{phase="Stalled"} 2',
     ]);
