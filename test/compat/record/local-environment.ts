@@ -15,6 +15,7 @@ export async function recordLocalEnvironments(): Promise<void> {
   await recordEnvironment(MAIN_ENVIRONMENT, async (cli) => {
     await recordBackup(cli);
     await pingRunTask(cli);
+    await notifyAboutReadiness(cli);
     await deleteLongLivedObjects(cli);
   });
   await recordEnvironment(MIGRATION_ENVIRONMENT, async (cli) => {
@@ -59,6 +60,37 @@ async function pingRunTask(cli: Cli): Promise<void> {
       spec: { endpointUrl: `${service.url}/scan`, serviceAccountName: 'infra' },
     });
     await cli.run('tf', 'test', 'scan', '-n', 'iac');
+  } finally {
+    await service.close();
+  }
+}
+
+/** The plan is not ready because its action lacks a Secret, which runs both `drReadiness` and `drNotification`. */
+async function notifyAboutReadiness(cli: Cli): Promise<void> {
+  const service = await startRecorder();
+  const common = {
+    apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
+    metadata: { name: 'unready', namespace: 'default' },
+  };
+  const headersFrom = [{ name: 'Authorization', secretKeyRef: { name: 'missing', key: 'token' } }];
+  const actions = [{ name: 'call', type: 'HTTP', http: { url: service.url, headersFrom } }];
+  const spec = {
+    stages: [{ name: 'one', workflows: [{ workflowRef: { name: 'unready' } }] }],
+    readiness: {},
+    notifications: [
+      { name: 'ops', events: ['ReadinessRegressed'], notify: { type: 'Webhook', url: service.url } },
+    ],
+  };
+  try {
+    await cli.apply(
+      { ...common, kind: 'DRWorkflow', spec: { actions } },
+      { ...common, kind: 'DRPlan', spec },
+    );
+    await poll(
+      () => listWorkflows(cli.dataDir),
+      (workflows) =>
+        workflows.some(({ type, status }) => type === 'drNotification' && status === 'COMPLETED'),
+    );
   } finally {
     await service.close();
   }
