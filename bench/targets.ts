@@ -197,6 +197,7 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   },
   { scenario: 'placement-idle', figure: 'new events', must: { atMost: 0 } },
   { scenario: 'placement-idle', figure: 'writes after a restart', must: { atMost: 0 } },
+  { scenario: 'readiness', figure: 'all processes', must: { atMost: 5 }, sizes: { plans: 500 } },
   { scenario: 'flow', figure: 'bootstrap of 3 zones', must: { atMost: 12 } },
   { scenario: 'flow', figure: 'wake to the first effect', must: { atMost: 400 }, stretch: 300 },
   { scenario: 'flow', figure: 'change of a parameter', must: { atMost: 1000 } },
@@ -222,4 +223,5 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   { scenario: 'migration-large', figure: 'native 2000 history', must: { atMost: 5120 } },
   { scenario: 'migration-large', figure: 'native 2000 agent peak', must: { atMost: 250 } },
   { scenario: 'migration-large', figure: 'pairs gain', must: { atLeast: 3 } },
+  { scenario: 'report', figure: 'stored after the run', must: { atMost: 3 }, sizes: { workflows: 100 } },
 ];

@@ -13,7 +13,9 @@ import { longScenario } from './long.js';
 import { placementScenario, placementIdleScenario } from './placement.js';
 import { migrationScenario, migrationLargeScenario } from './migration.js';
 import { pollsScenario } from './polls.js';
+import { readinessScenario } from './readiness.js';
 import { readmissionScenario } from './readmission.js';
+import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
 import { retainedScenario } from './retained.js';
 import { scaleScenario } from './scale.js';
@@ -36,6 +38,7 @@ export const SCENARIOS: readonly Scenario[] = [
   steeringScenario,
   resumeScenario,
   wideScenario,
+  reportScenario,
   waitsScenario,
   pollsScenario,
   longScenario,
@@ -52,5 +55,6 @@ export const SCENARIOS: readonly Scenario[] = [
   terraformScenario,
   placementScenario,
   placementIdleScenario,
+  readinessScenario,
   idleScenario,
 ];
