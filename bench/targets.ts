@@ -129,7 +129,11 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
     sizes: { polls: 500 },
   },
   { scenario: 'steering', figure: 'request to next action p50', must: { atMost: 300 } },
-  { scenario: 'steering', figure: 'creation to first action, during a drill against alone', must: { atMost: 1.3 } },
+  {
+    scenario: 'steering',
+    figure: 'creation to first action, during a drill against alone',
+    must: { atMost: 1.3 },
+  },
   { scenario: 'lag', figure: 'answered to visible p99', must: { atMost: 1000 }, sizes: { runs: 50 } },
   { scenario: 'long', figure: 'status size', must: { atMost: 1024 }, sizes: { stages: 200, actions: 10 } },
   {

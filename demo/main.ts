@@ -46,7 +46,12 @@ const { out, outStyle: style } = terminal;
 
 const DEMOS: Record<DemoSystem, Demo> = {
   plans: { up: [], run: demoPlans, explore: 'get executions -n shop' },
-  drill: { configure: configureEnvironment, up: [], run: demoDrill, explore: 'describe plan/shop-failover -n shop' },
+  drill: {
+    configure: configureEnvironment,
+    up: [],
+    run: demoDrill,
+    explore: 'describe plan/shop-failover -n shop',
+  },
   postgres: { prepare: preparePostgres, up: [], run: demoPostgres, explore: 'get executions -n database' },
   terraform: { prepare: () => prepareEngine(terminal), up: [], run: demoTerraform, explore: 'tf get -n iac' },
   placement: { up: ['--placement'], run: demoPlacement, explore: 'placement list -n retail' },

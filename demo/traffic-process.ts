@@ -27,7 +27,10 @@ const recordFile = (dataDir: string, name: TrafficManagerName): string => join(d
  * Starts the traffic manager on a free port.
  * @throws Error if it does not respond within 10 s
  */
-export async function startTrafficProcess(dataDir: string, name: TrafficManagerName = 'traffic-manager'): Promise<TrafficProcess> {
+export async function startTrafficProcess(
+  dataDir: string,
+  name: TrafficManagerName = 'traffic-manager',
+): Promise<TrafficProcess> {
   const logs = join(dataDir, 'logs');
   await mkdir(logs, { recursive: true });
   const log = join(logs, `${name}.log`);

@@ -132,7 +132,9 @@ function apiServerArguments(
     ...['--service-account-signing-key-file', serviceAccounts.privateKey],
     ...['--authorization-mode', 'Node,RBAC', '--anonymous-auth=false'],
     ...['--service-cluster-ip-range', SERVICE_RANGE, '--allow-privileged', '--profiling=false'],
-    ...(existsSync(paths.auditPolicy) ? ['--audit-policy-file', paths.auditPolicy, '--audit-log-path', paths.auditLog] : []),
+    ...(existsSync(paths.auditPolicy)
+      ? ['--audit-policy-file', paths.auditPolicy, '--audit-log-path', paths.auditLog]
+      : []),
   ];
 }
 

@@ -40,7 +40,12 @@ export const steeringScenario: Scenario = {
       }
     };
     try {
-      await withProgressStep(bench.progress, 'steering', measure, () => `${times.request.length}/${bench.size('runs')}`);
+      await withProgressStep(
+        bench.progress,
+        'steering',
+        measure,
+        () => `${times.request.length}/${bench.size('runs')}`,
+      );
     } finally {
       await plan.runs.close();
     }
@@ -49,13 +54,21 @@ export const steeringScenario: Scenario = {
       { name: 'request to next action p50', value: request, unit: 'ms', better: 'lower' },
       { name: 'creation to first action p50', value: alone, unit: 'ms', better: 'lower' },
       { name: 'request against creation', value: request / alone, unit: 'times', better: 'lower' },
-      { name: 'creation to first action, during a drill against alone', value: beside / alone, unit: 'times', better: 'lower' },
+      {
+        name: 'creation to first action, during a drill against alone',
+        value: beside / alone,
+        unit: 'times',
+        better: 'lower',
+      },
     ];
   },
 };
 
 async function createPlan(bench: Bench): Promise<SteeredPlan> {
-  const { system: { kube }, recorder } = bench;
+  const {
+    system: { kube },
+    recorder,
+  } = bench;
   const namespace = await bench.namespace();
   const create = (kind: string, spec: object): Promise<unknown> =>
     kube.create({ apiVersion: API_VERSION, kind, metadata: { name: PLAN, namespace }, spec });
@@ -67,12 +80,23 @@ async function createPlan(bench: Bench): Promise<SteeredPlan> {
         { name: 'call', type: 'HTTP', http: { url: `${recorder.url}/{{ .executionName }}/call` } },
       ],
     });
-    await create('DRPlan', { stages: [{ name: 's', workflows: [{ workflowRef: { name: PLAN } }] }], drill: { fence: {}, default: 'Skip' } });
-    await withBenchTimeout(LIMIT_MS, () => 'the plan was not Ready', plans.until(PLAN, ({ status }) => status?.phase === 'Ready'));
+    await create('DRPlan', {
+      stages: [{ name: 's', workflows: [{ workflowRef: { name: PLAN } }] }],
+      drill: { fence: {}, default: 'Skip' },
+    });
+    await withBenchTimeout(
+      LIMIT_MS,
+      () => 'the plan was not Ready',
+      plans.until(PLAN, ({ status }) => status?.phase === 'Ready'),
+    );
   } finally {
     await plans.close();
   }
-  const runs = await watchObjects<DRPlanExecution>(kube, { apiVersion: API_VERSION, kind: 'DRPlanExecution' }, namespace);
+  const runs = await watchObjects<DRPlanExecution>(
+    kube,
+    { apiVersion: API_VERSION, kind: 'DRPlanExecution' },
+    namespace,
+  );
   return { bench, namespace, runs };
 }
 
@@ -84,8 +108,16 @@ const startRun = ({ bench, namespace }: SteeredPlan, name: string, runMode: stri
     spec: { planRef: PLAN, operationType: 'Execute', runMode, rerun: 'Allowed' },
   });
 
-async function awaitStatus({ runs }: SteeredPlan, name: string, isDone: (status: DRPlanExecutionStatus) => boolean): Promise<void> {
-  await withBenchTimeout(LIMIT_MS, () => `${name} made no progress`, runs.until(name, ({ status = {} }) => isDone(status)));
+async function awaitStatus(
+  { runs }: SteeredPlan,
+  name: string,
+  isDone: (status: DRPlanExecutionStatus) => boolean,
+): Promise<void> {
+  await withBenchTimeout(
+    LIMIT_MS,
+    () => `${name} made no progress`,
+    runs.until(name, ({ status = {} }) => isDone(status)),
+  );
   await sleep(QUIET_MS);
 }
 
@@ -94,7 +126,11 @@ const isWaiting = ({ stageStatuses }: DRPlanExecutionStatus): boolean =>
   stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]?.message?.startsWith('waiting') === true;
 
 /** Returns the time from the start of `cause` until the run's call arrives, and waits for the run to end. */
-async function measureUntilCall(plan: SteeredPlan, name: string, cause: () => Promise<unknown>): Promise<number> {
+async function measureUntilCall(
+  plan: SteeredPlan,
+  name: string,
+  cause: () => Promise<unknown>,
+): Promise<number> {
   const begun = performance.now();
   await cause();
   await awaitStatus(plan, name, hasEnded);

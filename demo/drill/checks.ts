@@ -39,8 +39,12 @@ export async function checkAuditTrail(
   { user, report, auditLog }: { user: string; report: RunReport; auditLog: string[] },
 ): Promise<Check[]> {
   const wanted = [`approve by ${user}`, `retry by ${user}`];
-  const describe = (entry: { verb: string; user?: string | undefined }): string => `${entry.verb} by ${entry.user}`;
-  const answers = (status?.approval?.answers ?? []).map((answer) => ({ ...answer, verb: answer.decision.toLowerCase() }));
+  const describe = (entry: { verb: string; user?: string | undefined }): string =>
+    `${entry.verb} by ${entry.user}`;
+  const answers = (status?.approval?.answers ?? []).map((answer) => ({
+    ...answer,
+    verb: answer.decision.toLowerCase(),
+  }));
   const events = await kube.list<{ reason: string; note: string; regarding: { name: string } }>(
     { apiVersion: 'events.k8s.io/v1', kind: 'Event' },
     { namespace: NAMESPACE },
@@ -50,8 +54,16 @@ export async function checkAuditTrail(
     .map(({ reason }) => reason);
   const decisions = report.audit.filter(({ verb }) => verb === 'approve' || verb === 'retry');
   return [
-    checkEqual(`status shows that ${user} approved and retried`, [...answers, ...(status?.interventions ?? [])].map(describe), wanted),
-    buildCheck('the Events show the same', named.includes('RequestApplied') && named.some((reason) => /Approv/.test(reason)), named),
+    checkEqual(
+      `status shows that ${user} approved and retried`,
+      [...answers, ...(status?.interventions ?? [])].map(describe),
+      wanted,
+    ),
+    buildCheck(
+      'the Events show the same',
+      named.includes('RequestApplied') && named.some((reason) => /Approv/.test(reason)),
+      named,
+    ),
     checkEqual('the report shows the same', decisions.map(describe), wanted),
     checkEqual("the API server's audit log shows the same", auditLog, wanted),
   ];

@@ -25,8 +25,12 @@ interface DrillDemo extends DemoTools {
   onCall: DemoUser;
 }
 
-const runAs = ({ expectExit }: DemoTools, { kubeconfig }: DemoUser, code: number, ...args: string[]): Promise<void> =>
-  expectExit(code, ...args, '-n', NAMESPACE, '--kubeconfig', kubeconfig);
+const runAs = (
+  { expectExit }: DemoTools,
+  { kubeconfig }: DemoUser,
+  code: number,
+  ...args: string[]
+): Promise<void> => expectExit(code, ...args, '-n', NAMESPACE, '--kubeconfig', kubeconfig);
 
 const untilExecution = (
   { kube }: DemoTools,
@@ -34,7 +38,11 @@ const untilExecution = (
   what: string,
   isDone: (status: NonNullable<DRPlanExecution['status']>) => boolean,
 ): Promise<DRPlanExecution> =>
-  pollUntil(`execution ${name} ${what}`, () => readExecution(kube, name), ({ status = {} }) => isDone(status));
+  pollUntil(
+    `execution ${name} ${what}`,
+    () => readExecution(kube, name),
+    ({ status = {} }) => isDone(status),
+  );
 
 const isTrue = (conditions: readonly { type: string; status: string }[] | undefined, type: string): boolean =>
   conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
@@ -68,9 +76,15 @@ async function setUp(demo: DrillDemo): Promise<void> {
     ({ deployed }) => Object.values(deployed).some(({ phase }) => phase === 'Success'),
   );
   await applyExample(demo, 'drill/10-plan.yaml', (text) =>
-    text.replace(/127\.0\.0\.1:808[89]/g, (host) => new URL(host.endsWith('8') ? traffic.production : traffic.test).host),
+    text.replace(
+      /127\.0\.0\.1:808[89]/g,
+      (host) => new URL(host.endsWith('8') ? traffic.production : traffic.test).host,
+    ),
   );
-  await applyExample({ ...demo, kube: createKubeClient(loadKubeConfig({ file: author.kubeconfig })) }, 'drill/20-triggers.yaml');
+  await applyExample(
+    { ...demo, kube: createKubeClient(loadKubeConfig({ file: author.kubeconfig })) },
+    'drill/20-triggers.yaml',
+  );
   await demo.expectExit(0, 'ready', PLAN, '--now', '-n', NAMESPACE);
 }
 
@@ -86,8 +100,15 @@ async function drill(demo: DrillDemo): Promise<void> {
   await runAs(demo, author, 0, 'explain', name);
   const written = await listVersions(kube, DRILL_NAMESPACE);
   report([
-    buildCheck(`the drill has created a Job and a ConfigMap in ${DRILL_NAMESPACE}`, written.length === 2, written),
-    checkEqual('the test traffic manager sends all traffic to site-b', await testWeights(), { 'site-a': 0, 'site-b': 100 }),
+    buildCheck(
+      `the drill has created a Job and a ConfigMap in ${DRILL_NAMESPACE}`,
+      written.length === 2,
+      written,
+    ),
+    checkEqual('the test traffic manager sends all traffic to site-b', await testWeights(), {
+      'site-a': 0,
+      'site-b': 100,
+    }),
     checkEqual('production is unchanged', await readProduction(kube, traffic.production), before),
   ]);
 
@@ -96,7 +117,10 @@ async function drill(demo: DrillDemo): Promise<void> {
   await runAs(demo, author, 0, 'watch', name);
   report([
     checkEqual(`${DRILL_NAMESPACE} is empty again`, await listVersions(kube, DRILL_NAMESPACE), []),
-    checkEqual('the test traffic manager is back on site-a', await testWeights(), { 'site-a': 100, 'site-b': 0 }),
+    checkEqual('the test traffic manager is back on site-a', await testWeights(), {
+      'site-a': 100,
+      'site-b': 0,
+    }),
     checkEqual('production is still unchanged', await readProduction(kube, traffic.production), before),
   ]);
 }
@@ -107,7 +131,13 @@ async function proposeFailover(demo: DrillDemo): Promise<string> {
   heading('5. An alert proposes a real failover');
   await pollUntil(
     `trigger ${TRIGGER} to be active`,
-    () => kube.get<Pick<DRPlanExecution, 'status'>>({ apiVersion: API_VERSION, kind: 'DRTrigger', namespace: NAMESPACE, name: TRIGGER }),
+    () =>
+      kube.get<Pick<DRPlanExecution, 'status'>>({
+        apiVersion: API_VERSION,
+        kind: 'DRTrigger',
+        namespace: NAMESPACE,
+        name: TRIGGER,
+      }),
     (trigger) => isTrue(trigger?.status?.conditions, 'Active'),
   );
   // The label has a typing error, which makes the last stage fail.
@@ -127,11 +157,26 @@ async function retryFailedStep(demo: DrillDemo, name: string): Promise<void> {
   out('  waiting for the failover to reach its last stage …');
   await untilExecution(demo, name, 'to wait after a failure', ({ waitingFor }) => waitingFor === 'Failure');
   await runAs(demo, onCall, 0, 'explain', name);
-  await runAs(demo, onCall, 0, 'retry', name, '-p', 'pool=site-b', '--reason', 'typing error in the alert rule', '--wait', '--yes');
+  await runAs(
+    demo,
+    onCall,
+    0,
+    'retry',
+    name,
+    '-p',
+    'pool=site-b',
+    '--reason',
+    'typing error in the alert rule',
+    '--wait',
+    '--yes',
+  );
   await runAs(demo, onCall, 0, 'watch', name);
   const shop = await readShop(kube, traffic.production);
   report([
-    checkEqual('production traffic goes to site-b', shop.traffic, { weights: { 'site-a': 0, 'site-b': 100 }, maintenance: false }),
+    checkEqual('production traffic goes to site-b', shop.traffic, {
+      weights: { 'site-a': 0, 'site-b': 100 },
+      maintenance: false,
+    }),
     checkEqual('the shop is subscribed to site-b', shop.subscribed, ['site-b']),
   ]);
 }
@@ -139,7 +184,9 @@ async function retryFailedStep(demo: DrillDemo, name: string): Promise<void> {
 async function verifyReport(demo: DrillDemo, name: string): Promise<void> {
   const { kube, paths, heading, report, out, expectExit, onCall } = demo;
   heading('7. Verify the signed report');
-  const execution = await untilExecution(demo, name, 'to store its report', ({ conditions }) => isTrue(conditions, 'ReportStored'));
+  const execution = await untilExecution(demo, name, 'to store its report', ({ conditions }) =>
+    isTrue(conditions, 'ReportStored'),
+  );
   const folder = displayPath(join(paths.root, 'report'));
   await runAs(demo, onCall, 0, 'report', 'get', name, '--dir', folder);
   await expectExit(0, 'report', 'verify', folder);

@@ -16,8 +16,17 @@ const ALARM_CA = 'alarm-ca';
 
 /** Enables the audit log and the bridge's alarm endpoint for the `drover up` that follows. */
 export async function configureEnvironment(paths: DataPaths): Promise<void> {
-  const rule = { level: 'Request', verbs: ['patch'], resources: [{ group: GROUP, resources: [PLURALS.DRPlanExecution] }] };
-  const policy = { apiVersion: 'audit.k8s.io/v1', kind: 'Policy', omitStages: ['RequestReceived'], rules: [rule] };
+  const rule = {
+    level: 'Request',
+    verbs: ['patch'],
+    resources: [{ group: GROUP, resources: [PLURALS.DRPlanExecution] }],
+  };
+  const policy = {
+    apiVersion: 'audit.k8s.io/v1',
+    kind: 'Policy',
+    omitStages: ['RequestReceived'],
+    rules: [rule],
+  };
   await writeFile(paths.auditPolicy, JSON.stringify(policy));
   const authority = await CertificateAuthority.open(paths.pki, ALARM_CA);
   await authority.issue({ name: 'alarms', commonName: 'alarms', hosts: ['127.0.0.1'], usage: ['server'] });
@@ -38,7 +47,12 @@ export interface DemoUser {
 /** Issues a client certificate for a member of the group `shop-on-duty`. */
 export async function createUser(paths: DataPaths, name: string): Promise<DemoUser> {
   const authority = await CertificateAuthority.open(paths.pki, 'ca');
-  const pair = await authority.issue({ name, commonName: name, organizations: ['shop-on-duty'], usage: ['client'] });
+  const pair = await authority.issue({
+    name,
+    commonName: name,
+    organizations: ['shop-on-duty'],
+    usage: ['client'],
+  });
   const { server, ca } = parseKubeconfig(await readFile(paths.kubeconfig, 'utf8'));
   const file = join(paths.root, `${name}.kubeconfig`);
   await writeFile(file, renderKubeconfig({ name: 'demo', server, ca, user: name, ...pair }), { mode: 0o600 });
@@ -58,16 +72,23 @@ export async function sendAlert(
   const { status } = await kube.raw<{ status: { token: string } }>({
     method: 'POST',
     path: `/api/v1/namespaces/${NAMESPACE}/serviceaccounts/alertmanager/token`,
-    body: { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', spec: { audiences: [ALARM_AUDIENCE] } },
+    body: {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      spec: { audiences: [ALARM_AUDIENCE] },
+    },
   });
   const { certificate: ca } = await CertificateAuthority.open(paths.pki, ALARM_CA);
   const alerts = [{ status: 'firing', labels, startsAt: new Date().toISOString() }];
-  const response = await fetch(`https://127.0.0.1:${process.env.DROVER_ALARM_PORT}/alarms/v1/${NAMESPACE}/${trigger}`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${status.token}` },
-    body: JSON.stringify({ version: '4', groupKey: 'demo', status: 'firing', alerts }),
-    dispatcher: new Agent({ connect: { ca } }),
-  });
+  const response = await fetch(
+    `https://127.0.0.1:${process.env.DROVER_ALARM_PORT}/alarms/v1/${NAMESPACE}/${trigger}`,
+    {
+      method: 'POST',
+      headers: { authorization: `Bearer ${status.token}` },
+      body: JSON.stringify({ version: '4', groupKey: 'demo', status: 'firing', alerts }),
+      dispatcher: new Agent({ connect: { ca } }),
+    },
+  );
   const { execution, message } = (await response.json()) as { execution?: string; message?: string };
   if (execution === undefined) throw new Error(`the alert was not proposed (${response.status}): ${message}`);
   return execution;

@@ -46,6 +46,10 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drreports]
     verbs: [get, list, create, delete]
+  # Seals the admission stamp again after a key rotation.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drtriggers]
+    verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]

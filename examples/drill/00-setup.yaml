@@ -53,7 +53,12 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: fire-shop, namespace: shop }
 rules:
-  - { apiGroups: [dr.bkbcs.tencent.com], resources: [drtriggers], resourceNames: [shop-site-down], verbs: [fire] }
+  - {
+      apiGroups: [dr.bkbcs.tencent.com],
+      resources: [drtriggers],
+      resourceNames: [shop-site-down],
+      verbs: [fire],
+    }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

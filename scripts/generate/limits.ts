@@ -116,6 +116,7 @@ const RUN: readonly Row[] = [
     'steering requests of one execution',
     `${number(MAX_OPEN_REQUESTS)} without a result; ${number(MAX_ANSWERED_REQUESTS)} in total, except for resume, abort and clean-up`,
     'rejected with `TooManyRequests`',
+  ],
   [
     'a signed report, compressed',
     formatBytes(MAX_STORED_REPORT_BYTES),

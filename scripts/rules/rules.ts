@@ -27,6 +27,7 @@ export function readRules(root: string): ContractRule[] {
       .flatMap((name) => parseRules(read(join(CONTRACTS, system, name))));
   return [
     ...readContract('plans'),
+    ...prefixSections('Operations', readContract('operations')),
     ...parseThreats(read(THREAT_MODEL_PAGE)),
     ...prefixSections('Task flows', readContract('task-flow')),
     ...prefixSections('Terraform', readContract('terraform')),
@@ -77,8 +78,8 @@ export function parseThreats(page: string): ContractRule[] {
 }
 
 export const findRuleIds = (text: string): string[] =>
-  text.match(/\b(?:[FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
+  text.match(/\b(?:[FMOSTP]\d+\.\d+|SEC\d+|[PED]\d+)\b/g) ?? [];
 
 /** Returns the rule IDs that a test title contains in square brackets. */
 export const findRuleIdsInTitle = (title: string): string[] =>
-  [...title.matchAll(/\[([FMSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);
+  [...title.matchAll(/\[([FMOSTP]\d+\.\d+|SEC\d+|[PED]\d+)\]/g)].map(([, id = '']) => id);

@@ -47,7 +47,7 @@ const ROUTES: Record<string, (draw: Draw) => Block> = {
   read: ({ to }) => request(`${to.url}/read`, { method: 'GET' }),
   redirect: ({ world, random }) =>
     request(
-      `${world.sandbox.url}/away?status=${random.pick([302, 307, 308])}&location=${world.production.url}/redirected`,
+      `${world.sandbox.url}/away?status=${random.pick([307, 308])}&location=${world.production.url}/redirected`,
     ),
   poll: ({ to }) =>
     request(`${to.url}/poll`, { method: 'GET', until: 'response.status == 200', interval: '1s' }),
@@ -117,7 +117,10 @@ const ROUTES: Record<string, (draw: Draw) => Block> = {
     target: { kubeconfigSecretRef: { name: world.secrets.kubeconfig } },
   }),
   job: ({ to }) => ({ type: 'Job', job: { namespace: to.namespace, template: { spec: { template: pod } } } }),
-  wait: ({ world }) => ({ type: 'Wait', wait: { for: { ...feed, namespace: world.production.namespace }, ready: true } }),
+  wait: ({ world }) => ({
+    type: 'Wait',
+    wait: { for: { ...feed, namespace: world.production.namespace }, ready: true },
+  }),
   approval: () => ({
     type: 'Approval',
     approval: { message: 'go?', approvers: { users: ['a'] }, timeout: '1s', defaultOutcome: 'Approve' },

@@ -12,6 +12,7 @@ import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { actionAt, condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
+import { awaitActiveReason } from '../triggers/support.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -190,6 +191,18 @@ describe('a backup', () => {
     expect(ended?.status).toMatchObject({ phase: 'Failed', reason: 'UndoFailed' });
     expect(JSON.stringify(ended?.status)).toContain('PriorStateMissing');
     expect(await readActiveSite()).toBe('b');
+  });
+
+  it('restores a trigger suspended [O11.5]', async () => {
+    const metadata = { name: 'weekly', namespace: stack.namespace };
+    const spec = { planRef: 'move', runMode: 'Preview', schedule: { cron: '0 3 29 2 *', timeZone: 'UTC' } };
+    await stack.create({ apiVersion: API_VERSION, kind: 'DRTrigger', metadata, spec });
+    await awaitActiveReason(stack, 'weekly', 'Scheduled');
+    expect((await drover('backup', `${file}.triggers`, '--without-secrets')).code).toBe(0);
+    await remove('DRTrigger', 'weekly');
+    const restored = await drover('restore', `${file}.triggers`, '--merge', '--yes');
+    expect(restored.err).toContain('triggers are restored suspended');
+    expect((await awaitActiveReason(stack, 'weekly', 'Suspended')).spec).toEqual({ ...spec, suspend: true });
   });
 
   it('requires a choice about Secrets, warns without them, and never overwrites a file', async () => {

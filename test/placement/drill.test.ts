@@ -21,18 +21,35 @@ afterAll(async () => {
   await env.close();
 });
 
-it('tests the failover of a listed placement, ends the test, and refuses any other [O4.3] [O4.7]', { timeout: 600_000 }, async () => {
-  const apps = await Promise.all(['listed', 'other'].map((name) => new TestApplication(env, name).deploy()));
-  const [listed, other] = apps;
-  await listed.allowLossOfLinesNotOn('east');
-  const actions = apps.map(({ namespace }) => ({ name: namespace, type: 'Failover', placement: { name: 'app', namespace, cluster: 'west' } }));
-  const drill = { fence: { placements: [`${listed.namespace}/app`] }, default: 'Run' as const, holdFor: '1h' };
-  await stack.simplePlan('plan', actions, { plan: { drill } });
-  const held = await untilWaiting(stack, await stack.execute('plan', { runMode: 'Drill' }), 'Hold');
-  expect([actionAt(held, 0, 0, 0).phase, actionAt(held, 0, 0, 1).reason]).toEqual(['Succeeded', 'PolicyRefused']);
-  expect((await listed.get()).status.progression).toBe('TestingFailover');
-  await steer(stack, held, 'clean-up');
-  expect(condition(await stack.ended(held), 'CleanedUp').reason).toBe('Undone');
-  expect((await listed.waitUntilIdleOn('east')).status.phase).toBe('Deployed');
-  expect((await other.get()).metadata.generation).toBe(1);
-});
+it(
+  'tests the failover of a listed placement, ends the test, and refuses any other [O4.3] [O4.7]',
+  { timeout: 600_000 },
+  async () => {
+    const apps = await Promise.all(
+      ['listed', 'other'].map((name) => new TestApplication(env, name).deploy()),
+    );
+    const [listed, other] = apps;
+    await listed.allowLossOfLinesNotOn('east');
+    const actions = apps.map(({ namespace }) => ({
+      name: namespace,
+      type: 'Failover',
+      placement: { name: 'app', namespace, cluster: 'west' },
+    }));
+    const drill = {
+      fence: { placements: [`${listed.namespace}/app`] },
+      default: 'Run' as const,
+      holdFor: '1h',
+    };
+    await stack.simplePlan('plan', actions, { plan: { drill } });
+    const held = await untilWaiting(stack, await stack.execute('plan', { runMode: 'Drill' }), 'Hold');
+    expect([actionAt(held, 0, 0, 0).phase, actionAt(held, 0, 0, 1).reason]).toEqual([
+      'Succeeded',
+      'PolicyRefused',
+    ]);
+    expect((await listed.get()).status.progression).toBe('TestingFailover');
+    await steer(stack, held, 'clean-up');
+    expect(condition(await stack.ended(held), 'CleanedUp').reason).toBe('Undone');
+    expect((await listed.waitUntilIdleOn('east')).status.phase).toBe('Deployed');
+    expect((await other.get()).metadata.generation).toBe(1);
+  },
+);

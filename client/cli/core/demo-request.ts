@@ -1,5 +1,12 @@
 /** A system that has a demo. */
-export type DemoSystem = 'plans' | 'drill' | 'postgres' | 'terraform' | 'placement' | 'migration' | 'oceanbase';
+export type DemoSystem =
+  | 'plans'
+  | 'drill'
+  | 'postgres'
+  | 'terraform'
+  | 'placement'
+  | 'migration'
+  | 'oceanbase';
 
 /** What `drover demo` passes to the demo process, as JSON in its only argument. */
 export interface DemoRequest {

@@ -212,3 +212,35 @@ groups:
           summary: A Drover {{ $labels.program }} is close to its memory limit
           description: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit. Above the limit it is OOM-killed and restarted, without data loss.'
           runbook_url: docs/operate/runbooks.md#drovermemorynearlimit
+      - alert: DroverPlanNotReady
+        expr: max(drover_bridge_plans_by_readiness{status="False"}) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: A plan would fail if it ran now
+          description: Readiness checks fail for {{ $value }} of the plans. The RecoveryReady condition of each plan has the cause.
+          runbook_url: docs/operate/runbooks.md#droverplannotready
+      - alert: DroverReadinessUnknown
+        expr: sum(max by (reason) (drover_bridge_plans_by_readiness{reason=~"Stale|NotEvaluated"})) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: The readiness of a plan is unknown
+          description: Readiness checks have no recent result for {{ $value }} of the plans.
+          runbook_url: docs/operate/runbooks.md#droverreadinessunknown
+      - alert: DroverRecoveryLate
+        expr: max by (run_mode, state) (drover_bridge_runs_by_rto{state=~"AtRisk|Missed", run_mode!="Drill"}) > 0
+        for: 0m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A recovery is late: {{ $labels.state }}'
+          description: A run in mode {{ $labels.run_mode }} has used at least 80% of its RTO and has not recovered yet.
+          runbook_url: docs/operate/runbooks.md#droverrecoverylate
+      - alert: DroverObjectiveMissed
+        expr: sum by (run_mode, result) (increase(drover_bridge_objectives_total{result=~"RTOMissed|RPOMissed"}[1h])) > 0
+        for: 0m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A run has missed a recovery objective: {{ $labels.result }}'
+          description: A run in mode {{ $labels.run_mode }} missed an objective in the last hour. Its ObjectiveMet condition has the figures.
+          runbook_url: docs/operate/runbooks.md#droverobjectivemissed

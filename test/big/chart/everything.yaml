@@ -62,6 +62,7 @@ spec:
     - ports:
         - port: 9443
         - port: 8082
+        - port: 8083
 ---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -331,10 +332,10 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
   # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -355,6 +356,14 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  # Stores the reports of runs, and deletes those beyond spec.report.keep.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drreports]
+    verbs: [get, list, create, delete]
+  # Seals the admission stamp again after a key rotation.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drtriggers]
+    verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]
@@ -392,10 +401,9 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
@@ -404,6 +412,28 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: drover-codec
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+rules:
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+---
+# Source: drover/templates/generated/rbac-bridge.yaml
+# Only for the alarm endpoint (--alarm-port), to authenticate senders and check that they may fire a trigger.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-alarms
   labels:
     helm.sh/chart: drover-0.2.0
     app.kubernetes.io/name: drover
@@ -483,7 +513,7 @@ metadata:
 rules:
   # kinds of view, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
     verbs: [get, list, watch]
   # Useful only with cluster-wide view access. Only administrators may write policies.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -514,11 +544,11 @@ metadata:
 rules:
   # kinds of edit, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
     verbs: [create, update, patch, delete, deletecollection]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
-    verbs: [execute, revert, cancel, approve, drill]
+    verbs: [execute, revert, cancel, approve, drill, steer, override]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [create, update, patch, delete, deletecollection]
@@ -556,12 +586,12 @@ metadata:
 rules:
   # kinds of operator, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
-    verbs: [execute, revert, cancel, approve, drill]
-  # patch: sets the annotations that cancel a run or answer an approval.
+    verbs: [execute, revert, cancel, approve, drill, steer, override]
+  # patch: sets the annotations that cancel or steer a run, or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -597,12 +627,12 @@ metadata:
 rules:
   # kinds of driller, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drreports, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans]
     verbs: [drill, cancel]
-  # patch: sets the annotations that cancel a run or answer an approval.
+  # patch: sets the annotations that cancel or steer a run, or answer an approval.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplanexecutions]
     verbs: [create, patch]
@@ -685,10 +715,9 @@ metadata:
     app.kubernetes.io/part-of: drover
     team: resilience
 rules:
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
   # Rechecks policies before each action.
@@ -815,6 +844,28 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: drover-codec
+subjects:
+  - kind: ServiceAccount
+    name: drover-bridge
+    namespace: drover-system
+---
+# Source: drover/templates/bridge.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-alarms
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: drover-alarms
 subjects:
   - kind: ServiceAccount
     name: drover-bridge
@@ -955,7 +1006,8 @@ subjects:
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 # The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
-# installation's claim on its cluster ID. The first bridge to start creates the keys.
+# installation's claim on its cluster ID. The first bridge to start creates the keys. The key that signs reports is
+# created and published with the first report.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -975,14 +1027,14 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [drover-seal]
+    resourceNames: [drover-seal, drover-report-key]
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
@@ -1389,6 +1441,29 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: codec }
 ---
+# Source: drover/templates/bridge.yaml
+# Receives Alertmanager's webhook for DRTriggers.
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-alarms
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: bridge
+    team: resilience
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: bridge
+  ports:
+    - { name: https, port: 443, targetPort: alarms }
+---
 # Source: drover/templates/server.yaml
 apiVersion: v1
 kind: Service
@@ -1552,6 +1627,10 @@ spec:
             - { name: DROVER_CODEC_HOST, value: '::' }
             - { name: DROVER_CODEC_PORT, value: '8082' }
             - { name: DROVER_CODEC_ORIGINS, value: "https://temporal.example.com" }
+            - { name: DROVER_ALARM_HOST, value: '::' }
+            - { name: DROVER_ALARM_PORT, value: '8083' }
+            - { name: DROVER_ALARM_CERT, value: /etc/drover/alarms/tls.crt }
+            - { name: DROVER_ALARM_KEY, value: /etc/drover/alarms/tls.key }
             - { name: DROVER_AUTHORIZATION, value: "Warn" }
             - { name: DROVER_HISTORY_LIMIT, value: "10" }
             - { name: DROVER_PLAN_WAIT, value: "1m" }
@@ -1561,6 +1640,7 @@ spec:
             - { name: health, containerPort: 8081 }
             - { name: webhook, containerPort: 9443 }
             - { name: codec, containerPort: 8082 }
+            - { name: alarms, containerPort: 8083 }
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
@@ -1592,6 +1672,9 @@ spec:
               readOnly: true
             - mountPath: /etc/drover/encryption
               name: encryption
+              readOnly: true
+            - mountPath: /etc/drover/alarms
+              name: alarms
               readOnly: true
             - mountPath: /etc/drover/webhook
               name: webhook
@@ -1630,6 +1713,10 @@ spec:
           secret:
             defaultMode: 288
             secretName: drover-encryption
+        - name: alarms
+          secret:
+            defaultMode: 288
+            secretName: alarms-certificate
         - name: webhook
           secret:
             defaultMode: 288
@@ -1843,7 +1930,7 @@ spec:
             - { name: DROVER_TEMPORAL_UI, value: "temporal.example.com:443" }
             - { name: DROVER_EGRESS_ALLOW, value: "*.example.com,10.20.0.0/16" }
             - { name: DROVER_EGRESS_DENY, value: "db.example.com" }
-            - { name: DROVER_EGRESS_NEVER, value: "drover-codec.drover-system:80,drover-webhook.drover-system:443,temporal.example.com:443" }
+            - { name: DROVER_EGRESS_NEVER, value: "drover-alarms.drover-system:443,drover-codec.drover-system:80,drover-webhook.drover-system:443,temporal.example.com:443" }
             - { name: DROVER_BUILD_ID, value: "0.2.0-blue" }
             - { name: DROVER_MAX_ACTIVITIES, value: "400" }
             - { name: DROVER_PIN_RUNS, value: "true" }
@@ -1968,7 +2055,7 @@ webhooks:
       - name: not-being-deleted
         expression: "!has(object.metadata.deletionTimestamp)"
       - name: new-answered-or-forged
-        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "")'
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : "")'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -2005,7 +2092,45 @@ webhooks:
       - name: not-being-deleted
         expression: "!has(object.metadata.deletionTimestamp)"
       - name: cancel-changes
-        expression: '((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "")) && !((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : ""))'
+        expression: '((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "")) && !((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : ""))'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.drtriggers.dr.bkbcs.tencent.com
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - dr.bkbcs.tencent.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - drtriggers
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || !has(object.spec) || object.spec != oldObject.spec'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -2164,6 +2289,7 @@ webhooks:
           - drworkflows
           - drplans
           - drplanexecutions
+          - drtriggers
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -2212,6 +2338,7 @@ webhooks:
           - drworkflows
           - drplans
           - drplanexecutions
+          - drtriggers
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -2721,5 +2848,48 @@ spec:
       expr: process_resident_memory_bytes / on (job, instance) group_right () drover_memory_limit_bytes
         > 0.9
       for: 10m
+      labels:
+        severity: warning
+    - alert: DroverPlanNotReady
+      annotations:
+        description: Readiness checks fail for {{ $value }} of the plans. The RecoveryReady
+          condition of each plan has the cause.
+        runbook_url: docs/operate/runbooks.md#droverplannotready
+        summary: A plan would fail if it ran now
+      expr: max(drover_bridge_plans_by_readiness{status="False"}) > 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: DroverReadinessUnknown
+      annotations:
+        description: Readiness checks have no recent result for {{ $value }} of the
+          plans.
+        runbook_url: docs/operate/runbooks.md#droverreadinessunknown
+        summary: The readiness of a plan is unknown
+      expr: sum(max by (reason) (drover_bridge_plans_by_readiness{reason=~"Stale|NotEvaluated"}))
+        > 0
+      for: 30m
+      labels:
+        severity: warning
+    - alert: DroverRecoveryLate
+      annotations:
+        description: A run in mode {{ $labels.run_mode }} has used at least 80% of its
+          RTO and has not recovered yet.
+        runbook_url: docs/operate/runbooks.md#droverrecoverylate
+        summary: 'A recovery is late: {{ $labels.state }}'
+      expr: max by (run_mode, state) (drover_bridge_runs_by_rto{state=~"AtRisk|Missed",
+        run_mode!="Drill"}) > 0
+      for: 0m
+      labels:
+        severity: critical
+    - alert: DroverObjectiveMissed
+      annotations:
+        description: A run in mode {{ $labels.run_mode }} missed an objective in the
+          last hour. Its ObjectiveMet condition has the figures.
+        runbook_url: docs/operate/runbooks.md#droverobjectivemissed
+        summary: 'A run has missed a recovery objective: {{ $labels.result }}'
+      expr: sum by (run_mode, result) (increase(drover_bridge_objectives_total{result=~"RTOMissed|RPOMissed"}[1h]))
+        > 0
+      for: 0m
       labels:
         severity: warning

@@ -294,10 +294,10 @@ metadata:
 rules:
   # kinds of bridge, by `npm run generate`
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows, drplans, drplanexecutions]
+    resources: [drworkflows, drplans, drplanexecutions, drtriggers]
     verbs: [get, list, watch]
   - apiGroups: [dr.bkbcs.tencent.com]
-    resources: [drworkflows/status, drplans/status, drplanexecutions/status]
+    resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
   # Sets labels on plans, and labels, annotations and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
@@ -318,6 +318,14 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drpolicies]
     verbs: [get, list, watch]
+  # Stores the reports of runs, and deletes those beyond spec.report.keep.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drreports]
+    verbs: [get, list, create, delete]
+  # Seals the admission stamp again after a key rotation.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drtriggers]
+    verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]
@@ -355,10 +363,9 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
@@ -374,10 +381,9 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
-  # The UID of this namespace identifies the cluster.
+  # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
   - apiGroups: ['']
     resources: [namespaces]
-    resourceNames: [kube-system]
     verbs: [get]
   # kinds of worker, by `npm run generate`
   # Rechecks policies before each action.
@@ -543,7 +549,8 @@ subjects:
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 # The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
-# installation's claim on its cluster ID. The first bridge to start creates the keys.
+# installation's claim on its cluster ID. The first bridge to start creates the keys. The key that signs reports is
+# created and published with the first report.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -562,14 +569,14 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [drover-seal]
+    resourceNames: [drover-seal, drover-report-key]
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
@@ -1239,7 +1246,7 @@ webhooks:
       - name: not-being-deleted
         expression: "!has(object.metadata.deletionTimestamp)"
       - name: new-answered-or-forged
-        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "")'
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : "")'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -1276,7 +1283,45 @@ webhooks:
       - name: not-being-deleted
         expression: "!has(object.metadata.deletionTimestamp)"
       - name: cancel-changes
-        expression: '((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "")) && !((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : ""))'
+        expression: '((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel"] : "")) && !((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/authorized-as" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/authorized-as"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/cancel-requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/cancel-requested-by"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/nested-in" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/nested-in"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/key" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/key" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/key"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/execution-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/execution-uid"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approvals" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approvals"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/approve" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/approve"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/reject" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/reject"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requests" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requests"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/pause" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/pause"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/resume" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/resume"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/retry" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/retry"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/skip" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/skip"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/abort" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/abort"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/clean-up" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/clean-up"] : ""))'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+    reinvocationPolicy: Never
+  - timeoutSeconds: 3
+    name: stamp.drtriggers.dr.bkbcs.tencent.com
+    failurePolicy: Fail
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: drover-webhook
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - dr.bkbcs.tencent.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - drtriggers
+        scope: Namespaced
+    matchConditions:
+      - name: not-the-bridge
+        expression: request.userInfo.username != "system:serviceaccount:drover-system:drover-bridge"
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: new-answered-or-forged
+        expression: 'request.operation != "UPDATE" || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/requester" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/requester"] : "") || (has(object.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/admission" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/admission"] : "") || !has(object.spec) || object.spec != oldObject.spec'
     namespaceSelector:
       matchExpressions:
         - key: dr.bkbcs.tencent.com/admission
@@ -1434,6 +1479,7 @@ webhooks:
           - drworkflows
           - drplans
           - drplanexecutions
+          - drtriggers
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com
@@ -1482,6 +1528,7 @@ webhooks:
           - drworkflows
           - drplans
           - drplanexecutions
+          - drtriggers
         scope: Namespaced
       - apiGroups:
           - dr.bkbcs.tencent.com

@@ -1169,6 +1169,10 @@ spec:
                           description: When the target is reached.
                           type: string
                           format: date-time
+                        recoveredAt:
+                          description: When the clock stopped.
+                          type: string
+                          format: date-time
                         measured:
                           description: Recovery time. Absent until the service has recovered.
                           type: string

@@ -56,6 +56,11 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].message
           description: Ready message
           priority: 1
+        - name: Recovery-Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="RecoveryReady")].status
+          description: Result of the readiness checks
+          priority: 1
       selectableFields:
         - jsonPath: .status.phase
       schema:
@@ -625,19 +630,15 @@ spec:
                   properties:
                     rto:
                       description: "Recovery time objective: the longest that a recovery may take, such as 15m."
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
-                      maxLength: 32
-                      type: string
+                      x-kubernetes-preserve-unknown-fields: true
                     recoveredAfter:
                       description: "Stage after which the service counts as recovered (default: all stages)."
                       minLength: 1
                       maxLength: 253
                       type: string
                     rpo:
-                      description: "Recovery point objective: the most data, in time, that may be lost."
-                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
-                      maxLength: 32
-                      type: string
+                      description: "Recovery point objective: the oldest that the last replication may be, such as 5m."
+                      x-kubernetes-preserve-unknown-fields: true
                     lastSyncFrom:
                       description: Reads the time of the last replication (RFC 3339) from a cluster object. Required with rpo.
                       type: object
@@ -685,6 +686,250 @@ spec:
                             - apiVersion
                             - kind
                             - jsonPath
+                notifications:
+                  description: Messages about the plan's runs and readiness. They never affect a run.
+                  maxItems: 10
+                  type: array
+                  items:
+                    description: Sends some events to one destination.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the entry, unique in the plan.
+                        minLength: 1
+                        maxLength: 63
+                        type: string
+                      events:
+                        description: The events to send.
+                        minItems: 1
+                        maxItems: 20
+                        type: array
+                        items:
+                          enum:
+                            - RunStarted
+                            - RunSucceeded
+                            - RunFailed
+                            - RunCancelled
+                            - RunWaiting
+                            - Intervention
+                            - ObjectiveAtRisk
+                            - ObjectiveMissed
+                            - DrillLeftovers
+                            - ReadinessRegressed
+                            - ReadinessRestored
+                          type: string
+                      runModes:
+                        description: Sends the events of runs only in these modes (default all). Does not affect readiness events.
+                        minItems: 1
+                        maxItems: 3
+                        type: array
+                        items:
+                          enum:
+                            - Planned
+                            - Emergency
+                            - Drill
+                          type: string
+                      notify:
+                        description: The destination, as in a Notify action but without parameters and outputs. A template precedes the summary of the event.
+                        type: object
+                        properties:
+                          type:
+                            description: The service or format. Slack also covers compatible services.
+                            enum:
+                              - Webhook
+                              - CloudEvents
+                              - Slack
+                              - Lark
+                              - WeCom
+                              - DingTalk
+                              - Teams
+                              - PagerDuty
+                              - Email
+                            type: string
+                          url:
+                            description: Destination URL (except Email). Placeholders in the path and query are percent-encoded.
+                            minLength: 1
+                            maxLength: 8192
+                            type: string
+                          urlFrom:
+                            description: Reads url from a Secret. Chat webhook URLs are credentials.
+                            type: object
+                            properties:
+                              secretKeyRef:
+                                description: Where the value comes from.
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the Secret, in the plan's namespace.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  key:
+                                    description: Key in the Secret.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                required:
+                                  - name
+                                  - key
+                            required:
+                              - secretKeyRef
+                          headersFrom:
+                            description: "Webhook and CloudEvents: headers whose values come from Secrets."
+                            maxItems: 64
+                            type: array
+                            items:
+                              description: A request header whose value comes from a Secret.
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the header.
+                                  minLength: 1
+                                  maxLength: 256
+                                  type: string
+                                prefix:
+                                  description: Prefix for the value, for example "Bearer ".
+                                  maxLength: 256
+                                  type: string
+                                secretKeyRef:
+                                  description: Where the value comes from.
+                                  type: object
+                                  properties:
+                                    name:
+                                      description: Name of the Secret, in the plan's namespace.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                    key:
+                                      description: Key in the Secret.
+                                      minLength: 1
+                                      maxLength: 253
+                                      type: string
+                                  required:
+                                    - name
+                                    - key
+                              required:
+                                - name
+                                - secretKeyRef
+                          signingSecretRef:
+                            description: "Lark and DingTalk: the secret that signs the message."
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the Secret, in the plan's namespace.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              key:
+                                description: Key in the Secret.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                            required:
+                              - name
+                              - key
+                          pagerDuty:
+                            description: Routing key and severity (type PagerDuty).
+                            type: object
+                            properties:
+                              routingKeySecretRef:
+                                description: The integration key of an Events API v2 integration.
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the Secret, in the plan's namespace.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                  key:
+                                    description: Key in the Secret.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                required:
+                                  - name
+                                  - key
+                              severity:
+                                description: Severity of the alert (default critical).
+                                enum:
+                                  - critical
+                                  - error
+                                  - warning
+                                  - info
+                                type: string
+                            required:
+                              - routingKeySecretRef
+                          email:
+                            description: Server and addresses (type Email).
+                            type: object
+                            properties:
+                              host:
+                                description: Host of the SMTP server.
+                                minLength: 1
+                                maxLength: 253
+                                type: string
+                              port:
+                                description: Port of the SMTP server (default 465 with TLS, 587 with StartTLS, 25 with None).
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 65535
+                              security:
+                                description: Connection encryption (default StartTLS, which is enforced).
+                                enum:
+                                  - TLS
+                                  - StartTLS
+                                  - None
+                                type: string
+                              from:
+                                description: Sender address.
+                                minLength: 1
+                                maxLength: 320
+                                type: string
+                              to:
+                                description: Recipient addresses.
+                                minItems: 1
+                                maxItems: 50
+                                type: array
+                                items:
+                                  minLength: 1
+                                  maxLength: 320
+                                  type: string
+                              credentialsSecretRef:
+                                description: Secret with the keys username and password. Omit for no login.
+                                type: object
+                                properties:
+                                  name:
+                                    description: Name of the Secret, in the plan's namespace.
+                                    minLength: 1
+                                    maxLength: 253
+                                    type: string
+                                required:
+                                  - name
+                            required:
+                              - host
+                              - from
+                              - to
+                          subject:
+                            description: "Subject of the email, event, card or alert (default: plan and execution)."
+                            maxLength: 1024
+                            type: string
+                          template:
+                            description: "Message text. May contain placeholders (default: a summary of the run)."
+                            maxLength: 16384
+                            type: string
+                          insecureSkipVerify:
+                            description: Skips verification of the server certificate (default false).
+                            type: boolean
+                          required:
+                            description: "Whether a failed delivery fails the action (default false: it is Skipped with reason NotDelivered and the run continues)."
+                            type: boolean
+                        required:
+                          - type
+                    required:
+                      - name
+                      - events
+                      - notify
                 report:
                   description: If set, even to {}, each run other than a Preview leaves a signed DRReport.
                   type: object

@@ -325,6 +325,10 @@ spec:
                     alertGroup:
                       description: Hash of the alert's groupKey.
                       type: string
+                    alertStartTime:
+                      description: When the alert began to fire.
+                      type: string
+                      format: date-time
                     decisionTime:
                       description: When the proposal was approved or rejected. The cooldown counts from here.
                       type: string

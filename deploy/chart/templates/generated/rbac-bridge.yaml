@@ -38,6 +38,10 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drreports]
     verbs: [get, list, create, delete]
+  # Seals the admission stamp again after a key rotation.
+  - apiGroups: [dr.bkbcs.tencent.com]
+    resources: [drtriggers]
+    verbs: [patch]
   - apiGroups: [iac.drover.dev]
     resources: [workspaces, terraformruns, runtasks, runtriggers, notificationtargets]
     verbs: [get, list, watch]
@@ -96,7 +100,8 @@ subjects:
     namespace: {{ .Release.Namespace }}
 ---
 # The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
-# installation's claim on its cluster ID. The first bridge to start creates the keys.
+# installation's claim on its cluster ID. The first bridge to start creates the keys. The key that signs reports is
+# created and published with the first report.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -110,14 +115,14 @@ rules:
     verbs: [create]
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [drover-seal]
+    resourceNames: [drover-seal, drover-report-key]
     verbs: [get]
   - apiGroups: ['']
     resources: [configmaps]
     verbs: [create]
   - apiGroups: ['']
     resources: [configmaps]
-    resourceNames: [drover-claim]
+    resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
@@ -146,6 +151,23 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: drover-codec
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+rules:
+  - apiGroups: [authentication.k8s.io]
+    resources: [tokenreviews]
+    verbs: [create]
+  - apiGroups: [authorization.k8s.io]
+    resources: [subjectaccessreviews]
+    verbs: [create]
+{{- end }}
+{{- if .Values.bridge.alarms.enabled }}
+---
+# Only for the alarm endpoint (--alarm-port), to authenticate senders and check that they may fire a trigger.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-alarms
   labels:
     {{- include "drover.labels" $ | nindent 4 }}
 rules:
