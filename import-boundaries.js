@@ -116,13 +116,15 @@ export const ALLOWED_IMPORTS = {
 
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
-  'core/(duration|graph|group|json|phase|schema|sha256|text|trace-context)',
+  'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context)',
   'placement/(control|names|recorded-plan|requests|token)',
   'migration/(messages|names|schema|signed-token|stages)',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
+  'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',
   'plan/snapshot/(body-excerpt|parts|run|views)',
+  'plan/steering/(request|targets)',
   'plan/undo/(lean-outputs|shared-views|trace|undo)',
   'terraform/(engine|operation|operation-result|operation-terms|plan-facts|run-ends|task-digest|verdict)',
 ];

@@ -32,7 +32,7 @@ describe('drover demo', () => {
     const run = (...args: string[]) =>
       createTestCli().program.parseAsync(['demo', ...args], { from: 'user' });
     await expect(run('teraform')).rejects.toThrow(
-      'plans, postgres, terraform, placement, migration, oceanbase',
+      'plans, drill, postgres, terraform, placement, migration, oceanbase',
     );
     await expect(run('--context', 'prod')).rejects.toThrow('--context is not supported');
   });

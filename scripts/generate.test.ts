@@ -12,7 +12,7 @@ import type { StructuralSchema } from '../api/core/structural.js';
 
 const IAC = ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'];
 const CHART = [
-  ...['drworkflows', 'drplans', 'drplanexecutions', 'drpolicies'].map(
+  ...['drworkflows', 'drplans', 'drplanexecutions', 'drpolicies', 'drreports', 'drtriggers'].map(
     (plural) => `files/crds/dr.bkbcs.tencent.com_${plural}.yaml`,
   ),
   ...IAC.map((plural) => `files/crds/iac.drover.dev_${plural}.yaml`),
@@ -73,6 +73,8 @@ describe('generated files', () => {
       'deploy/crds/dr.bkbcs.tencent.com_drplans.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drplanexecutions.yaml',
       'deploy/crds/dr.bkbcs.tencent.com_drpolicies.yaml',
+      'deploy/crds/dr.bkbcs.tencent.com_drreports.yaml',
+      'deploy/crds/dr.bkbcs.tencent.com_drtriggers.yaml',
       ...IAC.map((plural) => `deploy/crds/iac.drover.dev_${plural}.yaml`),
       'docs/reference/fields.md',
       'docs/reference/oceanbase-fields.md',

@@ -102,7 +102,7 @@ describe('Markdown pages', () => {
         Object.entries(options).flatMap(([name, option]) => environmentVariablesFor(name, option)),
     );
     const unknown = [...PAGES, ...DEPLOYED].flatMap((page) =>
-      [...read(page).matchAll(/DROVER_[A-Z_]*[A-Z]/g)]
+      [...read(page).matchAll(/DROVER_[A-Z\d_]*[A-Z\d]/g)]
         .map(([name]) => name)
         .filter((name) => !known.includes(name) && !OTHER_VARIABLES.test(name))
         .map((name) => `${page}: ${name}`),

@@ -46,8 +46,8 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'crd-bridge/plan/lock/plan-state.ts',
-        from: 'if (holder !== undefined && !isPlanLockHeldBy(holder, execution)) return undefined;',
-        to: 'if (holder !== undefined && holder.name === "") return undefined;',
+        from: 'if (findBlockingHolder(status, execution) !== undefined) return undefined;',
+        to: 'if (findBlockingHolder(status, execution)?.name === "") return undefined;',
       },
     ],
     guards: [

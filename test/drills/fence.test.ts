@@ -106,12 +106,12 @@ beforeAll(async () => {
   await stack.simplePlan('unfenced', real);
   await poll(
     () =>
-      stack.kube.get<{ status?: { conditions?: unknown[] } }>({
+      stack.kube.get({
         apiVersion: 'apps/v1',
         kind: 'Deployment',
         ...metadata,
       }),
-    ({ status }) => JSON.stringify(status?.conditions ?? []).includes('NewReplicaSetAvailable'),
+    (deployment) => JSON.stringify(deployment).includes('NewReplicaSetAvailable'),
   );
 });
 afterAll(async () => {

@@ -5,9 +5,7 @@ import { createNamespaceLabelReader, withFencedClient } from './fence.js';
 const OPEN = { [LABELS.drillTarget]: 'allowed' };
 const FENCE = { namespaces: ['drill'], clusters: ['test.example:6443'], placements: ['shop/web'] };
 
-function open(
-  { live = undefined as object | undefined, patched = {}, ...setup } = {} as Record<string, never>,
-) {
+function open({ live, patched = {}, ...setup }: Record<string, unknown> = {}) {
   const writes: string[] = [];
   const write = (verb: string) =>
     vi.fn((...args: { dryRun?: boolean }[]) => {

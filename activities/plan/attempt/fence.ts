@@ -75,11 +75,7 @@ function throwIfRefused(why: string | undefined): void {
   if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
 }
 
-const keyOf = ({
-  apiVersion = '',
-  kind = '',
-  metadata: { name = '', namespace },
-}: KubeObject): ObjectKey => ({
+const keyOf = ({ apiVersion = '', kind = '', metadata: { name, namespace } }: KubeObject): ObjectKey => ({
   apiVersion,
   kind,
   name,

@@ -98,7 +98,7 @@ it('rejects emergency settings on an Approval [O3.4]', () => {
   const ask = {
     name: 'ask',
     type: 'Approval',
-    approval: { message: 'go?', approvers: { users: ['a'] } },
+    approval: { message: 'go?', approvers: { users: ['a', 'b'] } },
     emergency: { tolerateFailure: true },
   };
   expect(validateWorkflow({ spec: { actions: [ask] } })).toMatchObject([

@@ -235,7 +235,7 @@ it('an uninstall finishes and leaves only what the manual lists', async () => {
   const kinds =
     'deployments,replicasets,pods,services,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,' +
     'poddisruptionbudgets,networkpolicies,validatingwebhookconfigurations,mutatingwebhookconfigurations,crds';
-  const crds = ['drplanexecutions', 'drplans', 'drpolicies', 'drworkflows'].map(
+  const crds = ['drplanexecutions', 'drplans', 'drpolicies', 'drreports', 'drtriggers', 'drworkflows'].map(
     (plural) => `customresourcedefinition.apiextensions.k8s.io/${plural}.dr.bkbcs.tencent.com`,
   );
   // Pods are deleted shortly after their Deployments.

@@ -1,8 +1,13 @@
 import { expect, it } from 'vitest';
-import { createRandomKeySealer } from '../../activities/core/testing/random-key-sealer.js';
-import type { RunIdentity } from './contract.js';
-import type { ActionTask } from './contract-tasks.js';
-import { runSealPurpose, sealedOverride, sealedRun, verifyTaskSeals } from './sealed.js';
+import { createRandomKeySealer } from '../../core/testing/random-key-sealer.js';
+import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import {
+  runSealPurpose,
+  sealedOverride,
+  sealedRun,
+  verifyTaskSeals,
+} from '../../../workflows/plan/sealed.js';
 
 const sealer = createRandomKeySealer();
 const at = { stage: 0, workflow: 1, action: 0 };
