@@ -111,7 +111,7 @@ describe('an execution', () => {
   it('prunes every field that belongs only to plans, workflows or actions [SEC4]', async () => {
     const own = ['planRef', 'operationType', 'revertExecutionRef', 'params', 'mode', 'runMode'];
     own.push('rerun', 'force', 'startDeadlineSeconds', 'ttlSecondsAfterFinished', 'requestedAt');
-    own.push('skipActions', 'overwriteActions', 'reason');
+    own.push('skipActions', 'overwriteActions', 'reason', 'approval', 'previewOf', 'requireFence');
     const definition = async (kind: string) => {
       const text = await readFile(`deploy/crds/${GROUP}_${kind}.yaml`, 'utf8');
       const { spec } = parse(text) as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };

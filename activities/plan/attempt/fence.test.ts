@@ -48,9 +48,9 @@ describe('the fenced client [O4.3]', () => {
   });
 
   it('writes to a target only if its API server is listed', async () => {
-    await open({ target: new URL('https://test.example:6443') } as never).kube.delete(key('Secret'));
+    await open({ target: new URL('https://test.example:6443') }).kube.delete(key('Secret'));
     await expect(
-      open({ target: new URL('https://test.example') } as never).kube.delete(key('Secret')),
+      open({ target: new URL('https://test.example') }).kube.delete(key('Secret')),
     ).rejects.toThrow(
       "test.example:443 is outside the drill's fence: spec.drill.fence.clusters allows test.example:6443",
     );
@@ -62,7 +62,7 @@ describe('the fenced client [O4.3]', () => {
     await expect(open().kube.patch(control('drill'), {}, MERGE)).rejects.toThrow(
       'Drover itself acts on this kind',
     );
-    const { kube, writes } = open({ actionType: 'Failover' } as never);
+    const { kube, writes } = open({ actionType: 'Failover' });
     await expect(kube.patch(control('drill'), {}, MERGE)).rejects.toThrow('fence.placements allows shop/web');
     await kube.patch(control('shop'), {}, MERGE);
     expect(writes).toEqual(['patch']);
@@ -74,15 +74,13 @@ describe('the fenced client [O4.3]', () => {
       spec: { subscribers: labels.map((matchLabels) => ({ clusterAffinity: { matchLabels } })) },
     });
     const patch = (live: object, patched: object) =>
-      open({ live, patched } as never).kube.patch(subscription, {}, MERGE);
+      open({ live, patched }).kube.patch(subscription, {}, MERGE);
     await patch(selecting(OPEN), selecting(OPEN, { ...OPEN, site: 'b' }));
     await expect(patch(selecting(OPEN), selecting(OPEN, { site: 'b' }))).rejects.toThrow(
       'subscribers[1].clusterAffinity.matchLabels must select',
     );
     await expect(patch(selecting({}), selecting(OPEN))).rejects.toThrow('subscribers[0]');
-    await expect(open({ live: selecting({}) } as never).kube.delete(subscription)).rejects.toThrow(
-      'subscribers[0]',
-    );
+    await expect(open({ live: selecting({}) }).kube.delete(subscription)).rejects.toThrow('subscribers[0]');
   });
 });
 
