@@ -21,7 +21,9 @@ beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('backup'), startRecorder()]);
   // A backup covers all namespaces, but nothing can be restored into the terminating namespaces of earlier test files.
   // Some are held by leftovers, such as states with resources, so those are force-deleted first.
-  await poll(forceDeleteLeftovers, (left) => left.length === 0, 180_000);
+  // On a new control plane, listing a kind fails until the API server has filled its cache.
+  const attempt = () => forceDeleteLeftovers().catch((error: unknown) => [String(error)]);
+  await poll(attempt, (left) => left.length === 0, 180_000);
   file = join(await mkdtemp(join(tmpdir(), 'drover-backup-')), 'drover.tar');
 });
 async function forceDeleteLeftovers(): Promise<string[]> {
@@ -31,15 +33,18 @@ async function forceDeleteLeftovers(): Promise<string[]> {
       .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
       .map(({ metadata }) => metadata.name),
   );
+  const archivedTypes = [
+    ...KINDS.map(({ group, version, kind }) => ({ apiVersion: `${group}/${version}`, kind })),
+    { apiVersion: 'apps/v1', kind: 'ControllerRevision' },
+    { apiVersion: 'v1', kind: 'Secret' },
+  ];
   const lists = await Promise.all(
-    KINDS.map(({ group, version, kind }) =>
-      stack.kube.list<KubeObject>({ apiVersion: `${group}/${version}`, kind }),
+    archivedTypes.map(async (type) =>
+      (await stack.kube.list<KubeObject>(type)).items.map((item) => ({ ...item, ...type })),
     ),
   );
-  const left = lists
-    .flatMap(({ items }) => items)
-    .filter(({ metadata }) => terminating.has(metadata.namespace ?? ''));
-  for (const { apiVersion = '', kind = '', metadata } of left) {
+  const left = lists.flat().filter(({ metadata }) => terminating.has(metadata.namespace ?? ''));
+  for (const { apiVersion, kind, metadata } of left) {
     const key = { apiVersion, kind, namespace: metadata.namespace ?? '', name: metadata.name };
     if (metadata.deletionTimestamp === undefined) {
       // Admission rejects deleting a workspace whose state has resources, even as part of its namespace.
