@@ -192,6 +192,7 @@ it(
 
 it('notices the same actions when the plan has no fence [O3.3]', async () => {
   const exposed = { ...world, sandbox: world.production };
+  // The route `target` is left out: its kubeconfig names the hub, which the egress rules refuse even without a fence.
   for (const route of [
     'request',
     'redirect',
@@ -199,13 +200,12 @@ it('notices the same actions when the plan has no fence [O3.3]', async () => {
     'notify',
     'create',
     'defaultNamespace',
-    'target',
     'scale',
     'clusterScoped',
     'selector',
   ]) {
     const before = await readProduction();
-    await stack.ended(
+    const ended = await stack.ended(
       await startDrill(
         [
           generateAction(
@@ -218,6 +218,6 @@ it('notices the same actions when the plan has no fence [O3.3]', async () => {
         {},
       ),
     );
-    expect(await readProduction(), route).not.toEqual(before);
+    expect(await readProduction(), `${route}: ${ended.status.message}`).not.toEqual(before);
   }
 });
