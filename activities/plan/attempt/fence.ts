@@ -14,8 +14,8 @@ import {
 import type { Policy } from '../../../api/plan/policy.js';
 import type { DrillFence } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
+import { throwIfRefused } from './policies.js';
 
 /** Reads the labels of a namespace. Undefined if it does not exist. */
 export type NamespaceLabelReader = (
@@ -69,10 +69,6 @@ export interface FencedClientSetup {
   target: URL | undefined;
   /** Reads a namespace's labels on the cluster that is written to. */
   readLabels: (name: string) => ReturnType<NamespaceLabelReader>;
-}
-
-function throwIfRefused(why: string | undefined): void {
-  if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
 }
 
 const keyOf = ({ apiVersion = '', kind = '', metadata: { name, namespace } }: KubeObject): ObjectKey => ({

@@ -55,15 +55,17 @@ export function createPolicyCache(kube: KubeClient): PolicyCache {
   };
 }
 
+/** Reports a refused write as an API error that is not retried. */
+export function throwIfRefused(why: string | undefined): void {
+  if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
+}
+
 /**
  * Wraps a client so that it rejects any write that the policy forbids, for every caller. Only kinds are checked,
  * not operations, so the steps of an allowed operation, such as its undo, are allowed too.
  */
 export function withPolicyGuard(kube: KubeClient, policy: Policy): KubeClient {
-  const check = (object: Record<string, unknown>): void => {
-    const why = policy.refuseObject(object);
-    if (why !== undefined) throw new KubeError(why, { code: 422, reason: 'PolicyRefused' });
-  };
+  const check = (object: Record<string, unknown>): void => throwIfRefused(policy.refuseObject(object));
   const keyed = ({ apiVersion, kind, name, namespace }: ObjectKey, patch: unknown): KubeObject => ({
     ...(typeof patch === 'object' && patch !== null && !Array.isArray(patch) ? patch : {}),
     apiVersion,
