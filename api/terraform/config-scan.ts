@@ -10,15 +10,15 @@ export interface ConfigFile {
   text: string;
 }
 
-const REASONS: Readonly<Record<string, { reason: string; message: string }>> = {
-  backend: {
-    reason: 'BackendConflict',
-    message: "Drover stores the workspace's state itself; remove the block",
-  },
-  cloud: {
-    reason: 'BackendConflict',
-    message: "Drover stores the workspace's state itself; remove the block",
-  },
+const BACKEND_CONFLICT: Refusal = {
+  reason: 'BackendConflict',
+  message:
+    "Drover stores the workspace's state itself; set spec.overrideBackend in the workspace, or remove the block",
+};
+
+const REASONS: Readonly<Record<string, Refusal>> = {
+  backend: BACKEND_CONFLICT,
+  cloud: BACKEND_CONFLICT,
   encryption: {
     reason: 'EncryptionUnsupported',
     message: 'Drover encrypts plans and state itself, and must be able to read them; remove the block',
@@ -37,8 +37,13 @@ export function isConfigFile(name: string): boolean {
  * Returns a refusal if a top-level `terraform` block contains a `backend` or `cloud` block (`BackendConflict`) or an
  * `encryption` block (`EncryptionUnsupported`). Child modules are not checked, because engines ignore such blocks
  * there.
+ *
+ * @param options.overrideBackend allows `backend` and `cloud` blocks (T19.1)
  */
-export function validateConfigFiles(files: readonly ConfigFile[]): Refusal | undefined {
+export function validateConfigFiles(
+  files: readonly ConfigFile[],
+  { overrideBackend = false }: { overrideBackend?: boolean } = {},
+): Refusal | undefined {
   for (const { name, text } of files) {
     if (!isConfigFile(name)) continue;
     const blocks = name.endsWith('.json') ? findJsonBlocks(text) : findTerraformBlocks(text);
@@ -50,7 +55,7 @@ export function validateConfigFiles(files: readonly ConfigFile[]): Refusal | und
     }
     for (const { type, line } of blocks) {
       const known = REASONS[type];
-      if (known === undefined) continue;
+      if (known === undefined || (overrideBackend && known === BACKEND_CONFLICT)) continue;
       const message = `${name}, line ${line}: the terraform block contains "${type}": ${known.message}`;
       return { reason: known.reason, message };
     }

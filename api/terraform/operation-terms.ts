@@ -74,8 +74,8 @@ export interface Variable {
   key: string;
   value: string;
   variableType: 'terraform' | 'environment';
-  /** `hcl` means that the value is an HCL expression. Only for `terraform` variables. */
-  valueFormat: 'string' | 'hcl';
+  /** `hcl` is an HCL expression, and `auto` depends on the declared type. Both are only for `terraform` variables. */
+  valueFormat: 'string' | 'hcl' | 'auto';
   sensitive: boolean;
 }
 

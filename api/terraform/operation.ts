@@ -23,6 +23,7 @@
  * returned as {@link OperationError}. Clients retry on status 500 and above, and when there is no response.
  */
 import type { EngineIdentity, EngineName } from './engine.js';
+import type { EngineOptions } from './engine-options.js';
 import type { InterruptCause, OperationResult, ResourceMove } from './operation-result.js';
 import type {
   ArtifactName,
@@ -63,6 +64,8 @@ export interface Operation {
   lineage: string;
   serial: number;
   plan: PlanOptions;
+  /** Absent if all options have their defaults. */
+  options?: EngineOptions;
   /** For a plan, whether an apply may follow, which needs the plan's working directory. */
   mayBeApplied?: true;
   /** The timeout of the engine's main step, in milliseconds: planTimeout or applyTimeout. */
@@ -76,6 +79,10 @@ export interface PlanOptions {
   targets: string[];
   replace: string[];
 }
+
+/** A drift check and a refresh-only run make the same kind of plan, but only the latter can be applied (T19.6). */
+export const isDriftCheck = ({ plan, options }: Pick<Operation, 'plan' | 'options'>): boolean =>
+  plan.mode === 'refreshOnly' && options?.refreshOnly !== true;
 
 /** The lifecycle state of an operation (T7.1). It changes by compare-and-set, and only forward. */
 export type OperationRecord =
@@ -141,6 +148,8 @@ export interface BeginRequest {
   runner: RunnerIdentity;
   /** The engine that is about to run. For an apply, it must be the one that created the plan. */
   engine: EngineIdentity;
+  /** The names of the operation's options that the runner implements. A runner of an earlier release sends none. */
+  options?: string[];
   /** The stored state as the runner last read it. It must not have changed since. */
   lineage: string;
   serial: number;

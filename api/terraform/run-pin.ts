@@ -24,6 +24,7 @@
  */
 import type { NotificationTargetSpec } from './schema/notification-target.js';
 import type { EngineName } from './engine.js';
+import type { EngineOptions } from './engine-options.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { Digest } from './operation-terms.js';
 import type { PinnedSpecs } from './pinned-specs.js';
@@ -51,6 +52,8 @@ export interface RunPin {
   replace: string[];
   engine: { name: EngineName; version: string };
   workdir: string;
+  /** Absent if all options have their defaults. */
+  options?: EngineOptions;
   executionMode: 'local' | 'agent' | 'k8s';
   agentPool?: string;
   planTimeoutMs: number;

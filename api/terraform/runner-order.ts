@@ -55,6 +55,8 @@ export interface RunnerOrder {
   passEnvironment: string[];
   /** A CLI configuration file that is added to the engine's, for example to set a provider mirror. */
   cliConfigFile?: string;
+  /** The directory for the links that give each workspace a stable path (T19.8). A pod's path is always the same. */
+  workspaceLinks?: string;
   /** Default: {@link RUNNER_TIMES}. */
   times?: Partial<RunnerTimes>;
 }
@@ -78,6 +80,8 @@ export interface RunnerTimes {
   endSession: number;
   /** How long the server may be unavailable before the runner gives up and leaves its directory in place (T7.3). */
   serverAway: number;
+  /** How long a plan-only run waits for its workspace's stable path (T19.8). */
+  stablePath: number;
 }
 
 /** The defaults. */
@@ -89,6 +93,7 @@ export const RUNNER_TIMES: RunnerTimes = {
   kill: 60_000,
   endSession: 5000,
   serverAway: 86_400_000,
+  stablePath: 300_000,
 };
 
 /** Returns the effective timings for an order. */

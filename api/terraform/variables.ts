@@ -33,6 +33,13 @@ export const ENGINE_FORBIDDEN_ENV_VARS = [
   'NODE_OPTIONS',
 ] as const;
 
+/** The workspace fields that take the place of forbidden variables, by prefix of the variable's name. */
+const REPLACING_FIELDS = [
+  ['TF_CLI_ARGS', 'spec.varFiles, spec.parallelism or spec.overrideBackend'],
+  ['TF_WORKSPACE', 'spec.terraformWorkspace'],
+  ['TF_LOG', 'spec.logLevel'],
+] as const;
+
 const ENVIRONMENT_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
 /** The syntax of input variable names in both engines. */
 const TERRAFORM_NAME = /^[\p{ID_Start}_][\p{ID_Continue}-]*$/u;
@@ -65,10 +72,13 @@ function validateEnvironmentName(key: string): string | undefined {
   const isRefused = [...ENGINE_MANAGED_ENV_VARS, ...ENGINE_FORBIDDEN_ENV_VARS].some((name) =>
     name.endsWith('*') ? upper.startsWith(name.slice(0, -1)) : upper === name,
   );
-  return isRefused
-    ? `environment variable ${key} cannot be set by a workspace; the reserved names are ` +
-        [...ENGINE_MANAGED_ENV_VARS, ...ENGINE_FORBIDDEN_ENV_VARS].join(', ')
-    : undefined;
+  if (!isRefused) return undefined;
+  const [, fields] = REPLACING_FIELDS.find(([prefix]) => upper.startsWith(prefix)) ?? [];
+  return (
+    `environment variable ${key} cannot be set by a workspace; ` +
+    (fields === undefined ? '' : `use ${fields} instead; `) +
+    `the reserved names are ${[...ENGINE_MANAGED_ENV_VARS, ...ENGINE_FORBIDDEN_ENV_VARS].join(', ')}`
+  );
 }
 
 function validateTerraformName(key: string): string | undefined {
@@ -83,12 +93,12 @@ function validateTerraformName(key: string): string | undefined {
 /**
  * Renders the terraform variables as variable files. Files are used because values may be too long for a command line,
  * which every user on the host can also read. Each HCL expression gets its own file, because two expressions in one
- * file could capture the value between them.
+ * file could capture the value between them. Values in the format `auto` are passed as arguments instead.
  */
 export function renderVariableFiles(variables: readonly Variable[]): string[] {
   const own = variables.filter(({ variableType }) => variableType === 'terraform');
   const texts = own.flatMap(({ key, value, valueFormat }) =>
-    valueFormat === 'hcl' ? [] : `${key} = ${toHclString(value)}\n`,
+    valueFormat === 'hcl' || valueFormat === 'auto' ? [] : `${key} = ${toHclString(value)}\n`,
   );
   return [
     // Parentheses allow an expression to span lines.

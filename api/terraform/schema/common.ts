@@ -69,9 +69,11 @@ export const variableSchema = z
       .optional()
       .describe('terraform (default) for an input variable, or environment for an environment variable.'),
     valueFormat: z
-      .enum(['string', 'hcl'])
+      .enum(['string', 'hcl', 'auto'])
       .optional()
-      .describe('string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.'),
+      .describe(
+        "string (default); hcl for an HCL expression; or auto, which like the engine's -var option reads HCL unless the variable's declared type is primitive. hcl and auto are valid only for terraform variables.",
+      ),
     sensitive: z.boolean().optional().describe('Whether to redact the value in logs (default false).'),
   })
   .meta({
@@ -87,6 +89,11 @@ export const variableSchema = z
       {
         rule: "!has(self.valueFormat) || self.valueFormat != 'hcl' || !has(self.variableType) || self.variableType == 'terraform'",
         message: 'valueFormat hcl is only for terraform variables: environment variables are plain text',
+      },
+      {
+        rule: "!has(self.valueFormat) || self.valueFormat != 'auto' || (has(self.value) && !(has(self.sensitive) && self.sensitive) && (!has(self.variableType) || self.variableType == 'terraform'))",
+        message:
+          "valueFormat auto is only for terraform variables with a value that is not sensitive, because it appears in the engine's command line; use hcl or string",
       },
     ],
   })

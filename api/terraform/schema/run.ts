@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cel, conditionsSchema, time } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { configurationSchema, objectName, TASK_STAGES, variableSchema } from './common.js';
+import { logLevelField } from './engine-options.js';
 import { inDoubtSchema } from './workspace.js';
 
 /** Phases of a run (T4.1). */
@@ -83,6 +84,15 @@ export const runSpecSchema = z
     targets: addresses('Limits the run to these resources and their dependencies.'),
     replace: addresses('Resources to destroy and re-create.'),
     isDestroy: z.boolean().optional().describe('Whether to destroy all resources (default false).'),
+    refreshOnly: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether to update only the state to match the real infrastructure, which accepts drift (default false).',
+      ),
+    logLevel: logLevelField(
+      "Overrides the workspace's logLevel. Requires permission to update the workspace.",
+    ),
     variables: z
       .array(variableSchema)
       .max(500)
@@ -133,6 +143,10 @@ export const runSpecSchema = z
       {
         rule: "!has(self.reconcile) || !self.reconcile || ((!has(self.type) || self.type == 'plan_and_apply') && !has(self.targets))",
         message: 'reconcile requires type plan_and_apply and no targets, because it must cover all resources',
+      },
+      {
+        rule: "!has(self.refreshOnly) || !self.refreshOnly || !(has(self.replace) || (has(self.isDestroy) && self.isDestroy) || (has(self.reconcile) && self.reconcile) || (has(self.type) && self.type == 'drift_check'))",
+        message: 'refreshOnly cannot be used with replace, isDestroy, reconcile or type drift_check',
       },
       {
         rule: '!has(self.autoApply) || !self.autoApply',

@@ -10,6 +10,7 @@ import {
   TASK_STAGES,
   variableSchema,
 } from './common.js';
+import { engineOptionFields } from './engine-options.js';
 
 /** The states of a workspace, derived from its latest run (T3.6). */
 export const WORKSPACE_STATES = [
@@ -237,7 +238,7 @@ const integrationFields = {
 } as const;
 
 export const workspaceSpecSchema = z
-  .object({ ...runtimeFields, ...modeFields, ...integrationFields })
+  .object({ ...runtimeFields, ...engineOptionFields, ...modeFields, ...integrationFields })
   .meta(
     cel(
       {

@@ -10,6 +10,7 @@ import type { ConfigurationSpec, VariableSpec } from '../schema/common.js';
 import type { TerraformRunSpec } from '../schema/run.js';
 import type { WorkspaceSpec } from '../schema/workspace.js';
 import { validateVariableName } from '../variables.js';
+import { varFileProblems } from './var-files.js';
 
 /** The total size of inline files, in bytes (T1.2a). */
 const MAX_FILES_BYTES = 256 * 1024;
@@ -25,7 +26,8 @@ const MAX_TIMEOUTS_MS = {
 /** Returns the problems in a workspace spec that the CRD schema does not catch. */
 export function workspaceProblems(spec: WorkspaceSpec): Problem[] {
   return [
-    ...configurationProblems(spec.configuration, 'spec.configuration', spec.workdir ?? ''),
+    ...configurationProblems(spec.configuration, 'spec.configuration', spec),
+    ...varFileProblems(spec),
     ...variableProblems(spec.variables ?? [], 'spec.variables'),
     ...timeProblems(spec),
     ...quorumProblems(spec.approval),
@@ -40,17 +42,24 @@ export function workspaceProblems(spec: WorkspaceSpec): Problem[] {
   ];
 }
 
+/** The workspace settings that determine which blocks a configuration may contain, and where. */
+type RootModule = Pick<WorkspaceSpec, 'workdir' | 'overrideBackend'>;
+
 /** Returns the problems in a run spec that the CRD schema does not catch. */
-export function runProblems(spec: TerraformRunSpec): Problem[] {
+export function runProblems(spec: TerraformRunSpec, workspace: RootModule = {}): Problem[] {
   return [
     ...(spec.configuration === undefined
       ? []
-      : configurationProblems(spec.configuration, 'spec.configuration', '')),
+      : configurationProblems(spec.configuration, 'spec.configuration', workspace)),
     ...variableProblems(spec.variables ?? [], 'spec.variables'),
   ];
 }
 
-function configurationProblems({ files }: ConfigurationSpec, path: string, workdir: string): Problem[] {
+function configurationProblems(
+  { files }: ConfigurationSpec,
+  path: string,
+  { workdir = '', overrideBackend }: RootModule,
+): Problem[] {
   if (files === undefined) return [];
   const entries = Object.entries(files);
   if (entries.length === 0)
@@ -72,7 +81,7 @@ function configurationProblems({ files }: ConfigurationSpec, path: string, workd
   const read = entries
     .filter(([name]) => name.startsWith(folder) && !name.slice(folder.length).includes('/'))
     .map(([name, text]) => ({ name: name.slice(folder.length), text }));
-  const refusal = validateConfigFiles(read);
+  const refusal = validateConfigFiles(read, { overrideBackend });
   return refusal === undefined ? [] : [error(`${path}.files`, refusal.reason, refusal.message)];
 }
 

@@ -1,26 +1,15 @@
 /** Applies a plan and determines the resulting state (T8.3, T8.4). */
-import { join } from 'node:path';
 import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
 import { needsVariablesAtApply } from '../../../api/terraform/engine.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
 import { endSession } from './process-session.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import type { OperationContext, ReadyEngine } from './context.js';
-import { createCommandRunner } from './engine-setup.js';
+import { createCommandRunner, parallelismArguments } from './engine-setup.js';
+import { statePaths } from './local-backend.js';
 import { writeDurably } from '../shared/durable-files.js';
 import { lastCompleteState, readStateInstances, type StateFile } from './state-file.js';
 import { mirrorState } from './state-mirror.js';
-
-export const STATE_FILE = 'terraform.tfstate';
-
-/**
- * The state file in the working directory, and the fallback file that the engine uses if it cannot write the state
- * file.
- */
-export const statePaths = (folder: string): { file: string; erroredFile: string } => ({
-  file: join(folder, STATE_FILE),
-  erroredFile: join(folder, 'errored.tfstate'),
-});
 
 /** The state before an operation. */
 export interface StateBefore {
@@ -61,7 +50,7 @@ export async function runApplyStep(
   heartbeat.step = 'applying';
   await writeDurably(paths.spawning, '');
   const mirror = mirrorState({
-    ...statePaths(engine.folder),
+    ...statePaths(engine.folder, order.operation.options),
     kept: paths.state,
     before: first,
     store: (path, digest) => client.storeState(path, digest),
@@ -72,6 +61,7 @@ export async function runApplyStep(
     'apply',
     '-json',
     '-input=false',
+    ...parallelismArguments(order.operation),
     ...(needsVariablesAtApply(engine.identity) ? varArgs : []),
     paths.plan,
   ];

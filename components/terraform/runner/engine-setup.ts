@@ -7,6 +7,7 @@ import {
   type EngineIdentity,
   type FoundEngine,
 } from '../../../api/terraform/engine.js';
+import type { Operation } from '../../../api/terraform/operation.js';
 import type { StateFacts } from '../../../api/terraform/state.js';
 import { formatFirstDiagnosticError } from '../../../api/terraform/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
@@ -70,9 +71,14 @@ export function createCommandRunner(context: OperationContext, engine: ReadyEngi
     });
 }
 
+/** A saved plan does not record the parallelism, so both `plan` and `apply` need it. */
+export const parallelismArguments = ({ options }: Operation): string[] =>
+  options?.parallelism === undefined ? [] : [`-parallelism=${options.parallelism}`];
+
 /**
  * Runs `init` so that the engine can plan or apply. The engine's state is a local file. A backend that the
- * configuration scan missed is not initialized, so the plan then fails.
+ * configuration scan missed is not initialized, so the plan then fails. The only backend that is
+ * initialized is the local one of an override (T19.1).
  *
  * @throws OperationRefused `InitFailed`
  */
@@ -83,11 +89,12 @@ export async function initializeEngine(
 ): Promise<void> {
   const { name, version } = engine.identity;
   const hasJson = compareEngineVersions(version, INIT_JSON[name]) >= 0;
+  const backend = `-backend=${context.order.operation.options?.overrideBackend === true}`;
   context.heartbeat.step = 'init';
   const end = await createCommandRunner(
     context,
     engine,
-  )([...['init', '-input=false', '-backend=false', hasJson ? '-json' : '-no-color'], ...flags]);
+  )([...['init', '-input=false', backend, hasJson ? '-json' : '-no-color'], ...flags]);
   if (end.kind === 'exited' && end.code === 0) return;
   await context.heartbeat.readOutput();
   const exitDescription = end.kind === 'exited' ? `exit code ${end.code}` : `terminated by ${end.signal}`;

@@ -1,5 +1,6 @@
 /** The engine's environment is built explicitly, not inherited from the host (T5.4). */
 import { readFile, writeFile } from 'node:fs/promises';
+import type { EngineOptions } from '../../../api/terraform/engine-options.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
 import { type FolderPaths } from './folder.js';
@@ -20,8 +21,10 @@ export function buildEngineEnvironment(options: {
   passed: readonly string[];
   variables: readonly Variable[];
   own: NodeJS.ProcessEnv;
+  engineOptions?: EngineOptions;
 }): Record<string, string> {
   const { paths, passed, variables, own } = options;
+  const { terraformWorkspace, logLevel } = options.engineOptions ?? {};
   const ours: Record<string, string> = {
     PATH: own.PATH ?? DEFAULT_PATH,
     LANG: 'C.UTF-8',
@@ -32,6 +35,8 @@ export function buildEngineEnvironment(options: {
     TF_INPUT: '0',
     TF_CLI_CONFIG_FILE: paths.cliConfig,
     CHECKPOINT_DISABLE: '1',
+    ...(terraformWorkspace !== undefined && { TF_WORKSPACE: terraformWorkspace }),
+    ...(logLevel !== undefined && { TF_LOG: logLevel.toUpperCase() }),
   };
   const names = passed.includes('*')
     ? Object.keys(own).filter((name) => !name.startsWith('DROVER_'))

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
+import { ENGINE_OPTION_NAMES } from '../../../api/terraform/engine-options.js';
 import type { OperationContext } from './context.js';
 import { readTextIfExists } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
@@ -27,8 +28,9 @@ export async function acquireStartPermit(
   const nonce = await readTextIfExists(paths.nonce);
   if (nonce === undefined) throw new Error(`${paths.nonce} is missing`);
   throwIfInterrupted(context);
+  const request = { nonce, runner, options: ENGINE_OPTION_NAMES, ...facts };
   try {
-    const { record } = await retryUntilAnswered(() => client.begin({ nonce, runner, ...facts }), {
+    const { record } = await retryUntilAnswered(() => client.begin(request), {
       forMs: times.begin,
       isOver: () => interruption.cause() !== undefined,
     });

@@ -26,7 +26,8 @@ type Entry = ArchiveEntry & { mode: number };
  * What an apply gets elsewhere, relative to the engine's working directory: providers from the lock file, and the state
  * from the server. The git history of a module can be far larger than its files, and the engine does not read it.
  */
-const OMITTED = /^(\.terraform\/providers|\.terraform\/modules\/.+\/\.git|terraform\.tfstate(\.backup)?)$/;
+const OMITTED =
+  /^(\.terraform\/(providers|state)|\.terraform\/modules\/.+\/\.git|terraform\.tfstate(\.backup|\.d)?)$/;
 /** The engine installs a module with an absolute path as a link, whose target may differ at the time of the apply. */
 const INSTALLED_MODULE = /^\.terraform\/modules\/[^/]+$/;
 const MTIME = new Date(0);

@@ -8,12 +8,12 @@ import { MAX_PLAN_BYTES } from '../../../api/terraform/bounds.js';
 import { findDrift, type FoundDrift, type RefreshedResource } from '../../../api/terraform/drift.js';
 import type { EngineEnd, OperationResult } from '../../../api/terraform/operation-result.js';
 import type { ArtifactName, Digest } from '../../../api/terraform/operation-terms.js';
-import type { PlanOptions } from '../../../api/terraform/operation.js';
+import { isDriftCheck, type PlanOptions } from '../../../api/terraform/operation.js';
 import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
 import { createPlanReader } from '../../../api/terraform/plan-json.js';
 import { fileDigest } from '../shared/engines.js';
 import type { OperationContext, ReadyEngine } from './context.js';
-import { createCommandRunner } from './engine-setup.js';
+import { createCommandRunner, parallelismArguments } from './engine-setup.js';
 import { packPlanDirectory } from './plan-directory.js';
 import { exists, PRIVATE_FILE } from '../shared/durable-files.js';
 import { OperationRefused, throwIfRefusal } from './refused.js';
@@ -50,6 +50,7 @@ export async function runPlanStep(
     [
       ...['plan', '-json', '-input=false', '-detailed-exitcode', `-out=${paths.plan}`],
       ...modeArguments(order.operation.plan),
+      ...parallelismArguments(order.operation),
       ...varArgs,
     ],
     { timeoutMs: order.operation.timeoutMs },
@@ -71,7 +72,7 @@ export async function runPlanStep(
   const { plan, refreshed } = throwIfRefusal(await readPlan(context));
   const { fingerprint, ...drift } = await readDrift(context, refreshed);
   const written = await storePlan(context, engine.folder);
-  if (order.operation.plan.mode === 'refreshOnly') {
+  if (isDriftCheck(order.operation)) {
     written.driftFingerprint = await storeFingerprint(context, fingerprint);
     // The exit code also counts outputs and values that merely became empty (T13.3).
     return { end, facts: { ...plan, ...drift, hasChanges: drift.driftedCount > 0 }, written };

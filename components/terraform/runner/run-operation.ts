@@ -10,7 +10,7 @@
  * | before the result is stored       | `result.json`                 | `salvage` stores it                                    |
  */
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
@@ -21,16 +21,19 @@ import { deliverOutcome } from './deliver.js';
 import { checkStateVersion, findEngine } from './engine-setup.js';
 import { buildEngineEnvironment, createEngineHome } from './environment.js';
 import { acquireStartPermit, throwIfInterrupted } from './fence.js';
-import { writeDurably } from '../shared/durable-files.js';
+import { createPrivateFolder, writeDurably } from '../shared/durable-files.js';
 import { fetchArtefact, fetchState, fetchVariables } from './inputs.js';
-import { runApplyStep, STATE_FILE, type ApplyStepResult, type StateBefore } from './apply-step.js';
+import { statePaths } from './local-backend.js';
+import { runApplyStep, type ApplyStepResult, type StateBefore } from './apply-step.js';
 import { runPlanStep, type PlanStepResult } from './plan-step.js';
 import { installProviders } from './providers.js';
 import { redactOperationResult } from './redacted-result.js';
 import { OperationRefused } from './refused.js';
 import { withShortTemp } from './short-temp.js';
+import { claimStablePath, releaseStablePath } from './stable-path.js';
 import { readStateInstances } from './state-file.js';
-import { createWorkFolder, recordWorkFolderInputs, reusePlanFolder, writeVariables } from './work-folder.js';
+import { prepareVariableArguments } from './variable-arguments.js';
+import { createWorkFolder, recordWorkFolderInputs, reusePlanFolder } from './work-folder.js';
 
 /** What is known about an operation so far. */
 interface PartialResult {
@@ -62,6 +65,7 @@ export async function runOperation(context: OperationContext): Promise<Operation
     log.error({ err: error }, 'the operation ended early');
   }
   const left = found.leader === undefined ? 0 : await endSession(found.leader, times.endSession);
+  await releaseStablePath(context);
   await heartbeat.readOutput();
   const result = buildResult(context, found, end, left + (found.apply?.leftProcesses ?? 0));
   await writeDurably(paths.result, JSON.stringify(result)).catch((error: unknown) =>
@@ -94,22 +98,24 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
   throwIfInterrupted(context);
   const reused = isApply ? await reusePlanFolder(context, identity.digest) : undefined;
   const folder = reused ?? (await createWorkFolder(context));
+  const varArgs = await prepareVariableArguments(context, folder, variables);
   const env = buildEngineEnvironment({
     paths: { ...paths, temp },
     passed: order.passEnvironment,
     variables,
     own: context.env,
+    engineOptions: order.operation.options,
   });
-  const engine: ReadyEngine = { identity, program, env, folder };
+  const initial: ReadyEngine = { identity, program, env, folder };
   const before = await restoreState(context, folder);
   found.before = before;
   const facts = before.file.kind === 'whole' ? before.file.facts : { lineage: '', serial: 0 };
   checkStateVersion(identity, before.file.kind === 'whole' ? before.file.facts : undefined);
   if (isApply) throwIfStateChanged(context, facts);
-  if (reused === undefined) await installProviders(context, engine);
+  if (reused === undefined) await installProviders(context, initial);
   throwIfInterrupted(context);
   if (isApply) await restorePlan(context);
-  const varArgs = await writeVariables(context, variables);
+  const engine = await claimStablePath(context, initial);
   found.begunAt = await acquireStartPermit(context, {
     engine: identity,
     lineage: facts.lineage,
@@ -129,7 +135,8 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
 
 /** Downloads the latest final state to where the engine expects it. @throws OperationRefused `FetchFailed` */
 async function restoreState(context: OperationContext, folder: string): Promise<StateBefore> {
-  const path = join(folder, STATE_FILE);
+  const path = statePaths(folder, context.order.operation.options).file;
+  await createPrivateFolder(dirname(path));
   await rm(path, { force: true });
   const digest = await fetchState(context, path);
   const { file, known } = await readStateInstances(path);

@@ -30,7 +30,7 @@ import {
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, type Interruption } from './interruption.js';
 import { inspectRunner } from './inspect-runner.js';
-import { statePaths } from './apply-step.js';
+import { statePaths } from './local-backend.js';
 import { waitForOrphanedEngine } from './orphaned-engine.js';
 import { startRunnerHeartbeat, type RunnerHeartbeat } from './heartbeat.js';
 import { ServerRefused } from '../shared/server-requests.js';
@@ -206,7 +206,7 @@ async function followApply(
   const { paths, order, times, client, log, leader, content, interruption, heartbeat, progress } = orphan;
   const folder = await resolveWorkdir(paths.work, order.operation.workdir);
   const before = await fetchStateBefore(orphan);
-  const files = statePaths(folder);
+  const files = statePaths(folder, order.operation.options);
   heartbeat.step = 'applying';
   const mirror = mirrorState({
     ...files,
@@ -262,7 +262,8 @@ async function findStatePath(
 ): Promise<string> {
   const digest = digestOf(state);
   if (digest === undefined) return paths.state;
-  const { file, erroredFile } = statePaths(await resolveWorkdir(paths.work, order.operation.workdir));
+  const { workdir, options } = order.operation;
+  const { file, erroredFile } = statePaths(await resolveWorkdir(paths.work, workdir), options);
   for (const path of [file, erroredFile]) {
     const found: StateFile = await readStateFile(path);
     if (found.kind === 'whole' && found.digest === digest) return path;

@@ -7,13 +7,12 @@ import { createGunzip } from 'node:zlib';
 import { CONFIGURATION_RULES, PLAN_DIRECTORY_RULES } from '../../../api/terraform/archive.js';
 import { validateConfigFiles, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
 import { canonicalJson } from '../../../api/core/json.js';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
-import { renderVariableFiles } from '../../../api/terraform/variables.js';
 import { CHECKOUT_FOLDER, unpackArchive } from './archive-files.js';
 import type { OperationContext } from './context.js';
 import { folderPaths, readTextIfExists } from './folder.js';
 import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
 import { fetchArtefact } from './inputs.js';
+import { writeBackendOverride } from './local-backend.js';
 import { digestPlanDirectory } from './plan-directory.js';
 import { OperationRefused, throwIfRefusal } from './refused.js';
 
@@ -41,8 +40,11 @@ export async function createWorkFolder(context: OperationContext): Promise<strin
   await rm(archive);
   if (leftOut.length > 0) log.info({ leftOut }, 'skipped engine-generated files in the configuration');
   const folder = await resolveWorkdir(paths.work, order.operation.workdir);
-  const refusal = validateConfigFiles(await readConfigFiles(folder));
+  const { options } = order.operation;
+  const refusal = validateConfigFiles(await readConfigFiles(folder), options);
   if (refusal !== undefined) throw new OperationRefused(refusal);
+  // A plan's directory already contains the override.
+  if (options?.overrideBackend === true && !isPlanned) await writeBackendOverride(folder);
   return folder;
 }
 
@@ -83,19 +85,6 @@ async function readConfigFiles(folder: string): Promise<ConfigFile[]> {
     names.map(async (name) => ({ name, text: await readFile(join(folder, name), 'utf8').catch(() => '') })),
   );
 }
-
-/** Writes the values of Terraform variables to files. @returns the `-var-file` arguments */
-export const writeVariables = (
-  { paths }: OperationContext,
-  variables: readonly Variable[],
-): Promise<string[]> =>
-  Promise.all(
-    renderVariableFiles(variables).map(async (text, index) => {
-      const file = join(paths.root, `variables-${index + 1}.tfvars`);
-      await writeFile(file, text, { mode: PRIVATE_FILE });
-      return `-var-file=${file}`;
-    }),
-  );
 
 /**
  * Describes the inputs of a work folder. Two descriptions are equal only if the folder can be reused without a download

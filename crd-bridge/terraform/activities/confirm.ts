@@ -26,6 +26,7 @@ import {
   validatePlanReview,
 } from './approvals.js';
 import type { PendingPlan } from './approvals.js';
+import { listEmptyStateAcks } from './empty-state.js';
 import { canAutoApply } from './pin-summary.js';
 import { toRefusedResult } from './pin.js';
 import { recordUnverifiedRequest, readRunRequests } from './run-requests.js';
@@ -202,7 +203,7 @@ async function checkStoreRegression(
  *   count too
  */
 export async function loadPendingPlan(
-  deps: Pick<IacDeps, 'kube'>,
+  deps: Pick<IacDeps, 'kube' | 'server'>,
   pin: RunPin | undefined,
   {
     made: storedPlan,
@@ -221,7 +222,10 @@ export async function loadPendingPlan(
     planDigest: storedPlan?.planDigest ?? '',
     approval: pinned?.approval,
     requester: pin?.about?.requester ?? '',
-    acks: listRequiredAcks({ changed, inDoubt: [...new Set([...inDoubt, ...created])] }),
+    acks: [
+      ...listRequiredAcks({ changed, inDoubt: [...new Set([...inDoubt, ...created])] }),
+      ...(await listEmptyStateAcks(deps.server, pin, storedPlan)),
+    ],
   };
 }
 

@@ -5,6 +5,7 @@
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import { selectEngineOptions } from '../../../api/terraform/engine-options.js';
 import type { PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
@@ -47,7 +48,7 @@ export async function pinRun(
   const run = found === undefined ? undefined : await getLiveTfRun(deps, found);
   if (run === undefined) return toRefusedResult({ reason: 'RunGone', message: 'the run was deleted' });
   const existingPin = await server.pinOf(run.metadata.uid ?? '');
-  if (existingPin !== undefined) return { kind: 'pinned', pin: await summarizeWithStatus(deps, existingPin) };
+  if (existingPin !== undefined) return acceptStoredPin(deps, existingPin);
   const refusal = await checkRun(deps, run);
   if (refusal !== undefined) return toRefusedResult(refusal);
   const { namespace = '' } = run.metadata;
@@ -62,7 +63,7 @@ export async function pinRun(
   const pin = await buildPin(deps, run, workspace);
   if ('reason' in pin) return toRefusedResult(pin);
   try {
-    return { kind: 'pinned', pin: await summarizeWithStatus(deps, await server.pin(pin)) };
+    return await acceptStoredPin(deps, await server.pin(pin));
   } catch (error) {
     // The server would reject the same pin again, for example because it has too many tasks.
     if (error instanceof ServerRefused && PERMANENT_PIN_REFUSALS.has(error.reason))
@@ -72,6 +73,20 @@ export async function pinRun(
       });
     throw error;
   }
+}
+
+/** A server of an earlier release drops the options, and the run would then execute without them (T19.9). */
+async function acceptStoredPin(
+  deps: IacDeps,
+  pin: RunPin,
+): Promise<{ kind: 'pinned'; pin: PinSummary } | TfRefusedAnswer> {
+  const wanted = pin.specs === undefined ? undefined : selectEngineOptions(pin.specs);
+  if (wanted === undefined || pin.options !== undefined)
+    return { kind: 'pinned', pin: await summarizeWithStatus(deps, pin) };
+  return toRefusedResult({
+    reason: 'NotPinned',
+    message: `drover-server is from an earlier release and would ignore ${Object.keys(wanted).join(', ')}; upgrade it, then create a new run`,
+  });
 }
 
 /** Rejection reasons for which a retry cannot succeed. */
@@ -151,6 +166,7 @@ async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pr
   const { agentPool, executionMode = 'local', workdir = '' } = workspace.spec;
   const { engine = 'terraform', terraformVersion = 'latest' } = workspace.spec;
   const { description } = spec;
+  const options = selectEngineOptions({ workspace: workspace.spec, run: spec });
   return {
     run: uid,
     workspace: workspace.metadata.uid ?? '',
@@ -159,6 +175,7 @@ async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pr
     workspaceName: workspace.metadata.name,
     type,
     workdir,
+    ...(options !== undefined && { options }),
     executionMode,
     isDestroy: spec.isDestroy === true,
     isReconcile: spec.reconcile === true,

@@ -84,7 +84,8 @@ async function reviewRun(
   run: TerraformRun,
 ): Promise<ReviewResponse> {
   if (request.operation === 'UPDATE') return responseForProblems([IMMUTABLE]);
-  const response = responseForProblems(runProblems(run.spec));
+  // Whether a backend block is allowed depends on the workspace, so that is checked after authorization.
+  const response = responseForProblems(runProblems(run.spec, { overrideBackend: true }));
   if (!response.allowed) return response;
   const { namespace } = request;
   const { name } = run.spec.workspaceRef;
@@ -94,6 +95,8 @@ async function reviewRun(
   if (refusal !== undefined && authority.mode === 'Enforce') return forbiddenResponse(refusal);
   const workspace = await findWorkspace(deps, namespace, name);
   if (workspace === undefined) return forbiddenResponse(workspaceNotFound(namespace, name));
+  const inWorkspace = responseForProblems(runProblems(run.spec, workspace.spec));
+  if (!inWorkspace.allowed) return inWorkspace;
   const timeRefusal = checkRequestedAt(run, new Date(deps.kube.now()));
   const workspaceRefusal = timeRefusal ?? checkWorkspaceAcceptsRun(deps.runIndex, workspace, run);
   if (workspaceRefusal !== undefined) return forbiddenResponse(workspaceRefusal);

@@ -1,4 +1,5 @@
 import { type Command, Option } from 'commander';
+import { ENGINE_LOG_LEVELS } from '../../../../api/terraform/engine-options.js';
 import {
   addExamples,
   collectRepeatedOption,
@@ -41,8 +42,24 @@ export function addTfRun(tf: Command, perform: CommandRunner): void {
         'force replacement of this resource; may be repeated',
         collectRepeatedOption,
       )
-      .option('--var <key=value>', 'set a variable for this run; may be repeated', collectRepeatedOption)
+      .option(
+        '--var <key=value>',
+        'set a variable for this run; lists, maps and objects are written in HCL; may be repeated',
+        collectRepeatedOption,
+      )
       .option('--destroy', verb === 'run' ? 'destroy all resources' : 'plan to destroy all resources')
+      .addOption(
+        new Option(
+          '--refresh-only',
+          'update only the state to match the real resources, which accepts drift',
+        ).conflicts(['destroy', 'replace', 'reconcile', 'drift']),
+      )
+      .addOption(
+        new Option(
+          '--log-level <level>',
+          "level of the engine's diagnostic log; requires permission to update the workspace",
+        ).choices(ENGINE_LOG_LEVELS),
+      )
       .option('--description <text>', 'description of the run')
       .option('--no-watch', 'create the run and exit without watching it');
     if (verb === 'run') {
@@ -72,6 +89,8 @@ export function addTfRun(tf: Command, perform: CommandRunner): void {
         ? [
             ['tf run network', 'plan, then exit with 5 while the run waits for approval'],
             ['tf run network --destroy', 'destroy all resources after approval'],
+            ['tf run network --refresh-only', 'accept drift into the state after approval'],
+            ['tf run network --var \'zones=["a","b"]\'', 'set a list variable for this run'],
             [
               'tf run app --target \'terraform_data.service["a b"]\' --yes',
               'target one resource and skip the confirmation prompt',

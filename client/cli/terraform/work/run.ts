@@ -1,4 +1,6 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import type { EngineLogLevel } from '../../../../api/terraform/engine-options.js';
+import type { VariableSpec } from '../../../../api/terraform/schema/common.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../../../kube/object.js';
@@ -23,6 +25,8 @@ export interface RunOptions {
   replace?: string[];
   var?: string[];
   destroy?: boolean;
+  refreshOnly?: boolean;
+  logLevel?: EngineLogLevel;
   description?: string;
   watch: boolean;
   reconcile?: boolean;
@@ -80,17 +84,16 @@ async function buildRunSpec(
   options: RunOptions,
 ): Promise<TerraformRunSpec> {
   const { target, replace, destroy, description, reconcile, autoApply, files, drift } = options;
-  const variables = (options.var ?? []).map((pair) => {
-    const [, key, value] = /^([^=]+)=([^]*)$/.exec(pair) ?? [];
-    if (key === undefined || value === undefined) throw usageError(`--var ${pair}: expected KEY=VALUE`);
-    return { key, value };
-  });
+  const { refreshOnly, logLevel } = options;
+  const variables = (options.var ?? []).map(parseVarOption);
   return {
     workspaceRef: { name: workspace },
     type: verb === 'run' ? 'plan_and_apply' : drift === true ? 'drift_check' : 'plan_only',
     ...(target !== undefined && { targets: target }),
     ...(replace !== undefined && { replace }),
     ...(destroy === true && { isDestroy: true }),
+    ...(refreshOnly === true && { refreshOnly }),
+    ...(logLevel !== undefined && { logLevel }),
     ...(variables.length > 0 && { variables }),
     ...(description !== undefined && { description }),
     ...(reconcile === true && { reconcile: true }),
@@ -99,6 +102,13 @@ async function buildRunSpec(
       configuration: { files: await readConfigurationDir(files, (text) => terminal.note(text)) },
     }),
   };
+}
+
+/** Brackets may start a collection or JSON text. Only the engine knows the declared type, so it decides (T19.7). */
+function parseVarOption(pair: string): VariableSpec {
+  const [, key, value] = /^([^=]+)=([^]*)$/.exec(pair) ?? [];
+  if (key === undefined || value === undefined) throw usageError(`--var ${pair}: expected KEY=VALUE`);
+  return { key, value, ...(/^\s*[[{]/.test(value) && { valueFormat: 'auto' }) };
 }
 
 function buildConfirmation(
@@ -138,6 +148,11 @@ function buildConfirmation(
     ],
     warnings: [
       ...(spec.isDestroy === true && applies ? ['all resources in the workspace will be destroyed'] : []),
+      ...(workspaceSpec.overrideBackend === true && (count ?? 0) === 0
+        ? [
+            'the workspace overrides its backend and its state is empty; upload the existing state with "tf state push", or approve the plan with --ack EmptyState',
+          ]
+        : []),
       ...(status?.lock === undefined
         ? []
         : [
