@@ -35,6 +35,8 @@ export type RunOrigin =
   /** `depth` is the number of triggers between this run and one that a user requested. */
   | { kind: 'trigger'; run: string; trigger: string; depth: number }
   | { kind: 'drift'; at: string }
+  /** A push or a pull request. `spec.vcs` describes it. */
+  | { kind: 'vcs'; commit: string }
   /** `key` identifies one effect of a plan action. `tells` lists the workflows to notify when the run changes. */
   | { kind: 'action'; key: string; execution: string; tells: string[] };
 

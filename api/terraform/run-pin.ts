@@ -121,6 +121,8 @@ export interface SnapshotRequest {
   variables: Digest;
   /** The commit that the archive was built from, if the source is git. */
   commit?: string;
+  /** The subject of that commit. */
+  commitMessage?: string;
 }
 
 /** The inputs of a run. The server adds the current state and the lock file of the last apply. */
@@ -132,6 +134,7 @@ export interface RunSnapshot {
   lineage: string;
   serial: number;
   commit?: string;
+  commitMessage?: string;
   at: string;
 }
 

@@ -10,6 +10,7 @@ import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { ApplyVerdict, PlanVerdict } from '../../api/terraform/verdict.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { ExecutionPlace, RunEvent, TaskResult, TaskStage, WaitingReason } from './contract.js';
+import type { TfRunUpdate } from './contract-updates.js';
 
 /** A rejection, with a machine-readable reason and a human-readable message. */
 export interface TfRefusedAnswer {
@@ -26,7 +27,15 @@ export type GrantAnswer =
 
 /** The result of fetching a run's inputs. */
 export type FetchAnswer =
-  | { kind: 'fetched'; lineage: string; serial: number; commit?: string }
+  | {
+      kind: 'fetched';
+      lineage: string;
+      serial: number;
+      commit?: string;
+      vcs?: TfRunUpdate['vcs'];
+      /** Describes the files of the repository that the run does not get. */
+      omitted?: string;
+    }
   | TfRefusedAnswer;
 
 /** The result of starting an operation. */

@@ -58,6 +58,14 @@ export interface TfRunUpdate {
     retryCount?: number;
     completedAt?: string;
   }[];
+  /** The commit that the run uses. */
+  vcs?: {
+    commit: string;
+    branch?: string;
+    message?: string;
+    commitUrl?: string;
+    pullRequest?: { number: number; url?: string; isFork?: boolean };
+  };
   /** The result of a drift check. `digest` distinguishes one drift from another. */
   drift?: { hasDrift: boolean; driftCount: number; digest: string; resources: string[] };
   inDoubt?: Pick<InDoubt, 'address' | 'action' | 'id'>[];

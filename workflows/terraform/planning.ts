@@ -21,7 +21,11 @@ export async function fetchInputs(run: TfRunContext): Promise<RunEnd | undefined
   try {
     const fetched = await forward.run(() => fetchActivities(input).tfFetch({ run: input.object.uid }));
     if (run.isCancelled()) return cancelledEnd(run);
-    return fetched.kind === 'refused' ? failedEnd(fetched) : undefined;
+    if (fetched.kind === 'refused') return failedEnd(fetched);
+    if (fetched.vcs !== undefined) status.set('vcs', fetched.vcs);
+    if (fetched.omitted !== undefined)
+      status.note({ key: 'omitted', type: 'Warning', reason: 'FilesOmitted', message: fetched.omitted });
+    return undefined;
   } catch (error) {
     if (isCancellation(error)) return cancelledEnd(run);
     if (!(error instanceof ActivityFailure)) throw error;

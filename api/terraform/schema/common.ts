@@ -119,9 +119,12 @@ export const configurationSchema = z
       .object({
         url: z
           .string()
-          .regex(/^https:\/\/[^\s/@]+\/\S+$/, 'must be an https URL without user and password')
+          .regex(
+            /^(https:\/\/[^\s/@]+\/|ssh:\/\/(\w[\w.+-]*@)?[A-Za-z0-9[][^\s/@]*\/|\w[\w.+-]*@[A-Za-z0-9][A-Za-z0-9.-]*:)\S+$/,
+            'must be an https URL without user and password, or an SSH URL such as git@example.com:team/infra.git',
+          )
           .max(2048)
-          .describe('HTTPS URL of the repository.'),
+          .describe('HTTPS or SSH URL of the repository.'),
         ref: z
           .string()
           .regex(/^[^\s~^:?*[\\-][^\s~^:?*[\\]*$/, 'must be a branch, a tag or a commit')
@@ -130,7 +133,9 @@ export const configurationSchema = z
         credentialsSecretRef: z
           .object({ name: objectName('Name of the Secret, in the same namespace.') })
           .optional()
-          .describe('A Secret with the keys username and password.'),
+          .describe(
+            'A Secret with the keys username and password for HTTPS, or ssh-privatekey and known_hosts for SSH. Modules on the same host also use it.',
+          ),
       })
       .optional()
       .describe('A git repository.'),

@@ -4,6 +4,7 @@ import type { KubernetesObject } from '../../core/schema.js';
 import { configurationSchema, objectName, TASK_STAGES, variableSchema } from './common.js';
 import { logLevelField } from './engine-options.js';
 import { inDoubtSchema } from './workspace.js';
+import { commitStatusSchema, revisionSchema, runVcsStatusSchema } from './vcs.js';
 
 /** Phases of a run (T4.1). */
 export const RUN_PHASES = [
@@ -111,6 +112,7 @@ export const runSpecSchema = z
       .boolean()
       .optional()
       .describe('Set to false to require approval for this run even if the workspace applies automatically.'),
+    vcs: revisionSchema.optional(),
     description: z.string().max(1000).optional().describe('Purpose of the run.'),
     startDeadlineSeconds: z
       .int()
@@ -131,6 +133,14 @@ export const runSpecSchema = z
   .meta(
     cel(
       { rule: 'self == oldSelf', message: 'the spec of a run cannot be changed; create a new run' },
+      {
+        rule: '!has(self.vcs) || !has(self.configuration)',
+        message: 'vcs and configuration are mutually exclusive',
+      },
+      {
+        rule: "!has(self.vcs) || !has(self.vcs.pullRequest) || (has(self.type) && self.type in ['plan_only', 'plan'])",
+        message: 'vcs.pullRequest is only for type plan_only: merge the pull request to apply it',
+      },
       {
         rule: "!has(self.configuration) || (has(self.type) && self.type in ['plan_only', 'plan'])",
         message:
@@ -278,6 +288,8 @@ export const runStatusSchema = z
       .describe('Resources that may or may not exist after apply_unknown.'),
     host: z.string().max(253).optional().describe('Host or Job that runs or ran the engine.'),
     engineVersion: z.string().max(64).optional().describe('Version of the engine that created the plan.'),
+    vcs: runVcsStatusSchema.optional(),
+    commitStatus: commitStatusSchema.optional(),
     requester: z.string().max(512).optional().describe('User who requested the run.'),
     startTime: time('When the run started.'),
     completionTime: time('When the run ended.'),

@@ -1,6 +1,8 @@
 import { z } from 'zod';
 import { cel, conditionsSchema, duration, time } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
+import { WORKDIR_PATTERN } from '../workdir.js';
+import { vcsSchema, workspaceVcsStatusSchema } from './vcs.js';
 import {
   configurationSchema,
   DEFAULT_EVENTS,
@@ -89,9 +91,10 @@ const runtimeFields = {
     .optional()
     .describe('Exact version of the engine, or latest (default) for the newest version on the host.'),
   configuration: configurationSchema,
+  vcs: vcsSchema.optional(),
   workdir: z
     .string()
-    .regex(/^([^/\\.][^/\\]*)(\/[^/\\.][^/\\]*)*$/, 'must be a relative path without . and ..')
+    .regex(WORKDIR_PATTERN, 'must be a relative path without ..')
     .max(255)
     .optional()
     .describe('Directory within the configuration in which the engine runs (default: the root).'),
@@ -250,6 +253,10 @@ export const workspaceSpecSchema = z
         message: 'job is required for executionMode k8s, and not allowed otherwise',
       },
       {
+        rule: '!has(self.vcs) || has(self.configuration.git)',
+        message: 'vcs requires configuration.git',
+      },
+      {
         rule: "!has(self.outputsAllowed) || (has(self.outputsSharing) && self.outputsSharing == 'specific')",
         message: 'outputsAllowed requires outputsSharing specific',
       },
@@ -298,6 +305,7 @@ export const workspaceStatusSchema = z
       .max(253)
       .optional()
       .describe('The run that currently holds the workspace and may change its state.'),
+    vcs: workspaceVcsStatusSchema.optional(),
     waitingRuns: z.int().min(0).optional().describe('Number of queued runs.'),
     drift: z
       .object({

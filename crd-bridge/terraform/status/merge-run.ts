@@ -32,6 +32,7 @@ export function mergeTfRunStatus(
 ): TerraformRunStatus {
   const next: TerraformRunStatus = {
     ...status,
+    ...(update.vcs !== undefined && { vcs: update.vcs }),
     ...progressFieldsOf(update),
     ...(update.plan !== undefined && update.plan),
     ...listFieldsOf(update),

@@ -26,6 +26,7 @@ export function trimRun(run: CachedRun): CachedRun {
       ...(stage !== undefined && { stage }),
       ...(reason !== undefined && { reason }),
       ...(temporal !== undefined && { temporal }),
+      ...(run.status.commitStatus !== undefined && { commitStatus: run.status.commitStatus }),
       ...(startTime !== undefined && { startTime }),
       ...(completionTime !== undefined && { completionTime }),
       ...(changesAdd !== undefined && { changesAdd }),

@@ -91,6 +91,7 @@ export const snapshotBody: z.ZodType<SnapshotRequest> = z.object({
     .string()
     .regex(/^[0-9a-f]{40}([0-9a-f]{24})?$/)
     .optional(),
+  commitMessage: text.optional(),
 });
 
 export const permitBody: z.ZodType<RunPermit> = z.object({

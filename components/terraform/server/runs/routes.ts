@@ -164,7 +164,7 @@ async function putPin(
 async function postSnapshot({ store }: ServerContext, call: RunRequest): Promise<RouteResponse> {
   const { run, workspace, caller, request } = call;
   requirePurpose(caller, 'worker');
-  const { archive, variables, commit } = await readJsonBody(request, {
+  const { archive, variables, commit, commitMessage } = await readJsonBody(request, {
     schema: snapshotBody,
     maxBytes: MAX_SMALL_BYTES,
   });
@@ -185,6 +185,7 @@ async function postSnapshot({ store }: ServerContext, call: RunRequest): Promise
     at: new Date().toISOString(),
     ...(lockFile !== undefined && { lockFile }),
     ...(commit !== undefined && { commit }),
+    ...(commitMessage !== undefined && { commitMessage }),
   };
   return jsonResponse(await store.runs.putOnce(run, 'snapshot', snapshot));
 }
