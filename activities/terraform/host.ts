@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { readFile, readdir, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Refusal } from '../../api/core/refusal.js';
 import { chooseEngine, type EngineName, type FoundEngine } from '../../api/terraform/engine.js';
@@ -215,7 +215,7 @@ async function ensureHostId(workDir: string): Promise<string> {
 
 function buildRunnerOrder(
   { prepared, engine, server }: OperationStartInput,
-  { id, passEnvironment, cliConfigFile, times }: HostSettings & { id: string },
+  { id, workDir, passEnvironment, cliConfigFile, times }: HostSettings & { id: string },
 ): RunnerOrder {
   const { operation, token } = prepared;
   if (token === undefined) throw new Error(`the server returned no token for ${operation.id}`);
@@ -226,6 +226,7 @@ function buildRunnerOrder(
     hostId: id,
     engine,
     passEnvironment,
+    workspaceLinks: resolve(workDir, 'workspaces'),
     ...(cliConfigFile !== undefined && { cliConfigFile }),
     ...(times !== undefined && { times }),
   };

@@ -132,6 +132,7 @@ function checkVariable(
     valueFrom,
     variableType = 'terraform',
     valueFormat,
+    sensitive,
   }: NonNullable<TerraformAction['variables']>[number],
   path: string,
 ): Problem[] {
@@ -148,6 +149,13 @@ function checkVariable(
   if (valueFormat === 'hcl' && variableType === 'environment') {
     const message = 'is "hcl"; must be string for an environment variable';
     problems.push(error(`${path}.valueFormat`, 'InvalidVariable', message));
+  }
+  if (
+    valueFormat === 'auto' &&
+    (variableType === 'environment' || value === undefined || sensitive === true)
+  ) {
+    const message = 'is "auto", which is only for a terraform variable with a value that is not sensitive';
+    problems.push(error(`${path}.valueFormat`, 'InvalidVariable', `${message}; use hcl or string`));
   }
   const where = `${path}.value`;
   const sample =

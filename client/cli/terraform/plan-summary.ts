@@ -32,11 +32,12 @@ export function formatTfRunPhase({ status }: Pick<TerraformRun, 'status'>): stri
 
 /** For example `plan_and_apply` or `plan_and_apply (destroy)`. */
 export function formatTfRunType({ spec }: Pick<TerraformRun, 'spec'>): string {
-  const { type = 'plan_and_apply', isDestroy, reconcile } = spec;
+  const { type = 'plan_and_apply', isDestroy, reconcile, refreshOnly } = spec;
   return [
     type === 'plan' ? 'plan_only' : type,
     ...(isDestroy === true ? ['(destroy)'] : []),
     ...(reconcile === true ? ['(reconcile)'] : []),
+    ...(refreshOnly === true ? ['(refresh only)'] : []),
   ].join(' ');
 }
 

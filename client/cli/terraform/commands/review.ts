@@ -33,7 +33,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
       command
         .option(
           '--ack <words>',
-          'WorkspaceChanged, InDoubt or both: acknowledge that the workspace changed after the plan, or that resources to be created may already exist',
+          'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (the state of the overridden backend was not brought over)',
         )
         .option('--watch', 'watch the run until it finishes');
     }

@@ -51,6 +51,7 @@ export const beginBody: z.ZodType<BeginRequest> = z.object({
   nonce: digest,
   runner,
   engine: z.object({ name: z.enum(ENGINE_NAMES), version: text, digest }),
+  options: z.array(text).optional(),
   lineage: text,
   serial,
 });

@@ -3,6 +3,7 @@
  * `api/terraform/operation.ts`.
  */
 import { MAX_PLANS, MAX_RESULT_BYTES, MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
+import { describeUnsupportedOptions } from '../../../../api/terraform/engine-options.js';
 import {
   OPERATIONS_PATH,
   type KillOrder,
@@ -244,14 +245,17 @@ async function begin(
   { id, run, kind, caller, request }: OperationRequest,
 ): Promise<RouteResponse> {
   requireOperationToken(caller, id);
-  const { nonce, runner, engine, lineage, serial } = await readJsonBody(request, {
+  const { nonce, runner, engine, options, lineage, serial } = await readJsonBody(request, {
     schema: beginBody,
     maxBytes: MAX_SMALL_BYTES,
   });
   const made = kind === 'apply' ? await findStoredPlan(store, run) : undefined;
   // A different engine binary than the plan's is treated as a different plan.
   const isOther = made !== undefined && made.engine.digest !== engine.digest;
-  const gates = gatesBefore((await readPinnedRun(store, run)).pin, kind);
+  const { pin } = await readPinnedRun(store, run);
+  const unsupported = describeUnsupportedOptions(pin.options, options);
+  if (unsupported !== undefined) throw new RequestRefused('BadRequest', unsupported);
+  const gates = gatesBefore(pin, kind);
   const state = await store.operations.begin(id, {
     nonce,
     runner,

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { NOTIFICATION_TYPES } from '../../../../api/terraform/schema/notification-target.js';
 import { isObject } from '../../../../api/core/json.js';
 import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
+import type { EngineOptions } from '../../../../api/terraform/engine-options.js';
 import type { PinnedSpecs } from '../../../../api/terraform/pinned-specs.js';
 import { ENFORCEMENT_LEVELS, TASK_STAGES } from '../../../../api/terraform/schema/common.js';
 import type {
@@ -72,6 +73,8 @@ export const pinBody: z.ZodType<RunPin> = z.object({
   replace: z.array(text).max(MAX_ADDRESSES),
   engine: z.object({ name: z.enum(ENGINE_NAMES), version: name }),
   workdir: text,
+  // Passed through, because the runner that implements an option may be newer than this server.
+  options: z.custom<EngineOptions>(isObject).optional(),
   executionMode: z.enum(['local', 'agent', 'k8s']),
   agentPool: name.optional(),
   planTimeoutMs: duration,

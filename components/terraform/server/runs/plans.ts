@@ -116,6 +116,7 @@ export async function buildOperationSpec(
   const { engine, workdir, targets, replace } = pin;
   const common = {
     ...(pin.killAfterMs !== undefined && { killAfterMs: pin.killAfterMs }),
+    ...(pin.options !== undefined && { options: pin.options }),
     id,
     run,
     workspace,
@@ -152,7 +153,7 @@ export async function buildOperationSpec(
   };
 }
 
-function modeOf({ type, isDestroy }: RunPin): Operation['plan']['mode'] {
-  if (type === 'drift_check') return 'refreshOnly';
+function modeOf({ type, isDestroy, options }: RunPin): Operation['plan']['mode'] {
+  if (type === 'drift_check' || options?.refreshOnly === true) return 'refreshOnly';
   return isDestroy ? 'destroy' : 'normal';
 }
