@@ -15,6 +15,23 @@ export interface PlannedResource {
   action: ResourceAction;
 }
 
+/** Changes to the state alone, in the order in which they are listed. */
+export const STATE_CHANGE_ACTIONS = ['forget', 'import', 'move'] as const;
+export const MAX_STATE_CHANGES = 100;
+
+export interface StateChange {
+  address: string;
+  action: (typeof STATE_CHANGE_ACTIONS)[number];
+  /** The previous address of a moved resource. */
+  from?: string;
+}
+
+/** An output whose value is not in a run's status. */
+export interface WithheldOutput {
+  name: string;
+  reason: 'Sensitive' | 'ContainsSecret' | 'TooLarge';
+}
+
 /** Counts and addresses of a plan's changes. A replacement counts as one add and one destroy. */
 export interface PlanFacts {
   /** Determined by the engine's exit code, so output changes count too. For a drift check, whether there is drift. */
@@ -22,17 +39,63 @@ export interface PlanFacts {
   add: number;
   change: number;
   destroy: number;
-  /** The first 200 changed resources, in plan order. */
+  /** Up to 200 changed resources: destroys first, then replacements, updates and creations. */
   resources: PlannedResource[];
   /** The total number of changed resources. */
   resourceCount: number;
-  /** Names of outputs that change. */
+  /** These four are absent if the plan imports, moves and forgets nothing. */
+  imports?: number;
+  moves?: number;
+  forgets?: number;
+  stateChanges?: StateChange[];
+  /** The names of the first 200 outputs that change. */
   outputs: string[];
+  /** The number of outputs that change, if there are more. */
+  outputCount?: number;
   /** The first 50 addresses that the refresh found to differ from the state. */
   drifted: string[];
   driftedCount: number;
   /** For a drift check, a keyed digest of the drifted values. The server adds it. */
   driftDigest?: string;
+}
+
+/** The change counts under their names in a run's status. */
+export interface PlanCounts {
+  changesAdd: number;
+  changesChange: number;
+  changesDestroy: number;
+  changesImport?: number;
+  changesMove?: number;
+  changesForget?: number;
+  changesOutput?: number;
+}
+
+export function countPlanChanges(facts: PlanFacts): PlanCounts {
+  const { add, change, destroy, imports = 0, moves = 0, forgets = 0, outputs } = facts;
+  const { outputCount = outputs.length } = facts;
+  return {
+    changesAdd: add,
+    changesChange: change,
+    changesDestroy: destroy,
+    ...(imports > 0 && { changesImport: imports }),
+    ...(moves > 0 && { changesMove: moves }),
+    ...(forgets > 0 && { changesForget: forgets }),
+    ...(outputCount > 0 && { changesOutput: outputCount }),
+  };
+}
+
+/** For example `2 to create, 1 to change, 0 to destroy, 1 to import, 2 output changes`. */
+export function formatPlanCounts(counts: Partial<PlanCounts>): string {
+  const { changesAdd = 0, changesChange = 0, changesDestroy = 0, changesOutput } = counts;
+  const ifAny = (count: number | undefined, text: string): string[] =>
+    count === undefined || count === 0 ? [] : [`${count} ${text}`];
+  return [
+    `${changesAdd} to create, ${changesChange} to change, ${changesDestroy} to destroy`,
+    ...ifAny(counts.changesImport, 'to import'),
+    ...ifAny(counts.changesMove, 'to move'),
+    ...ifAny(counts.changesForget, 'to forget'),
+    ...ifAny(changesOutput, changesOutput === 1 ? 'output change' : 'output changes'),
+  ].join(', ');
 }
 
 /** The digest that distinguishes one drift from another (T13.3). An older runner reports addresses but no values. */
