@@ -34,7 +34,11 @@ export function localUserObjects(namespace: string): TypedObject[] {
   const rules = [
     { apiGroups: ['iac.drover.dev'], resources: ['workspaces/state'], verbs: ['get', 'update'] },
     { apiGroups: ['iac.drover.dev'], resources: ['workspaces'], verbs: ['unlock'] },
-    { apiGroups: ['iac.drover.dev'], resources: ['terraformruns/log'], verbs: ['get'] },
+    {
+      apiGroups: ['iac.drover.dev'],
+      resources: ['terraformruns/log', 'workspaces/outputs', 'workspaces/inventory'],
+      verbs: ['get'],
+    },
   ];
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } },

@@ -44,7 +44,7 @@ export interface Access {
   /** Kubernetes API verbs or Drover's custom verbs (see docs/plans/permissions.md). */
   verbs: readonly string[];
   /** The subresource. If absent, the rule covers the object itself. */
-  part?: 'status' | 'finalizers' | 'log' | 'state';
+  part?: 'status' | 'finalizers' | 'log' | 'state' | 'outputs' | 'inventory';
   /** A comment to generate above the rule. */
   why?: string;
 }

@@ -74,6 +74,9 @@ export const TERRAFORM_KINDS = [
         verbs: ['get', 'update'],
         why: 'State contains secrets, like the Secrets in the namespace.',
       },
+      ...(['edit', 'operator', 'planner', 'approver'] as const).flatMap((role) =>
+        (['outputs', 'inventory'] as const).map((part) => ({ role, part, verbs: ['get'] })),
+      ),
     ],
     selectable: ['.status.state'],
   },

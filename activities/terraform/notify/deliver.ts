@@ -134,9 +134,9 @@ function classifyResponse(answer: ServicePostResult, service: MessagingService |
 }
 
 /** Sets the custom headers first and Drover's headers last, so that a custom header cannot forge the signature. */
-function webhookHeaders(
+export function webhookHeaders(
   { customHeaders = {} }: PinnedTarget,
-  { event }: EventFacts,
+  { event }: { event: string },
   { key, body }: { key: string | undefined; body: string },
 ): Map<string, string> | { message: string } {
   const headers = new Map<string, string>();
@@ -154,7 +154,7 @@ function webhookHeaders(
 }
 
 /** Resolves the target's URL. A bot URL is a credential, so its path and query are redacted. */
-async function resolveTargetUrl(
+export async function resolveTargetUrl(
   target: PinnedTarget,
   secrets: SecretAccess,
   redactor: Redactor,

@@ -3,6 +3,7 @@ import { cel, conditionsSchema, time } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { configurationSchema, objectName, TASK_STAGES, variableSchema } from './common.js';
 import { logLevelField } from './engine-options.js';
+import { reviewStatusFields } from './review.js';
 import { inDoubtSchema } from './workspace.js';
 import { commitStatusSchema, revisionSchema, runVcsStatusSchema } from './vcs.js';
 
@@ -235,6 +236,7 @@ export const runStatusSchema = z
     changesAdd: z.int().min(0).optional().describe('Resources to create.'),
     changesChange: z.int().min(0).optional().describe('Resources to change.'),
     changesDestroy: z.int().min(0).optional().describe('Resources to destroy.'),
+    ...reviewStatusFields,
     planDigest: z
       .string()
       .max(64)
@@ -260,7 +262,7 @@ export const runStatusSchema = z
       .array(resourceSchema)
       .max(200)
       .optional()
-      .describe('Resources that the plan changes, at most 200.'),
+      .describe('Resources that the plan changes, at most 200, with destroys and replacements first.'),
     resourcesLeftOut: z
       .int()
       .min(0)

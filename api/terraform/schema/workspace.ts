@@ -12,6 +12,7 @@ import {
   TASK_STAGES,
   variableSchema,
 } from './common.js';
+import { inventorySpecSchema, inventoryStatusSchema } from './inventory.js';
 import { engineOptionFields } from './engine-options.js';
 
 /** The states of a workspace, derived from its latest run (T3.6). */
@@ -211,6 +212,7 @@ const integrationFields = {
     .max(50)
     .optional()
     .describe('Targets that receive notifications about runs.'),
+  inventory: inventorySpecSchema.optional(),
   driftCheckEnabled: z
     .boolean()
     .optional()
@@ -307,6 +309,7 @@ export const workspaceStatusSchema = z
       .describe('The run that currently holds the workspace and may change its state.'),
     vcs: workspaceVcsStatusSchema.optional(),
     waitingRuns: z.int().min(0).optional().describe('Number of queued runs.'),
+    inventory: inventoryStatusSchema.optional(),
     drift: z
       .object({
         hasDrift: z.boolean().describe('Whether drift was detected.'),
