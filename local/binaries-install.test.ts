@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { findPrograms } from './binaries.js';
 import { installPrograms } from './binaries-install.js';
 import { lookupPrograms, type MinimumVersions, type ProgramName } from './binaries-lookup.js';
-import type { Downloader } from './download.js';
+import type { Downloader } from '../runtime/download.js';
 import { cacheDir } from './paths.js';
 
 const CONTROL_PLANE = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'] as const;

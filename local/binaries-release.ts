@@ -3,15 +3,11 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { checkDigest, type Downloader } from './download.js';
+import { checkDigest, type Downloader } from '../runtime/download.js';
 import { versions } from './versions.js';
-import { unzipEntry } from './zip.js';
+import { unzipEntry } from '../runtime/zip.js';
+import type { GoTarget } from '../runtime/go-target.js';
 
-/** The platform to download a binary for, as GOOS and GOARCH. */
-export interface GoTarget {
-  os: 'linux' | 'darwin';
-  arch: 'amd64' | 'arm64';
-}
 
 /** Where official releases are published. */
 export interface ReleaseSources {
@@ -28,20 +24,6 @@ export const officialSources: ReleaseSources = {
   githubApi: 'https://api.github.com',
 };
 
-/**
- * Returns this machine's platform.
- * @throws Error if no binaries are published for it
- */
-export function goTarget(platform: string = process.platform, arch: string = process.arch): GoTarget {
-  const os = platform === 'linux' || platform === 'darwin' ? platform : undefined;
-  const goarch = arch === 'x64' ? 'amd64' : arch === 'arm64' ? 'arm64' : undefined;
-  if (os === undefined || goarch === undefined) {
-    throw new Error(
-      `the local environment runs on Linux and macOS, amd64 and arm64; this is ${platform} ${arch}`,
-    );
-  }
-  return { os, arch: goarch };
-}
 
 /** Downloads one binary. */
 export type BinaryFetcher = (onBytes: (received: number) => void) => Promise<Buffer>;

@@ -14,7 +14,7 @@ import {
   pinnedVersion,
   type ProgramName,
 } from './binaries-lookup.js';
-import { createDownloader } from './download.js';
+import { createDownloader } from '../runtime/download.js';
 import { cacheDir } from './paths.js';
 import type { LocalProgress } from './progress.js';
 import { versions } from './versions.js';

@@ -13,7 +13,7 @@ import {
   programNames,
   type ProgramName,
 } from './binaries-lookup.js';
-import { goTarget } from './binaries-release.js';
+import { goTarget } from '../runtime/go-target.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
 import { readDataVersions } from './data-versions.js';
 import { engineFindings } from './engines.js';

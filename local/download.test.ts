@@ -5,14 +5,14 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import {
   githubAsset,
   githubRelease,
-  goTarget,
   helmRelease,
   kubernetesRelease,
   type ReleaseSources,
 } from './binaries-release.js';
 import { programFromWheel } from './binaries-wheel.js';
-import { checkDigest, createDownloader, type Downloader } from './download.js';
+import { checkDigest, createDownloader, type Downloader } from '../runtime/download.js';
 import { versions } from './versions.js';
+import { goTarget } from '../runtime/go-target.js';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 const linux = { os: 'linux', arch: 'amd64' } as const;

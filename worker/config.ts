@@ -26,6 +26,9 @@ import {
   valueType,
 } from '../runtime/options/types.js';
 
+/** Without a login, because settings are printed and logged. */
+const mirrorUrl = matching('url', 'an http or https URL without a login or query', /^https?:\/\/[^\s@?#]+$/);
+
 const MAX_SLOTS = 10_000;
 const slots = count({ max: MAX_SLOTS });
 
@@ -151,7 +154,7 @@ const IAC = group('Terraform runs', {
   }),
   'iac-max-operations': optional(count({ max: 1000 }), {
     description: 'maximum number of concurrent engines on this host',
-    otherwise: '2 per CPU, at least 4',
+    otherwise: '2 per CPU and at least 4, but at most 1 per 512 MiB of memory beyond the first 512 MiB',
   }),
   'iac-pass-env': setting(listOf({ ...text, placeholder: 'name' }), '', {
     description:
@@ -159,6 +162,22 @@ const IAC = group('Terraform runs', {
   }),
   'iac-cli-config': optional(path, {
     description: 'CLI configuration file for engines, for example to set a provider mirror',
+  }),
+  'iac-engine-downloads': setting(onOff, 'false', {
+    description: 'download and verify the engine versions that runs need and this host lacks',
+    see: 'terraform/engines.md',
+  }),
+  'iac-terraform-mirror': optional(mirrorUrl, {
+    description: 'base URL from which to download Terraform',
+    otherwise: 'the official releases',
+  }),
+  'iac-opentofu-mirror': optional(mirrorUrl, {
+    description: 'base URL from which to download OpenTofu',
+    otherwise: 'the official releases',
+  }),
+  'iac-engine-keys': optional(path, {
+    description: 'file with the OpenPGP public keys that may sign downloaded engines',
+    otherwise: 'the keys of HashiCorp and OpenTofu',
   }),
 });
 
@@ -202,6 +221,9 @@ function iacProblems(values: WorkerConfig): string[] {
     ...(runsEngines && (url === undefined || workDir === undefined)
       ? ['--iac-local-execution and --iac-pool need --iac-server-url, --iac-server-token and --iac-work-dir']
       : []),
+    ...(['iac-terraform-mirror', 'iac-opentofu-mirror', 'iac-engine-keys'] as const)
+      .filter((name) => values[name] !== undefined && !values['iac-engine-downloads'])
+      .map((name) => `--${name} needs --iac-engine-downloads`),
     ...(isLocal && pool !== undefined
       ? ['--iac-local-execution and --iac-pool are mutually exclusive: an agent serves only its pool']
       : []),

@@ -1,5 +1,5 @@
 /** A worker's part in Terraform runs: it calls drover-server, and runs engines if it is configured to (T2.5). */
-import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
 import { createHostActivities } from '../activities/terraform/activities.js';
@@ -10,6 +10,8 @@ import { sweepHost } from '../activities/terraform/sweep.js';
 import { iacQueues } from '../workflows/terraform/contract.js';
 import type { CommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
+import type { EngineDownloads } from '../api/terraform/runner-order.js';
+import { defaultMaxOperations } from './engine-capacity.js';
 
 /** A worker's dependencies for Terraform runs. */
 export interface WorkerIac {
@@ -23,9 +25,6 @@ const SWEEP_MS = 60_000;
 const MAX_CONCURRENT_STARTS = 1000;
 /** A watch is a long poll, and each unfinished operation has several. */
 const MAX_CONCURRENT_WATCHES = 1000;
-
-/** Engines spend more time waiting for the network than using the CPU. */
-const defaultMaxOperations = (): number => Math.max(4, 2 * availableParallelism());
 
 /** Returns undefined if the worker does not serve Terraform runs. */
 export async function openIac(
@@ -46,8 +45,18 @@ export async function openIac(
     passEnvironment: config['iac-pass-env'],
     maxOperations: config['iac-max-operations'] ?? defaultMaxOperations(),
     ...(cliConfigFile !== undefined && { cliConfigFile }),
+    ...(config['iac-engine-downloads'] && { engineDownloads: readEngineDownloads(config, workDir) }),
   });
   return { deps, host };
+}
+
+function readEngineDownloads(config: WorkerConfig, workDir: string): EngineDownloads {
+  const { 'iac-terraform-mirror': terraform, 'iac-opentofu-mirror': opentofu, 'iac-engine-keys': keysFile } = config;
+  return {
+    folder: join(workDir, 'engines'),
+    mirrors: { ...(terraform !== undefined && { terraform }), ...(opentofu !== undefined && { opentofu }) },
+    ...(keysFile !== undefined && { keysFile }),
+  };
 }
 
 /**

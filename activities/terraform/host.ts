@@ -8,10 +8,10 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Refusal } from '../../api/core/refusal.js';
-import { chooseEngine, type EngineName, type FoundEngine } from '../../api/terraform/engine.js';
+import { chooseEngine, requestVersion, type EngineName, type FoundEngine } from '../../api/terraform/engine.js';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../api/terraform/operation.js';
-import type { RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
+import type { EngineDownloads, RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
 import { exists, createPrivateFolder, writeOnce } from '../../components/terraform/shared/durable-files.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { withLock } from '../../runtime/file-lock.js';
@@ -32,6 +32,8 @@ export interface HostSettings {
   passEnvironment: string[];
   /** A CLI configuration file for the engines, for example to set a provider mirror. */
   cliConfigFile?: string;
+  /** If absent, no engine is downloaded. */
+  engineDownloads?: EngineDownloads;
   env: NodeJS.ProcessEnv;
   log: Logger;
   /** Overrides for the runner's default timings. */
@@ -47,8 +49,8 @@ export interface EngineHost {
   readonly name: string;
   /** Whether the operation's directory and order file exist on this host. */
   has(operation: string): Promise<boolean>;
-  /** Selects a matching engine from those installed on this host. */
-  engine(wanted: { name: EngineName; version: string }): Promise<{ engine: FoundEngine } | Refusal>;
+  /** Lists the installed engines, from which the runner selects. Refuses if no runner here could find a match. */
+  engines(wanted: { name: EngineName; version: string }): Promise<{ engines: FoundEngine[] } | Refusal>;
   /**
    * Starts a runner for an operation, unless the host is at capacity. An operation that is already on this host is
    * resumed.
@@ -75,7 +77,7 @@ export interface EngineHost {
 /** The inputs for a runner's order file. */
 export interface OperationStartInput {
   prepared: PreparedOperation;
-  engine: FoundEngine;
+  engines: FoundEngine[];
   server: ServerAddress;
 }
 
@@ -154,10 +156,12 @@ export async function openHost(settings: HostSettings): Promise<EngineHost> {
     operations,
     runnerStatus,
     recover,
-    async engine(wanted) {
+    async engines({ name, version }) {
       if (engineCache === undefined || engineCache.at < Date.now() - ENGINE_CACHE_MS)
         engineCache = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
-      return chooseEngine(await engineCache.engines, wanted);
+      const engines = await engineCache.engines;
+      const chosen = chooseEngine(engines, name, requestVersion(version));
+      return 'reason' in chosen && settings.engineDownloads === undefined ? chosen : { engines };
     },
     async start(operation, prepare, waitOptions) {
       const admit = async (): Promise<'started' | 'full' | 'none'> => {
@@ -214,8 +218,8 @@ async function ensureHostId(workDir: string): Promise<string> {
 }
 
 function buildRunnerOrder(
-  { prepared, engine, server }: OperationStartInput,
-  { id, workDir, passEnvironment, cliConfigFile, times }: HostSettings & { id: string },
+  { prepared, engines, server }: OperationStartInput,
+  { id, workDir, passEnvironment, cliConfigFile, engineDownloads, times }: HostSettings & { id: string },
 ): RunnerOrder {
   const { operation, token } = prepared;
   if (token === undefined) throw new Error(`the server returned no token for ${operation.id}`);
@@ -224,7 +228,8 @@ function buildRunnerOrder(
     server,
     token: { kind: 'text', text: token },
     hostId: id,
-    engine,
+    engines,
+    ...(engineDownloads !== undefined && { engineDownloads }),
     passEnvironment,
     workspaceLinks: resolve(workDir, 'workspaces'),
     ...(cliConfigFile !== undefined && { cliConfigFile }),

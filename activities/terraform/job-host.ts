@@ -1,6 +1,6 @@
 /** Starts and supervises the Jobs of operations, from the main task queue (T7.2, T7.5). */
 import type { Logger } from 'pino';
-import type { OperationView } from '../../api/terraform/operation.js';
+import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
 import { jobName } from '../../api/terraform/operation-terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
@@ -16,7 +16,7 @@ import type {
 import { fromKubeError } from '../core/kube-errors.js';
 import { createWorkspaceKubeClient, type ClusterReader } from './fetch/account.js';
 import type { IacServer } from './iac-server.js';
-import { JOB_LABEL, buildOperationJob, type JobServer } from './job.js';
+import { JOB_LABEL, RUNNER_CONTAINER, buildOperationJob, type JobServer } from './job.js';
 import { isOperationFinished } from './operation-update.js';
 import { awaitServerResponse, refusedAnswer } from './refusals.js';
 import { START_REJECTION_REASONS, type StartTask } from './start.js';
@@ -55,8 +55,8 @@ export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHo
           });
         },
       });
-      if (update.state === 'revoked' && pin.executionMode === 'k8s')
-        await deleteRevokedJob(deps, pin, task.operation);
+      if (update.end !== undefined && pin.executionMode === 'k8s')
+        await deleteUnendingJob(deps, pin, { operation: task.operation, state: update.state });
       return update;
     },
   };
@@ -106,28 +106,49 @@ async function createJob(
 }
 
 /**
- * Deletes the Job of an operation that will never start, for example because its image cannot be pulled. Nothing else
- * would delete it. If the service account lacks permission, the Job remains, harmlessly, until a user deletes it.
+ * Deletes the Job of a finished operation if it would never complete: because the operation was revoked, for example
+ * when its image cannot be pulled, or because a sidecar keeps the pod running. If the service account lacks permission,
+ * the Job remains until a user deletes it.
  */
-async function deleteRevokedJob({ cluster, log }: JobDeps, pin: RunPin, operation: string): Promise<void> {
+async function deleteUnendingJob(
+  { cluster, log }: JobDeps,
+  pin: RunPin,
+  { operation, state }: { operation: string; state: OperationRecord['state'] },
+): Promise<void> {
   const { namespace } = pin;
   const name = jobName(operation);
+  // The runner of a lost operation may have been released while it is alive, and must not be interrupted from here.
+  const isKeptAlive = (pod: Pod): boolean =>
+    pod.spec.containers.length > 1 && (state === 'ended' || hasRunnerExited(pod));
   try {
     const { kube } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
+    if (state !== 'revoked' && !(await listPods(kube, namespace, operation)).some(isKeptAlive)) return;
     const key = { apiVersion: 'batch/v1', kind: 'Job', namespace, name };
     await kube.delete(key, { propagationPolicy: 'Background' });
   } catch (error) {
     log.info(
       { err: error, operation, job: `${namespace}/${name}` },
-      'cannot delete the Job of a revoked operation',
+      'cannot delete the Job of a finished operation',
     );
   }
 }
 
-type Pod = KubeObject & { status?: { phase?: string } };
+type Pod = KubeObject & {
+  spec: { containers: unknown[] };
+  status?: { phase?: string; containerStatuses?: { name: string; state?: { terminated?: object } }[] };
+};
+
+const listPods = async (kube: KubeClient, namespace: string, operation: string): Promise<Pod[]> =>
+  (await kube.list<Pod>({ apiVersion: 'v1', kind: 'Pod' }, { namespace, labelSelector: `${JOB_LABEL}=${operation}` })).items;
+
+/** An injected sidecar keeps the pod Running, so the runner's container counts too. It is never restarted. */
+const hasRunnerExited = ({ status: { phase, containerStatuses = [] } = {} }: Pod): boolean =>
+  phase === 'Succeeded' ||
+  phase === 'Failed' ||
+  containerStatuses.some(({ name, state }) => name === RUNNER_CONTAINER && state?.terminated !== undefined);
 
 /**
- * Ends an operation whose pods have all terminated without a result. Missing pods prove nothing, because their node may
+ * Ends an operation whose runner has terminated without a result. Missing pods prove nothing, because their node may
  * not know that they were deleted (T7.5).
  */
 async function endIfPodsExited(
@@ -138,12 +159,8 @@ async function endIfPodsExited(
   if (isOperationFinished(record)) return;
   const { id } = operation;
   const { kube } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
-  const { items } = await kube.list<Pod>(
-    { apiVersion: 'v1', kind: 'Pod' },
-    { namespace: pin.namespace, labelSelector: `${JOB_LABEL}=${id}` },
-  );
-  const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
-  if (items.length === 0 || !items.every(hasEnded)) return;
+  const pods = await listPods(kube, pin.namespace, id);
+  if (pods.length === 0 || !pods.every(hasRunnerExited)) return;
   // A result reported in the meantime takes precedence, because the server keeps the first outcome.
   try {
     await server.revoke(id, 'its Job ended before the operation started');

@@ -23,6 +23,8 @@ const JOB_TTL_SECONDS = 86_400;
 /** Set on a Job and its pods. */
 export const JOB_LABEL = 'iac.drover.dev/operation';
 
+export const RUNNER_CONTAINER = 'runner';
+
 /** The server settings that are passed to a Job. */
 export interface JobServer {
   address: ServerAddress;
@@ -58,14 +60,18 @@ export async function buildOperationJob(
       message: 'executionMode k8s needs spec.job and spec.serviceAccountName in the workspace',
     });
   const name = jobName(operation);
-  const labels = { [JOB_LABEL]: operation, 'app.kubernetes.io/managed-by': 'drover' };
+  const { annotations, nodeSelector, tolerations } = job;
+  const marks = {
+    labels: { 'app.kubernetes.io/managed-by': 'drover', ...job.labels, [JOB_LABEL]: operation },
+    ...(annotations !== undefined && { annotations }),
+  };
   return {
     apiVersion: 'batch/v1',
     kind: 'Job',
     metadata: {
       name,
       namespace,
-      labels,
+      ...marks,
       ...(parseOperationId(operation)?.kind === 'plan' && { ownerReferences: [ownerOf(pin)] }),
     },
     spec: {
@@ -75,10 +81,12 @@ export async function buildOperationJob(
       parallelism: 1,
       ttlSecondsAfterFinished: JOB_TTL_SECONDS,
       template: {
-        metadata: { labels },
+        metadata: marks,
         spec: {
           restartPolicy: 'Never',
           serviceAccountName,
+          ...(nodeSelector !== undefined && { nodeSelector }),
+          ...(tolerations !== undefined && { tolerations }),
           terminationGracePeriodSeconds: job.terminationGracePeriodSeconds ?? GRACE_SECONDS,
           securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
           containers: [await buildRunnerContainer(operation, job, server)],
@@ -118,7 +126,7 @@ async function buildRunnerContainer(
     ...(times !== undefined && { [POD_VARIABLES.times]: JSON.stringify(times) }),
   };
   return {
-    name: 'runner',
+    name: RUNNER_CONTAINER,
     image,
     command: [...RUNNER_COMMAND, FOLDER],
     ...(resources !== undefined && { resources }),

@@ -54,14 +54,14 @@ export async function startOnHost(
   return { kind: 'full', message: `${host.name} is already running its maximum number of engines` };
 }
 
-/** Selects an engine and prepares the operation on the server. Rejections are returned, not thrown. */
+/** Checks for an engine and prepares the operation on the server. Rejections are returned, not thrown. */
 async function prepareOperation(
   server: IacServer,
   host: EngineHost,
   { run, operation, place }: StartTask,
 ): Promise<StartAnswer | { kind: 'prepared'; start: OperationStartInput }> {
   try {
-    const found = await host.engine((await server.pin(run)).engine);
+    const found = await host.engines((await server.pin(run)).engine);
     if ('reason' in found) return refusedAnswer(found.reason, found.message);
     const prepared = await server.prepare(operation, { executionMode: place.mode, hostId: host.id });
     const { record } = prepared;
@@ -70,7 +70,7 @@ async function prepareOperation(
     if (other !== undefined) return { kind: 'started', hostId: other, host: other };
     // The watch activity reports how the operation ended.
     if (isOperationFinished(record)) return { kind: 'started', hostId: host.id, host: host.name };
-    return { kind: 'prepared', start: { prepared, engine: found.engine, server: server.address } };
+    return { kind: 'prepared', start: { prepared, engines: found.engines, server: server.address } };
   } catch (error) {
     if (error instanceof ServerRefused && START_REJECTION_REASONS.has(error.reason))
       return refusedAnswer(error.reason, error.message);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { needsVariablesAtApply, chooseEngine, compareEngineVersions, type FoundEngine } from './engine.js';
+import { needsVariablesAtApply, chooseEngine, compareEngineVersions, requestVersion } from './engine.js';
+import type { FoundEngine } from './engine.js';
 
 const engine = (name: FoundEngine['name'], version: string, path = `/${name}-${version}`): FoundEngine => ({
   name,
@@ -21,21 +22,20 @@ describe('engine selection for a workspace [T2.4]', () => {
     ['terraform', '1.12.0-rc1', '/terraform-1.12.0-rc1'],
     ['opentofu', 'latest', '/opentofu-1.12.6'],
   ] as const)('%s %s', (name, version, path) => {
-    expect(chooseEngine(found, { name, version })).toMatchObject({ engine: { path } });
+    expect(chooseEngine(found, name, requestVersion(version))).toMatchObject({ engine: { path } });
   });
 
   it('fails if no engine matches, and lists the available engines', () => {
-    expect(chooseEngine(found.slice(0, 1), { name: 'terraform', version: '1.9' })).toEqual({
+    expect(chooseEngine(found.slice(0, 1), 'terraform', requestVersion('1.9'))).toEqual({
       reason: 'EngineNotFound',
       message:
-        'cannot find terraform 1.9 (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: terraform 1.9.8 (/terraform-1.9.8)',
+        'cannot find terraform 1.9 (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: terraform 1.9.8 (/terraform-1.9.8); install it, enable --iac-engine-downloads, or change spec.terraformVersion',
     });
-    expect(chooseEngine([], { name: 'opentofu', version: 'latest' })).toMatchObject({
-      message:
-        'cannot find opentofu (minimum version 1.1.0) in DROVER_ENGINES or on the PATH; found: no engine',
+    expect(chooseEngine([], 'opentofu', requestVersion('latest'))).toMatchObject({
+      message: expect.stringMatching(/^cannot find opentofu \(minimum .* found: no engine;/),
     });
     expect(
-      chooseEngine([engine('terraform', '1.0.11')], { name: 'terraform', version: 'latest' }),
+      chooseEngine([engine('terraform', '1.0.11')], 'terraform', requestVersion('latest')),
     ).toMatchObject({ reason: 'EngineNotFound' });
   });
 });

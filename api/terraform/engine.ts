@@ -31,42 +31,67 @@ const EPHEMERAL_VARIABLES: Record<EngineName, string> = { terraform: '1.10.0-0',
 export const needsVariablesAtApply = ({ name, version }: Pick<FoundEngine, 'name' | 'version'>): boolean =>
   compareEngineVersions(version, EPHEMERAL_VARIABLES[name]) >= 0;
 
-/**
- * Chooses the engine for a workspace: the exact version, or the newest stable release for `latest`. The first of
- * several equal versions wins.
- *
- * @returns the engine, or an `EngineNotFound` refusal that lists the available engines
- */
-export function chooseEngine(
-  found: readonly FoundEngine[],
-  wanted: { name: EngineName; version: string },
-): { engine: FoundEngine } | Refusal {
-  const usable = found.filter(
-    ({ name, version }) => name === wanted.name && compareEngineVersions(version, OLDEST_ENGINE) >= 0,
-  );
-  const candidates =
-    wanted.version === 'latest'
-      ? usable.filter(({ version }) => !version.includes('-'))
-      : usable.filter(({ version }) => version === wanted.version);
-  const [first, ...others] = candidates;
-  if (first === undefined) return { reason: 'EngineNotFound', message: describeMissingEngine(found, wanted) };
-  const engine = others.reduce(
-    (best, each) => (compareEngineVersions(each.version, best.version) > 0 ? each : best),
-    first,
-  );
-  return { engine };
+/** Matches a version such as `1.11.4` or `1.12.0-rc1`. */
+export const EXACT_VERSION = /^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/;
+
+/** The versions that a run can use. */
+export interface VersionRequest {
+  accepts: (version: string) => boolean;
+  /** Versions that the engine itself would accept, for when no better one is installed. */
+  tolerates?: (version: string) => boolean;
+  /** Default: the newest. */
+  prefers?: 'oldest';
+  /** Set if no other version can be accepted. */
+  exact?: string;
+  /** Where the configuration asks for it, such as `"1.11.4" in .terraform-version`. */
+  sources: string[];
 }
 
-function describeMissingEngine(
+export const LATEST_RELEASE: VersionRequest = { accepts: (version) => !version.includes('-'), sources: [] };
+
+export const requestExactVersion = (exact: string): VersionRequest => ({
+  accepts: (version) => version === exact,
+  exact,
+  sources: [],
+});
+
+/** @param version a workspace's `terraformVersion` */
+export const requestVersion = (version: string): VersionRequest =>
+  version === 'latest' ? LATEST_RELEASE : requestExactVersion(version);
+
+/** Picks the best of the candidates. The first of several equal versions wins. */
+export function pickVersion<T extends { version: string }>(
+  candidates: readonly T[],
+  { accepts, tolerates, prefers }: VersionRequest,
+): T | undefined {
+  const direction = prefers === 'oldest' ? 1 : -1;
+  const ranked = candidates
+    .filter(({ version }) => compareEngineVersions(version, OLDEST_ENGINE) >= 0)
+    .sort((a, b) => direction * compareEngineVersions(a.version, b.version));
+  return ranked.find(({ version }) => accepts(version)) ?? ranked.find(({ version }) => tolerates?.(version));
+}
+
+/** @returns the engine, or an `EngineNotFound` refusal that lists the available engines */
+export function chooseEngine(
   found: readonly FoundEngine[],
-  wanted: { name: EngineName; version: string },
-): string {
-  const what = wanted.version === 'latest' ? wanted.name : `${wanted.name} ${wanted.version}`;
-  const available = found.map(({ name, version, path }) => `${name} ${version} (${path})`);
-  return (
-    `cannot find ${what} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
-    `found: ${available.length === 0 ? 'no engine' : available.join(', ')}`
-  );
+  name: EngineName,
+  request: VersionRequest,
+): { engine: FoundEngine } | Refusal {
+  const named = found.filter((each) => each.name === name);
+  const engine = pickVersion(named, request);
+  if (engine !== undefined) return { engine };
+  const available = found.map((each) => `${each.name} ${each.version} (${each.path})`).join(', ');
+  return {
+    reason: 'EngineNotFound',
+    message:
+      `cannot find ${describeVersionRequest(name, request)} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
+      `found: ${available || 'no engine'}; install it, enable --iac-engine-downloads, or change spec.terraformVersion`,
+  };
+}
+
+export function describeVersionRequest(name: EngineName, { exact, sources }: VersionRequest): string {
+  if (sources.length > 0) return `a version of ${name} that satisfies ${sources.join(' and ')}`;
+  return exact === undefined ? name : `${name} ${exact}`;
 }
 
 /**

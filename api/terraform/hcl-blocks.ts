@@ -21,7 +21,15 @@ export function findTerraformBlocks(text: string): FoundBlock[] | undefined {
   return new BlockScanner(text).find();
 }
 
+/** Returns the `required_version` of each `terraform` block. */
+export function findRequiredVersions(text: string): string[] {
+  const scanner = new BlockScanner(text);
+  scanner.find();
+  return scanner.requiredVersions;
+}
+
 class BlockScanner {
+  readonly requiredVersions: string[] = [];
   readonly #text: string;
   #at: number;
   readonly #identifier = /[\p{ID_Start}_][\p{ID_Continue}-]*/uy;
@@ -66,8 +74,11 @@ class BlockScanner {
         // A line comment also ends the header before it.
         if (this.#text[this.#at - 1] === '\n') header = [];
       } else if (character === '"') {
-        header.push('"');
+        const opening = this.#at;
         this.#quoted();
+        if (inside === 'terraform' && header.join('') === 'required_version=')
+          this.requiredVersions.push(this.#text.slice(opening + 1, this.#at - 1));
+        header.push('"');
       } else if (character === '<' && this.#heredoc()) {
         header = [];
       } else if (character === '{' || character === '[' || character === '(') {

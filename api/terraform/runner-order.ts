@@ -1,5 +1,5 @@
 /** The order that a worker hands to a runner, as `op.json` in the operation's directory. */
-import type { FoundEngine } from './engine.js';
+import type { EngineName, FoundEngine } from './engine.js';
 import type { Operation } from './operation.js';
 
 /** The names of the files in an operation's directory (T7.2). */
@@ -49,8 +49,12 @@ export interface RunnerOrder {
   /** The operation's token, or a file with a token that is rotated periodically. */
   token: { kind: 'text'; text: string } | { kind: 'file'; path: string };
   hostId: string;
-  /** The engine that the worker selected. If absent, the runner searches for one. */
+  /** The engines that the worker found. If absent, the runner searches for them. */
+  engines?: FoundEngine[];
+  /** The only engine to use. Earlier releases wrote it in place of `engines`. */
   engine?: FoundEngine;
+  /** If absent, the runner downloads no engine. */
+  engineDownloads?: EngineDownloads;
   /** The variables that the engine inherits from the runner. `*` means all of them, as in a pod. */
   passEnvironment: string[];
   /** A CLI configuration file that is added to the engine's, for example to set a provider mirror. */
@@ -59,6 +63,16 @@ export interface RunnerOrder {
   workspaceLinks?: string;
   /** Default: {@link RUNNER_TIMES}. */
   times?: Partial<RunnerTimes>;
+}
+
+/** Where a host gets the engines that it lacks (T2.7). */
+export interface EngineDownloads {
+  /** Keeps the downloaded engines. */
+  folder: string;
+  /** Base URLs to use in place of the official releases. */
+  mirrors: Partial<Record<EngineName, string>>;
+  /** OpenPGP public keys to trust in place of the vendors' keys. */
+  keysFile?: string;
 }
 
 /** Intervals and timeouts in milliseconds. */

@@ -4,7 +4,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { goTarget } from '../../local/binaries-release.js';
+import { goTarget } from '../../runtime/go-target.js';
 import { buildOpenTofu } from '../../local/binaries.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';

@@ -57,7 +57,7 @@ beforeAll(async () => {
   const text = await mintServerToken(server.keyring, { purpose: 'worker', id: '' });
   iac = await openIacServer({ url: server.url }, { kind: 'text', text });
   await createAccount(kube, { namespace, name: ACCOUNT }, [
-    { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create'] },
+    { apiGroups: ['batch'], resources: ['jobs'], verbs: ['create', 'delete'] },
     { apiGroups: [''], resources: ['pods'], verbs: ['list'] },
   ]);
   await createAccount(kube, { namespace, name: 'nobody' }, []);
@@ -83,11 +83,11 @@ const readLines = async (file: string): Promise<string[]> =>
 
 async function makeK8sRun(
   files: string,
-  { account = ACCOUNT, workspace = randomUUID() } = {},
+  { account = ACCOUNT, workspace = randomUUID(), job = {} } = {},
 ): Promise<string> {
   const { namespace } = env;
   const specs = {
-    workspace: { configuration: {}, job: { image: 'engine:1' }, serviceAccountName: account },
+    workspace: { configuration: {}, job: { image: 'engine:1', ...job }, serviceAccountName: account },
     run: { workspaceRef: { name: 'network' } },
     remoteData: [],
   } as NonNullable<RunPin['specs']>;
@@ -123,6 +123,9 @@ async function untilOver(run: string, operation: string): Promise<OperationUpdat
     return update.end === undefined ? undefined : update;
   });
 }
+
+const readJob = (operation: string) =>
+  env.kube.get({ apiVersion: 'batch/v1', kind: 'Job', namespace: env.namespace, name: jobName(operation) });
 
 /** Runs an operation in its pod. */
 async function runOperation(run: string, operation: string): Promise<OperationUpdate> {
@@ -160,6 +163,59 @@ describe('a Job', () => {
       state: { resourceCount: 1 },
     });
     expect(await readLines('created')).toEqual(['first']);
+  });
+
+  it("has the workspace's labels, annotations, tolerations and node selector [T7.2]", async () => {
+    const scheduling = {
+      nodeSelector: { pool: 'infra' },
+      tolerations: [{ key: 'dedicated', operator: 'Equal', value: 'infra', effect: 'NoSchedule' }],
+    };
+    const annotations = { 'sidecar.istio.io/inject': 'false' };
+    const run = await makeK8sRun('', { job: { ...scheduling, annotations, labels: { team: 'net', [JOB_LABEL]: 'other' } } });
+    await start(run, `${run}-plan-1`);
+    const metadata = { annotations, labels: { team: 'net', [JOB_LABEL]: `${run}-plan-1` } };
+    expect(await readJob(`${run}-plan-1`)).toMatchObject({ metadata, spec: { template: { metadata, spec: scheduling } } });
+  });
+
+  it('is refused with the cause if Kubernetes rejects a label [T7.2]', async () => {
+    const run = await makeK8sRun('', { job: { labels: { team: 'net ops' } } });
+    expect(await start(run, `${run}-plan-1`)).toMatchObject({ kind: 'refused', message: expect.stringContaining('"net ops"') });
+  });
+
+  it('ends and is deleted when its runner dies beside a sidecar that keeps running [T7.5]', async () => {
+    const run = await makeK8sRun('', { job: { nodeSelector: { pool: 'none' } } });
+    const plan = `${run}-plan-1`;
+    await start(run, plan);
+    const runner = { nonce: 'a'.repeat(64), runner: { hostId: jobName(plan), bootId: 'b', pid: 1, startTime: '1' } };
+    const engine = { name: 'terraform', version: '1.11.4', digest: '0'.repeat(64) };
+    const token = await mintServerToken(server.keyring, { purpose: 'operation', id: plan });
+    await expectOk(server.withToken(token)('POST', `/ops/v1/${plan}/begin`, { ...runner, engine, lineage: '', serial: 0 }));
+    // The Job's own pod cannot be given a second container, so this one takes its place.
+    const { kube, namespace } = env;
+    const key = { apiVersion: 'v1', kind: 'Pod', namespace };
+    const [own] = await pollFor('a pod', async () => {
+      const { items } = await kube.list(key, { namespace, labelSelector: `${JOB_LABEL}=${plan}` });
+      return items.length === 1 ? items : undefined;
+    });
+    await kube.patch({ ...key, name: own.metadata.name }, { metadata: { labels: { [JOB_LABEL]: null } } }, { kind: 'merge' });
+    const containers = ['runner', 'proxy'].map((name) => ({ name, image: 'i' }));
+    await kube.create({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'meshed', namespace, labels: { [JOB_LABEL]: plan } },
+      spec: { nodeSelector: { pool: 'none' }, restartPolicy: 'Never', containers },
+    });
+    const report = (...states: object[]) => {
+      const containerStatuses = states.map((state, index) => ({ ...containers[index], state, imageID: '', ready: false, restartCount: 0 }));
+      const status = { phase: 'Running', containerStatuses };
+      return kube.patch({ ...key, name: 'meshed' }, { status }, { kind: 'merge', subresource: 'status' });
+    };
+    await report({ running: {} }, { running: {} });
+    const watched = { run, operation: plan, revision: 100, place: PLACE, waitMs: 1000 };
+    expect(await callActivity(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'started' });
+    await report({ terminated: { exitCode: 137, reason: 'OOMKilled' } }, { running: {} });
+    expect(await untilOver(run, plan)).toMatchObject({ state: 'lost' });
+    expect(await readJob(plan)).toBeUndefined();
   });
 
   it('is not created if the account lacks permission or the execution mode does not match [T7.2] [T2.5]', async () => {

@@ -14,6 +14,7 @@ import {
 } from './common.js';
 import { inventorySpecSchema, inventoryStatusSchema } from './inventory.js';
 import { engineOptionFields } from './engine-options.js';
+import { jobPodFields } from './job.js';
 
 /** The states of a workspace, derived from its latest run (T3.6). */
 export const WORKSPACE_STATES = [
@@ -90,7 +91,7 @@ const runtimeFields = {
     )
     .max(64)
     .optional()
-    .describe('Exact version of the engine, or latest (default) for the newest version on the host.'),
+    .describe('Exact version of the engine, or latest (default) for the newest version that required_version and the version file allow.'),
   configuration: configurationSchema,
   vcs: vcsSchema.optional(),
   workdir: z
@@ -133,6 +134,7 @@ const modeFields = {
         .max(86_400)
         .optional()
         .describe('Seconds that an interrupted engine has to save its state (default 3600).'),
+      ...jobPodFields,
     })
     .optional()
     .describe('Job settings. Required for executionMode k8s.'),

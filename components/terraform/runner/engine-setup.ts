@@ -1,55 +1,16 @@
-/** Finds and initializes the engine of an operation (T2.4, T6.1). */
+/** Runs and initializes the engine of an operation (T6.1). */
 import { readFile } from 'node:fs/promises';
-import { findEngines, fileDigest } from '../shared/engines.js';
-import {
-  chooseEngine,
-  compareEngineVersions,
-  type EngineIdentity,
-  type FoundEngine,
-} from '../../../api/terraform/engine.js';
-import type { Operation } from '../../../api/terraform/operation.js';
-import type { StateFacts } from '../../../api/terraform/state.js';
+import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/engine.js';
 import { formatFirstDiagnosticError } from '../../../api/terraform/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
 import { writeDurably } from '../shared/durable-files.js';
-import { OperationRefused, throwIfRefusal } from './refused.js';
+import { OperationRefused } from './refused.js';
+import type { Operation } from '../../../api/terraform/operation.js';
 
 /** The first version of each engine whose `init` supports `-json`. */
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };
 
-/**
- * Finds the requested engine. An apply needs the exact binary that created the plan. @throws OperationRefused
- * `EngineNotFound`
- */
-export async function findEngine(
-  context: OperationContext,
-): Promise<{ identity: EngineIdentity; program: string }> {
-  const { order, env } = context;
-  const wanted = order.operation.engine;
-  const found = order.engine === undefined ? (await findEngines(env)).engines : [order.engine];
-  const { engine } = throwIfRefusal(chooseEngine(found, wanted));
-  const digest = await fileDigest(engine.path).catch((error: unknown) => {
-    throw new OperationRefused({ reason: 'EngineNotFound', message: `${engine.path}: ${String(error)}` });
-  });
-  if (wanted.digest !== undefined && wanted.digest !== digest) {
-    throw new OperationRefused({
-      reason: 'EngineNotFound',
-      message: `${engine.path} is ${engine.name} ${engine.version} with digest ${digest}; the plan can be applied only by the binary that created it, which has digest ${wanted.digest}`,
-    });
-  }
-  return { identity: { name: engine.name, version: engine.version, digest }, program: engine.path };
-}
-
-/** @throws OperationRefused `EngineTooOld` if a newer engine wrote the state */
-export function checkStateVersion({ name, version }: EngineIdentity, facts: StateFacts | undefined): void {
-  if (facts === undefined || !/^\d+\.\d+\.\d+/.test(facts.engineVersion)) return;
-  if (compareEngineVersions(facts.engineVersion, version) <= 0) return;
-  throw new OperationRefused({
-    reason: 'EngineTooOld',
-    message: `the state was written by version ${facts.engineVersion}, but the installed ${name} is ${version}`,
-  });
-}
 
 /** Returns a function that runs engine commands, each subject to the operation's interrupt. */
 export function createCommandRunner(context: OperationContext, engine: ReadyEngine): RunEngineCommand {

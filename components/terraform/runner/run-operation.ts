@@ -18,7 +18,7 @@ import type { EngineEnd, OperationEnd, OperationResult } from '../../../api/terr
 import { endSession, isSessionLeader } from './process-session.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { deliverOutcome } from './deliver.js';
-import { checkStateVersion, findEngine } from './engine-setup.js';
+import { selectEngine } from './engines/select.js';
 import { buildEngineEnvironment, createEngineHome } from './environment.js';
 import { acquireStartPermit, throwIfInterrupted } from './fence.js';
 import { createPrivateFolder, writeDurably } from '../shared/durable-files.js';
@@ -92,13 +92,14 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
   const { order, paths } = context;
   const isApply = order.operation.kind === 'apply';
   const variables = await fetchVariables(context);
-  const { identity, program } = await findEngine(context);
-  found.engine = identity;
+  const planned = isApply ? await selectEngine(context) : undefined;
   await createEngineHome(paths, order);
   throwIfInterrupted(context);
-  const reused = isApply ? await reusePlanFolder(context, identity.digest) : undefined;
+  const reused = planned && (await reusePlanFolder(context, planned.identity.digest));
   const folder = reused ?? (await createWorkFolder(context));
   const varArgs = await prepareVariableArguments(context, folder, variables);
+  const { identity, program } = planned ?? (await selectEngine(context, folder));
+  found.engine = identity;
   const env = buildEngineEnvironment({
     paths: { ...paths, temp },
     passed: order.passEnvironment,
@@ -110,7 +111,6 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
   const before = await restoreState(context, folder);
   found.before = before;
   const facts = before.file.kind === 'whole' ? before.file.facts : { lineage: '', serial: 0 };
-  checkStateVersion(identity, before.file.kind === 'whole' ? before.file.facts : undefined);
   if (isApply) throwIfStateChanged(context, facts);
   if (reused === undefined) await installProviders(context, initial);
   throwIfInterrupted(context);

@@ -79,7 +79,7 @@ export async function resolveWorkdir(work: string, workdir: string): Promise<str
   return real;
 }
 
-async function readConfigFiles(folder: string): Promise<ConfigFile[]> {
+export async function readConfigFiles(folder: string): Promise<ConfigFile[]> {
   const names = (await readdir(folder)).filter(isConfigFile);
   return Promise.all(
     names.map(async (name) => ({ name, text: await readFile(join(folder, name), 'utf8').catch(() => '') })),

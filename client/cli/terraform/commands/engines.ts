@@ -8,7 +8,7 @@ export function addEngines(program: Command, perform: CommandRunner): void {
     .command('engines')
     .summary('list or build the engines that execute Terraform runs')
     .description(
-      'Manage the terraform and tofu binaries on this machine. Drover searches the files and directories listed in DROVER_ENGINES, then the PATH. It never downloads an engine binary.',
+      'Manage the terraform and tofu binaries on this machine. Drover searches the files and directories listed in DROVER_ENGINES, then the PATH. A worker with --iac-engine-downloads also downloads the versions that runs need.',
     );
   const list = command
     .command('list')

@@ -141,7 +141,7 @@ export async function buildOperationSpec(
   ]);
   return {
     ...common,
-    engine: { ...engine, digest: storedPlan.engine.digest },
+    engine: storedPlan.engine,
     inputs: {
       ...inputs,
       planFile: planFile!.digest,
