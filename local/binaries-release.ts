@@ -8,7 +8,6 @@ import { versions } from './versions.js';
 import { unzipEntry } from '../runtime/zip.js';
 import type { GoTarget } from '../runtime/go-target.js';
 
-
 /** Where official releases are published. */
 export interface ReleaseSources {
   kubernetes: string;
@@ -23,7 +22,6 @@ export const officialSources: ReleaseSources = {
   github: 'https://github.com',
   githubApi: 'https://api.github.com',
 };
-
 
 /** Downloads one binary. */
 export type BinaryFetcher = (onBytes: (received: number) => void) => Promise<Buffer>;

@@ -51,7 +51,11 @@ export async function openIac(
 }
 
 function readEngineDownloads(config: WorkerConfig, workDir: string): EngineDownloads {
-  const { 'iac-terraform-mirror': terraform, 'iac-opentofu-mirror': opentofu, 'iac-engine-keys': keysFile } = config;
+  const {
+    'iac-terraform-mirror': terraform,
+    'iac-opentofu-mirror': opentofu,
+    'iac-engine-keys': keysFile,
+  } = config;
   return {
     folder: join(workDir, 'engines'),
     mirrors: { ...(terraform !== undefined && { terraform }), ...(opentofu !== undefined && { opentofu }) },

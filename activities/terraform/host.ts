@@ -8,7 +8,12 @@ import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Logger } from 'pino';
 import type { Refusal } from '../../api/core/refusal.js';
-import { chooseEngine, requestVersion, type EngineName, type FoundEngine } from '../../api/terraform/engine.js';
+import {
+  chooseEngine,
+  requestVersion,
+  type EngineName,
+  type FoundEngine,
+} from '../../api/terraform/engine.js';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../api/terraform/operation.js';
 import type { EngineDownloads, RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';

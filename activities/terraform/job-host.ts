@@ -139,7 +139,12 @@ type Pod = KubeObject & {
 };
 
 const listPods = async (kube: KubeClient, namespace: string, operation: string): Promise<Pod[]> =>
-  (await kube.list<Pod>({ apiVersion: 'v1', kind: 'Pod' }, { namespace, labelSelector: `${JOB_LABEL}=${operation}` })).items;
+  (
+    await kube.list<Pod>(
+      { apiVersion: 'v1', kind: 'Pod' },
+      { namespace, labelSelector: `${JOB_LABEL}=${operation}` },
+    )
+  ).items;
 
 /** An injected sidecar keeps the pod Running, so the runner's container counts too. It is never restarted. */
 const hasRunnerExited = ({ status: { phase, containerStatuses = [] } = {} }: Pod): boolean =>

@@ -27,7 +27,10 @@ const requires = (constraint: string) => `terraform {\n  required_version = "${c
 /** Returns the chosen version, or the error. */
 function choose(files: Record<string, string>, name: EngineName = 'terraform', installed = VERSIONS) {
   const root = Object.entries(files).map(([file, text]) => ({ name: file, text }));
-  const request = deriveVersionRequest(name, { root, version: root.find((file) => file.name.startsWith('.')) });
+  const request = deriveVersionRequest(name, {
+    root,
+    version: root.find((file) => file.name.startsWith('.')),
+  });
   if ('reason' in request) return request.message;
   const found = installed.map((version) => ({ name, version, path: '/bin/engine' }));
   const chosen = chooseEngine(found, name, request);
@@ -68,6 +71,8 @@ describe('the version that a configuration asks for [T2.4]', () => {
   });
 
   it.each(['newest', 'latest:(', '../../1.0.0'])('is rejected if the version file has %j', (text) => {
-    expect(choose({ '.terraform-version': text })).toContain(`"${text}" in .terraform-version is not a version; use`);
+    expect(choose({ '.terraform-version': text })).toContain(
+      `"${text}" in .terraform-version is not a version; use`,
+    );
   });
 });

@@ -88,10 +88,12 @@ function listConstraints(engine: EngineName, files: readonly ConfigFile[]): Cons
     .filter((file) => isConfigFile(file.name) && isRead(file))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap(({ name: file, text: content }) =>
-      (file.endsWith('.json') ? findJsonConstraints(content) : findRequiredVersions(content)).flatMap((text) => {
-        const accepts = parseVersionConstraint(text);
-        return accepts === undefined ? [] : [{ file, text, accepts }];
-      }),
+      (file.endsWith('.json') ? findJsonConstraints(content) : findRequiredVersions(content)).flatMap(
+        (text) => {
+          const accepts = parseVersionConstraint(text);
+          return accepts === undefined ? [] : [{ file, text, accepts }];
+        },
+      ),
     );
   // The last override file with a constraint replaces all others.
   const override = all.findLast(({ file }) => isOverrideFile(file))?.file;

@@ -8,7 +8,7 @@ FROM ${DROVER} AS drover
 
 FROM ${BASE_IMAGE}
 RUN apt-get update \
-  && apt-get install --yes --no-install-recommends ca-certificates git libatomic1 \
+  && apt-get install --yes --no-install-recommends ca-certificates git gpgv libatomic1 openssh-client \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=drover /usr/bin/tini /usr/bin/tini
 COPY --from=drover /nodejs /nodejs

@@ -33,8 +33,12 @@ async function finish(operation: TestOperation) {
   return { operation, version: result.engine?.version, verdict: getOperationVerdict(result) };
 }
 
-const plan = async (name: EngineName, files: Record<string, string>, order: Partial<RunnerOrder>, more = {}) =>
-  finish(await env.plan({ files, order, operation: { engine: { name, version: 'latest' }, ...more } }));
+const plan = async (
+  name: EngineName,
+  files: Record<string, string>,
+  order: Partial<RunnerOrder>,
+  more = {},
+) => finish(await env.plan({ files, order, operation: { engine: { name, version: 'latest' }, ...more } }));
 
 const downloading = (overrides = {}) => ({
   engines: [],
@@ -50,12 +54,19 @@ describe.each(['terraform', 'opentofu'] as const)('%s', (name) => {
     const order = { engines: [newer, real[name]] };
     const planned = await plan(name, { 'main.tf': requires(`~> ${version}`) }, order);
     expect(planned).toMatchObject({ version, verdict: { phase: 'planned' } });
-    expect(await finish(await env.apply(planned.operation, { order }))).toMatchObject({ version, verdict: { phase: 'applied' } });
+    expect(await finish(await env.apply(planned.operation, { order }))).toMatchObject({
+      version,
+      verdict: { phase: 'applied' },
+    });
   });
 
   it('is selected by the nearest version file [T2.4]', async () => {
     const file = `.${name}-version`;
-    const files = { [file]: '1.99.0', [`envs/${file}`]: `${version}\n`, 'envs/prod/main.tf': requires('>= 1.5') };
+    const files = {
+      [file]: '1.99.0',
+      [`envs/${file}`]: `${version}\n`,
+      'envs/prod/main.tf': requires('>= 1.5'),
+    };
     const planned = await plan(name, files, { engines: [newer, real[name]] }, { workdir: 'envs/prod' });
     expect(planned).toMatchObject({ version, verdict: { phase: 'planned' } });
   });
@@ -76,13 +87,25 @@ describe.each(['terraform', 'opentofu'] as const)('%s', (name) => {
   it('is downloaded once per host, in the newest release that the constraint allows [T2.7]', async () => {
     const { archive } = await mirror.publish(name, version, await readFile(real[name].path));
     const listed = ['1.5.7', version, `${version}+ent`, '1.16.0-rc1', '2.0.0'];
-    mirror.files.set('/index.json', JSON.stringify({ versions: Object.fromEntries(listed.map((id) => [id, {}])) }));
+    mirror.files.set(
+      '/index.json',
+      JSON.stringify({ versions: Object.fromEntries(listed.map((id) => [id, {}])) }),
+    );
     mirror.files.set('/api.json', JSON.stringify({ versions: listed.map((id) => ({ id })) }));
     const files = { 'main.tf': requires('~> 1.5') };
-    const options = { files, order: downloading(), operation: { engine: { name, version: 'latest' }, plan: { mode: 'refreshOnly', targets: [], replace: [] } } };
+    const options = {
+      files,
+      order: downloading(),
+      operation: {
+        engine: { name, version: 'latest' },
+        plan: { mode: 'refreshOnly', targets: [], replace: [] },
+      },
+    };
     const both = await Promise.all([env.plan(options).then(finish), env.plan(options).then(finish)]);
     for (const planned of both) expect(planned).toMatchObject({ version, verdict: { phase: 'planned' } });
-    expect((await Promise.all(both.map(({ operation }) => operation.log()))).join()).toContain(`Downloading ${name} ${version} from 127.0.0.1`);
+    expect((await Promise.all(both.map(({ operation }) => operation.log()))).join()).toContain(
+      `Downloading ${name} ${version} from 127.0.0.1`,
+    );
     expect(mirror.requests.filter((path) => path === archive)).toHaveLength(1);
     const before = mirror.requests.length;
     expect((await plan(name, files, downloading())).version).toBe(version);
@@ -95,12 +118,20 @@ describe('a run fails with the cause and the fix', () => {
   const publish = () => mirror.publish('terraform', '1.9.8', Buffer.from('#!/bin/sh\n'));
   async function expectRefusal(order: Partial<RunnerOrder>, message: RegExp) {
     const { verdict } = await plan('terraform', files, order);
-    expect(verdict).toEqual({ phase: 'failed', reason: 'EngineDownloadFailed', message: expect.stringMatching(message) });
+    expect(verdict).toEqual({
+      phase: 'failed',
+      reason: 'EngineDownloadFailed',
+      message: expect.stringMatching(message),
+    });
     expect(await readdir(join(env.scratch, 'engines'))).toEqual([]);
   }
 
   it('if no installed engine satisfies the constraint, and downloads are off [T2.4]', async () => {
-    const { verdict } = await plan('terraform', { 'main.tf': requires('~> 1.2.0') }, { engines: [real.terraform] });
+    const { verdict } = await plan(
+      'terraform',
+      { 'main.tf': requires('~> 1.2.0') },
+      { engines: [real.terraform] },
+    );
     expect(verdict).toMatchObject({
       reason: 'EngineNotFound',
       message: expect.stringMatching(/"~> 1.2.0" in main.tf.*found: terraform 1\.15.*--iac-engine-downloads/),
@@ -110,10 +141,14 @@ describe('a run fails with the cause and the fix', () => {
   it('if no release satisfies the constraint [T2.7]', async () => {
     mirror.files.set('/index.json', '{"versions":{"1.9.8":{}}}');
     const { verdict } = await plan('terraform', { 'main.tf': requires('>= 7') }, downloading());
-    expect(verdict).toMatchObject({ reason: 'EngineNotFound', message: expect.stringMatching(/">= 7" in main.tf.*correct the constraint/) });
+    expect(verdict).toMatchObject({
+      reason: 'EngineNotFound',
+      message: expect.stringMatching(/">= 7" in main.tf.*correct the constraint/),
+    });
   });
 
-  it('if the mirror lacks the release [T2.7]', () => expectRefusal(downloading(), /1\.9\.8_SHA256SUMS returned 404/));
+  it('if the mirror lacks the release [T2.7]', () =>
+    expectRefusal(downloading(), /1\.9\.8_SHA256SUMS returned 404/));
 
   it('if the archive has another checksum [T2.7]', async () => {
     mirror.files.set((await publish()).archive, 'changed');

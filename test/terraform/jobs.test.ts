@@ -171,25 +171,38 @@ describe('a Job', () => {
       tolerations: [{ key: 'dedicated', operator: 'Equal', value: 'infra', effect: 'NoSchedule' }],
     };
     const annotations = { 'sidecar.istio.io/inject': 'false' };
-    const run = await makeK8sRun('', { job: { ...scheduling, annotations, labels: { team: 'net', [JOB_LABEL]: 'other' } } });
+    const run = await makeK8sRun('', {
+      job: { ...scheduling, annotations, labels: { team: 'net', [JOB_LABEL]: 'other' } },
+    });
     await start(run, `${run}-plan-1`);
     const metadata = { annotations, labels: { team: 'net', [JOB_LABEL]: `${run}-plan-1` } };
-    expect(await readJob(`${run}-plan-1`)).toMatchObject({ metadata, spec: { template: { metadata, spec: scheduling } } });
+    expect(await readJob(`${run}-plan-1`)).toMatchObject({
+      metadata,
+      spec: { template: { metadata, spec: scheduling } },
+    });
   });
 
   it('is refused with the cause if Kubernetes rejects a label [T7.2]', async () => {
     const run = await makeK8sRun('', { job: { labels: { team: 'net ops' } } });
-    expect(await start(run, `${run}-plan-1`)).toMatchObject({ kind: 'refused', message: expect.stringContaining('"net ops"') });
+    expect(await start(run, `${run}-plan-1`)).toMatchObject({
+      kind: 'refused',
+      message: expect.stringContaining('"net ops"'),
+    });
   });
 
   it('ends and is deleted when its runner dies beside a sidecar that keeps running [T7.5]', async () => {
     const run = await makeK8sRun('', { job: { nodeSelector: { pool: 'none' } } });
     const plan = `${run}-plan-1`;
     await start(run, plan);
-    const runner = { nonce: 'a'.repeat(64), runner: { hostId: jobName(plan), bootId: 'b', pid: 1, startTime: '1' } };
+    const runner = {
+      nonce: 'a'.repeat(64),
+      runner: { hostId: jobName(plan), bootId: 'b', pid: 1, startTime: '1' },
+    };
     const engine = { name: 'terraform', version: '1.11.4', digest: '0'.repeat(64) };
     const token = await mintServerToken(server.keyring, { purpose: 'operation', id: plan });
-    await expectOk(server.withToken(token)('POST', `/ops/v1/${plan}/begin`, { ...runner, engine, lineage: '', serial: 0 }));
+    await expectOk(
+      server.withToken(token)('POST', `/ops/v1/${plan}/begin`, { ...runner, engine, lineage: '', serial: 0 }),
+    );
     // The Job's own pod cannot be given a second container, so this one takes its place.
     const { kube, namespace } = env;
     const key = { apiVersion: 'v1', kind: 'Pod', namespace };
@@ -197,7 +210,11 @@ describe('a Job', () => {
       const { items } = await kube.list(key, { namespace, labelSelector: `${JOB_LABEL}=${plan}` });
       return items.length === 1 ? items : undefined;
     });
-    await kube.patch({ ...key, name: own.metadata.name }, { metadata: { labels: { [JOB_LABEL]: null } } }, { kind: 'merge' });
+    await kube.patch(
+      { ...key, name: own.metadata.name },
+      { metadata: { labels: { [JOB_LABEL]: null } } },
+      { kind: 'merge' },
+    );
     const containers = ['runner', 'proxy'].map((name) => ({ name, image: 'i' }));
     await kube.create({
       apiVersion: 'v1',
@@ -206,7 +223,13 @@ describe('a Job', () => {
       spec: { nodeSelector: { pool: 'none' }, restartPolicy: 'Never', containers },
     });
     const report = (...states: object[]) => {
-      const containerStatuses = states.map((state, index) => ({ ...containers[index], state, imageID: '', ready: false, restartCount: 0 }));
+      const containerStatuses = states.map((state, index) => ({
+        ...containers[index],
+        state,
+        imageID: '',
+        ready: false,
+        restartCount: 0,
+      }));
       const status = { phase: 'Running', containerStatuses };
       return kube.patch({ ...key, name: 'meshed' }, { status }, { kind: 'merge', subresource: 'status' });
     };

@@ -152,6 +152,19 @@ const about = {
   createdAt: '2026-11-30T10:00:00.000Z',
   description: '\u001b[31mmove\u0000',
 };
+const COMMIT = 'c0ffee'.padEnd(40, '0');
+const PULL_REQUEST = {
+  workspace: { configuration: { git: { url: 'git@git.example.com:team/infra.git', ref: 'main' } } },
+  run: {
+    workspaceRef: { name: 'network' },
+    vcs: {
+      commit: COMMIT,
+      branch: 'fix/<b>"x"',
+      pullRequest: { number: 7, url: 'https://git.example.com/team/infra/pulls/7' },
+    },
+  },
+  remoteData: [],
+};
 const makeTaskRun = (task: Partial<PinnedRunTask>, pin: Partial<RunPin> = {}): Promise<string> =>
   seedRun(server, randomUUID(), {
     ...INPUTS,
@@ -211,10 +224,10 @@ describe('a request to a task', () => {
       access_token: expect.stringMatching(/^drover1\.task\./),
       capabilities: { outcomes: true },
       configuration_version_download_url: `${base}/configuration`,
-      configuration_version_id: null,
+      configuration_version_id: `cv-${run}`,
       is_speculative: false,
       organization_name: env.namespace,
-      run_app_url: null,
+      run_app_url: '',
       run_created_at: about.createdAt,
       run_created_by: 'ann',
       run_id: run,
@@ -226,7 +239,7 @@ describe('a request to a task', () => {
       vcs_commit_url: null,
       vcs_pull_request_url: null,
       vcs_repo_url: null,
-      workspace_app_url: null,
+      workspace_app_url: '',
       workspace_id: pin.workspace,
       workspace_name: 'network',
       workspace_working_directory: 'env',
@@ -241,9 +254,20 @@ describe('a request to a task', () => {
       task_created_by: 'ann',
       task_app_url: null,
       workspace_workdir: 'env',
-      workspace_terraform_version: 'latest',
+      workspace_terraform_version: '1.11.4',
       timeout_seconds: 600,
       workspace_execution_mode: 'local',
+    });
+  });
+
+  it('describes the commit of a run from git [T10.2]', async () => {
+    run = await makeTaskRun({}, { specs: PULL_REQUEST });
+    await send();
+    expect(sentBody()).toMatchObject({
+      vcs_branch: 'fix/<b>"x"',
+      vcs_commit_url: `https://git.example.com/team/infra/commit/${COMMIT}`,
+      vcs_pull_request_url: 'https://git.example.com/team/infra/pulls/7',
+      vcs_repo_url: 'https://git.example.com/team/infra',
     });
   });
 
@@ -253,7 +277,8 @@ describe('a request to a task', () => {
     expect(received[0]!.headers).not.toHaveProperty('x-tfc-task-signature');
     const payload = sentBody();
     expect(payload).not.toHaveProperty('plan_json_api_url');
-    expect(payload).toMatchObject({ is_speculative: true, run_created_by: null, run_message: null });
+    expect(payload).toMatchObject({ is_speculative: true, run_created_by: '', run_message: '' });
+    expect(payload.workspace_terraform_version).toBe('');
     expect(Date.parse(payload.run_created_at as string)).not.toBeNaN();
   });
 
@@ -435,7 +460,7 @@ describe('workflows', () => {
   it('a ping sends a signed test request, and only HTTP 200 counts as success [T10.1] [T10.2]', async () => {
     const signed = { hmacKeySecretRef: keyIn('hmac'), serviceAccountName: 'reader' };
     expect(await ping(signed)).toEqual({ kind: 'answered' });
-    expect(sentBody()).toMatchObject({ stage: 'test', access_token: 'test-token', run_id: null });
+    expect(sentBody()).toMatchObject({ stage: 'test', access_token: 'test-token', run_id: '' });
     const { headers, body } = received[0]!;
     expect(headers['x-tfc-task-signature']).toBe(createHmac('sha512', KEY).update(body).digest('hex'));
     respond = () => Promise.resolve({ status: 204 });
@@ -630,7 +655,10 @@ describe('a notification target', () => {
     const enforcementLevel = 'advisory';
     run = await makeTaskRun({ enforcementLevel }, { notifications: [targetOf(more)] });
   };
-  const deliver = (attempt = 1, more: { about?: string; event?: RunEvent } = {}): Promise<DeliveryAnswer> =>
+  const deliver = (
+    attempt = 1,
+    more: { about?: string; reason?: string; event?: RunEvent } = {},
+  ): Promise<DeliveryAnswer> =>
     new MockActivityEnvironment({ attempt }, QUIET).run(createTaskActivities(deps).tfDeliver, {
       run,
       event: 'approval_required' as const,
@@ -683,10 +711,33 @@ describe('a notification target', () => {
         id: pin.workspace,
         name: 'network',
         namespace: env.namespace,
-        terraform_version: 'latest',
+        terraform_version: '1.11.4',
         app_url: null,
       },
     });
+  });
+
+  it('is told the commit, as JSON or as plain text in a card [T11.1]', async () => {
+    for (const notificationType of ['webhook', 'lark_robot'] as const) {
+      run = await makeTaskRun({}, { specs: PULL_REQUEST, notifications: [targetOf({ notificationType })] });
+      respond = () => Promise.resolve({ status: 200, text: '{"code":0}' });
+      await deliver();
+    }
+    expect(sentBody(0)).toMatchObject({
+      task: { vcs: { commit: COMMIT, branch: 'fix/<b>"x"', pull_request: 7 } },
+    });
+    const text = { tag: 'plain_text', content: 'commit c0ffee000000 on fix/<b>"x"' };
+    expect(sentBody(1)).toMatchObject({ card: { elements: expect.arrayContaining([{ tag: 'div', text }]) } });
+  });
+
+  it('is told the reason of a failure, which is one word [T11.1]', async () => {
+    await makeTargetRun({ events: ['task_failed'] });
+    await deliver(1, { event: 'task_failed', reason: 'FetchFailed' });
+    expect(sentBody()).toMatchObject({ task: { reason: 'FetchFailed', error_message: null } });
+    expect(await deliver(1, { event: 'task_failed', reason: 'call this number' })).toMatchObject({
+      status: 'failed',
+    });
+    expect(received).toHaveLength(1);
   });
 
   it('does not receive unsubscribed events, events that did not occur, or arbitrary text [T11.1]', async () => {

@@ -129,6 +129,7 @@ export interface TfMainActivities {
     run: string;
     event: RunEvent;
     about?: string;
+    reason?: string;
     target: string;
     attempt: number;
   }) => Promise<DeliveryAnswer>;

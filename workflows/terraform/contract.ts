@@ -300,6 +300,8 @@ export interface TfNotifyInput {
   event: RunEvent;
   /** For `attention_required`, the problem that needs attention. */
   about?: string;
+  /** For `task_failed`, the reason of the run's final phase. */
+  reason?: string;
   targets: string[];
 }
 

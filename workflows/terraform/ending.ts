@@ -23,7 +23,8 @@ export async function endRun(run: TfRunContext, end: RunEnd): Promise<void> {
   await leaveQueue(run);
   await fireTriggers(run, end);
   if (end.phase === 'apply_unknown') await createReconcileRun(run);
-  run.notify(eventOf(end));
+  const event = eventOf(end);
+  run.notify(event, event === 'task_failed' ? { reason: end.reason } : {});
   await status.finish(end);
 }
 

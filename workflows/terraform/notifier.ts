@@ -8,7 +8,7 @@ import {
 } from '@temporalio/workflow';
 import { truncateSummary } from '../core/text.js';
 import { runChildWorkflowIds, TF_WORKFLOWS } from './contract.js';
-import type { RunEvent, TfNotifyInput, TfRunInput, TfTimes } from './contract.js';
+import type { TfNotifyInput, TfRunInput, TfTimes } from './contract.js';
 import type { PinSummary } from './contract-bridge.js';
 import type { TfRunUpdate } from './contract-updates.js';
 import { now } from '../core/outcome.js';
@@ -48,16 +48,10 @@ export function createRunNotifier(
     status.set('notifications', [...others, ...rows.map((row) => ({ ...row, event }))].slice(-MAX_ROWS));
   };
 
-  async function send(event: RunEvent, about: string | undefined, targets: string[]): Promise<void> {
+  async function send(notice: Pick<TfNotifyInput, 'event' | 'targets' | 'about' | 'reason'>): Promise<void> {
+    const { event, about, targets } = notice;
     const label = about === undefined ? event : `${event}: ${about}`;
-    const task: TfNotifyInput = {
-      cluster: input.cluster,
-      parent: ownId,
-      run: input.object.uid,
-      event,
-      targets,
-      ...(about !== undefined && { about }),
-    };
+    const task: TfNotifyInput = { cluster: input.cluster, parent: ownId, run: input.object.uid, ...notice };
     pending += 1;
     delivering += 1;
     try {
@@ -88,11 +82,11 @@ export function createRunNotifier(
   }
 
   return {
-    notify: (event, about) => {
+    notify: (event, detail) => {
       const targets = (pin()?.notifications ?? [])
         .filter(({ events }) => events.includes(event))
         .map(({ name }) => name);
-      if (targets.length > 0) void send(event, about, targets);
+      if (targets.length > 0) void send({ event, targets, ...detail });
     },
     allStarted: () => condition(() => pending === 0),
     allFinished: async () => {
@@ -116,7 +110,7 @@ export function createProblemReporter(
   const active = new Map<string, CancellationScope>();
 
   async function remind(reason: string, message: string): Promise<void> {
-    notify('attention_required', reason);
+    notify('attention_required', { about: reason });
     for (let n = 1; ; n += 1) {
       status.note({ key: `${reason}-${Date.now()}`, type: 'Warning', reason, message });
       const ms = n < FREQUENT_REMINDERS ? times.remind : times.remind * SLOWDOWN_FACTOR;

@@ -9,7 +9,7 @@ export type NotificationDelivery = DeliveryAnswer & { name: string };
 /** Sends one event to each of its targets independently. The outcome never affects the run (T11.3). */
 export async function tfNotify(input: TfNotifyInput): Promise<NotificationDelivery[]> {
   checkNotifyOrigin(input);
-  const { run, event, about, targets } = input;
+  const { run, event, about, reason, targets } = input;
   return Promise.all(
     targets.map(async (target) => {
       const { tfDeliver } = outboundCallActivities(input, `notify ${target}`);
@@ -17,6 +17,7 @@ export async function tfNotify(input: TfNotifyInput): Promise<NotificationDelive
         run,
         event,
         ...(about !== undefined && { about }),
+        ...(reason !== undefined && { reason }),
         target,
         attempt: 1,
       });

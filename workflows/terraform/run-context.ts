@@ -2,7 +2,15 @@ import type { CancellationScope } from '@temporalio/workflow';
 import type { OperationKind, OperationId } from '../../api/terraform/operation-terms.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { CancelRecord } from '../core/contract.js';
-import type { QueuedRun, RunEvent, TaskResult, TfRunInput, TfTimes, ATTENTION_REASONS } from './contract.js';
+import type {
+  QueuedRun,
+  RunEvent,
+  TaskResult,
+  TfNotifyInput,
+  TfRunInput,
+  TfTimes,
+  ATTENTION_REASONS,
+} from './contract.js';
 import type { PinSummary } from './contract-bridge.js';
 import type { OperationUpdate } from './contract-activities.js';
 import type { RunEnd } from './phases.js';
@@ -41,7 +49,7 @@ export interface TfRunContext {
   /** Withdraws a cancellation that arrived too late to take effect. */
   withdrawCancel: () => void;
   /** Sends an event to its targets. For `attention_required`, `about` names the problem. */
-  notify: (event: RunEvent, about?: string) => void;
+  notify: (event: RunEvent, detail?: Pick<TfNotifyInput, 'about' | 'reason'>) => void;
   /** Problems that need a user's attention. Reminders are emitted until the problem ends. */
   problems: {
     begin: (reason: (typeof ATTENTION_REASONS)[number], message: string) => void;

@@ -19,6 +19,7 @@ import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-fact
 import { buildLarkBody } from './lark-card.js';
 import { buildServiceMessage, MESSAGING_SERVICES } from './service-message.js';
 import { validateNotificationEvent } from './validate-event.js';
+import { readRunFacts } from '../run-facts.js';
 
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
 type Redactor = ReturnType<typeof createSecretRedactor>;
@@ -44,7 +45,7 @@ export async function deliverNotification(deps: TaskDeps, delivery: Delivery): P
   const apply = await server.apply(delivery.run);
   const refusal = validateNotificationEvent(delivery, target, apply);
   if (refusal !== undefined) return { status: 'failed', errorMessage: refusal };
-  const facts = buildEventFacts(delivery, pin, { plan: await server.plan(delivery.run), apply });
+  const facts = buildEventFacts(delivery, await readRunFacts(server, pin), apply);
   const result = await attempt(deps, target, facts);
   if (result.kind === 'success') return { status: 'success', responseStatusCode: result.status };
   const { message, status } = result;

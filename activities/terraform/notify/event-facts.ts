@@ -1,18 +1,20 @@
 /** The content of a notification about a run event. IDs are Kubernetes UIDs. */
-import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
+import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { OperationRecord } from '../../../api/terraform/operation.js';
-import { evaluateApplyRecord } from '../../../api/terraform/verdict.js';
+import { evaluateApplyRecord, evaluatePlanResult } from '../../../api/terraform/verdict.js';
 import { sanitizeRunDescription } from '../run-text.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
+import { cutText, printable } from '../../../api/core/text.js';
+import type { RunFacts } from '../run-facts.js';
 
-export interface EventFacts {
+export interface EventFacts extends RunFacts {
   event: RunEvent;
   /** The phase of the run that the event implies. */
   status: string;
   /** Additional detail, such as the problem that needs attention. */
   about?: string;
-  pin: RunPin;
-  plan?: StoredPlan;
+  /** For `task_failed`. Only a failure of a plan or an apply has a message. */
+  failure?: { reason: string; message?: string };
 }
 
 /** The phase that a run is in when each event is emitted. */
@@ -31,18 +33,35 @@ const STATUS: Record<RunEvent, string> = {
 };
 
 export function buildEventFacts(
-  { event, about }: { event: RunEvent; about?: string },
-  pin: RunPin,
-  { plan, apply }: { plan: StoredPlan | undefined; apply: OperationRecord | undefined },
+  { event, about, reason }: { event: RunEvent; about?: string; reason?: string },
+  run: RunFacts,
+  apply: OperationRecord | undefined,
 ): EventFacts {
+  const failure = event === 'task_failed' ? findFailure(reason, run.planRecord, apply) : undefined;
   return {
+    ...run,
     event,
-    status: statusOf(event, pin, apply),
-    pin,
+    status: statusOf(event, run.pin, apply),
     ...(about !== undefined && { about }),
-    ...(plan !== undefined && { plan }),
+    ...(failure !== undefined && { failure }),
   };
 }
+
+/** @param reason as the run's workflow reports it. The message is never taken from there (T11.1). */
+function findFailure(
+  reason: string | undefined,
+  plan: OperationRecord | undefined,
+  apply: OperationRecord | undefined,
+): EventFacts['failure'] {
+  const verdict =
+    (apply && evaluateApplyRecord(apply)) ??
+    (plan?.state === 'ended' ? evaluatePlanResult(plan.result) : undefined);
+  if (verdict === undefined || !('reason' in verdict) || verdict.reason !== (reason ?? verdict.reason))
+    return reason === undefined ? undefined : { reason };
+  return { reason: verdict.reason, message: cutText(printable(verdict.message), MAX_MESSAGE, '…') };
+}
+
+const MAX_MESSAGE = 1000;
 
 function statusOf(event: RunEvent, { type }: RunPin, apply: OperationRecord | undefined): string {
   if (event === 'task_planned' && type === 'plan_and_apply') return 'planned_and_finished';
@@ -51,7 +70,8 @@ function statusOf(event: RunEvent, { type }: RunPin, apply: OperationRecord | un
   return STATUS[event];
 }
 
-export function buildWebhookBody({ event, status, about, pin, plan }: EventFacts, now: Date): string {
+export function buildWebhookBody(facts: EventFacts, now: Date): string {
+  const { event, status, about, failure, pin, plan, vcs, engineVersion } = facts;
   return JSON.stringify({
     event,
     timestamp: now.toISOString(),
@@ -61,7 +81,17 @@ export function buildWebhookBody({ event, status, about, pin, plan }: EventFacts
       name: pin.runName,
       type: pin.type,
       status,
+      ...(failure !== undefined && { reason: failure.reason, error_message: failure.message ?? null }),
       description: sanitizeRunDescription(pin),
+      ...(vcs !== undefined && {
+        vcs: {
+          commit: vcs.commit,
+          branch: vcs.branch ?? null,
+          commit_message: vcs.message ?? null,
+          commit_url: vcs.commitUrl ?? null,
+          pull_request: vcs.pullRequest?.number ?? null,
+        },
+      }),
       created_by: pin.about?.requester ?? null,
       created_at: pin.about?.createdAt ?? null,
       app_url: null,
@@ -73,7 +103,7 @@ export function buildWebhookBody({ event, status, about, pin, plan }: EventFacts
       id: pin.workspace,
       name: pin.workspaceName,
       namespace: pin.namespace,
-      terraform_version: pin.engine.version,
+      terraform_version: engineVersion,
       app_url: null,
     },
   });

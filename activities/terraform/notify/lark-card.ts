@@ -7,9 +7,10 @@ import { signLark } from '../../core/messaging/lark.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { sanitizeRunDescription } from '../run-text.js';
 import type { EventFacts } from './event-facts.js';
+import type { RunVcsStatus } from '../../../api/terraform/schema/vcs.js';
 
-/** Maximum characters per line. Five lines stay below a bot's 20 KB limit, however they are encoded. */
-const MAX_LINE = 600;
+/** Maximum characters per line. Six lines stay below a bot's 20 KB limit, however they are encoded. */
+const MAX_LINE = 500;
 
 const TEMPLATES: Record<RunEvent, 'green' | 'red' | 'orange' | 'blue' | 'grey'> = {
   task_created: 'blue',
@@ -46,15 +47,22 @@ export function buildLarkBody(facts: EventFacts, secret: string | undefined, now
 }
 
 /** Describes an event in a few lines for people. */
-export function describeEvent({ status, about, pin, plan }: EventFacts): string[] {
+export function describeEvent({ status, about, failure, pin, plan, vcs }: EventFacts): string[] {
   const description = sanitizeRunDescription(pin);
   return [
     `${pin.namespace}/${pin.runName} (${pin.type}): ${status}`,
     ...(about === undefined ? [] : [about]),
+    ...(failure === undefined ? [] : [[failure.reason, failure.message].filter(Boolean).join(': ')]),
+    ...(vcs === undefined ? [] : [describeCommit(vcs)]),
     ...(plan === undefined
       ? []
       : [`${plan.plan.add} to add, ${plan.plan.change} to change, ${plan.plan.destroy} to destroy`]),
     ...(pin.about === undefined ? [] : [`requested by ${pin.about.requester} at ${pin.about.createdAt}`]),
     ...(description === '' ? [] : [description]),
   ];
+}
+
+function describeCommit({ commit, branch, message }: RunVcsStatus): string {
+  const where = branch === undefined ? '' : ` on ${branch}`;
+  return `commit ${commit.slice(0, 12)}${where}${message === undefined ? '' : `: ${message}`}`;
 }

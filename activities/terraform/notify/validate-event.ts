@@ -20,13 +20,15 @@ const ENDS_WITHOUT_APPLY: readonly RunEvent[] = [
  * @param apply the stored record of the run's apply
  */
 export function validateNotificationEvent(
-  { event, about }: { event: RunEvent; about?: string },
+  { event, about, reason }: { event: RunEvent; about?: string; reason?: string },
   { enabled, events }: PinnedTarget,
   apply: OperationRecord | undefined,
 ): string | undefined {
   if (!enabled || !events.includes(event)) return 'the target is not subscribed to this event';
   if (about !== undefined && !ATTENTION_REASONS.some((problem) => problem === about))
     return `an event's detail must be one of ${ATTENTION_REASONS.join(', ')}`;
+  if (reason !== undefined && !/^[A-Za-z0-9]{1,64}$/.test(reason))
+    return 'the reason of a failure must be one word';
   const isApplied = apply !== undefined && evaluateApplyRecord(apply)?.phase === 'applied';
   if (event === 'task_applying' && apply === undefined) return 'the run has no apply';
   if (event === 'task_completed' && !isApplied) return 'the run was not applied';

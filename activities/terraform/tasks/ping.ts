@@ -59,14 +59,15 @@ const pingBody = (enforcementLevel: string, now: Date): string =>
     stage: 'test',
     access_token: 'test-token',
     capabilities: { outcomes: true },
-    ...NULL_FIELDS,
+    ...EMPTY_FIELDS,
     is_speculative: false,
     // Some services parse this as a timestamp and reject any other value.
     run_created_at: now.toISOString(),
     task_result_enforcement_level: enforcementLevel,
   });
 
-const NULL_FIELDS = Object.fromEntries(
+/** Strings, because a service may check the types before it looks at the stage. */
+const EMPTY_FIELDS = Object.fromEntries(
   [
     ...['configuration_version_download_url', 'configuration_version_id', 'organization_name', 'run_app_url'],
     ...[
@@ -79,5 +80,5 @@ const NULL_FIELDS = Object.fromEntries(
     ],
     ...['vcs_commit_url', 'vcs_pull_request_url', 'vcs_repo_url', 'workspace_app_url', 'workspace_id'],
     ...['workspace_name', 'workspace_working_directory'],
-  ].map((key) => [key, null]),
+  ].map((key) => [key, '']),
 );

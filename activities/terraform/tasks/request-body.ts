@@ -3,9 +3,11 @@
  * (T10.2).
  */
 import { createHmac } from 'node:crypto';
-import type { PinnedRunTask, RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
+import type { PinnedRunTask, StoredPlan } from '../../../api/terraform/run-pin.js';
 import { sanitizeRunDescription } from '../run-text.js';
 import type { TaskCall, TaskRequestFacts, TaskStageName } from '../../../api/terraform/run-task.js';
+import { findRepositoryUrl } from '../../../api/terraform/run-vcs.js';
+import type { RunFacts } from '../run-facts.js';
 
 /** Signs the body exactly as it is sent, because services verify the signature against the raw bytes. */
 export const signTaskBody = (key: string, body: string): string =>
@@ -15,36 +17,39 @@ export const TASK_SIGNATURE_HEADER = 'x-tfc-task-signature';
 
 /** Builds the serialized body, so that the same bytes are signed and sent. */
 export function buildTaskRequestBody(
-  { pin, task, stage }: { pin: RunPin; task: PinnedRunTask; stage: TaskStageName },
+  { task, stage }: { task: PinnedRunTask; stage: TaskStageName },
   { result, request }: { result: TaskCall['result']; request: TaskRequestFacts },
-  plan: StoredPlan | undefined,
+  { pin, plan, vcs, engineVersion }: RunFacts,
 ): string {
-  const { about, engine } = pin;
+  const { about } = pin;
   // Some services parse this as a timestamp and reject any other value.
   const createdAt = about?.createdAt ?? result.startedAt;
   const description = sanitizeRunDescription(pin) || null;
+  const repository = findRepositoryUrl(pin.specs);
   return JSON.stringify({
     payload_version: 1,
     stage,
     access_token: request.token,
     capabilities: { outcomes: true },
     configuration_version_download_url: request.configurationUrl,
-    configuration_version_id: null,
+    // Every run has a snapshot of its own.
+    configuration_version_id: `cv-${pin.run}`,
     is_speculative: pin.type !== 'plan_and_apply',
     organization_name: pin.namespace,
-    run_app_url: null,
+    run_app_url: '',
     run_created_at: createdAt,
-    run_created_by: about?.requester ?? null,
+    run_created_by: about?.requester ?? '',
     run_id: pin.run,
-    run_message: description,
+    run_message: description ?? vcs?.message ?? '',
     task_result_callback_url: request.callbackUrl,
     task_result_enforcement_level: task.enforcementLevel,
     task_result_id: request.id,
-    vcs_branch: null,
-    vcs_commit_url: null,
-    vcs_pull_request_url: null,
-    vcs_repo_url: null,
-    workspace_app_url: null,
+    // Null means that it does not apply to this run, as in HCP Terraform.
+    vcs_branch: vcs ? (vcs.branch ?? '') : null,
+    vcs_commit_url: vcs ? (vcs.commitUrl ?? `${repository}/commit/${vcs.commit}`) : null,
+    vcs_pull_request_url: vcs?.pullRequest?.url ?? null,
+    vcs_repo_url: repository ?? null,
+    workspace_app_url: '',
     workspace_id: pin.workspace,
     workspace_name: pin.workspaceName,
     workspace_working_directory: pin.workdir,
@@ -57,7 +62,7 @@ export function buildTaskRequestBody(
     task_created_by: about?.requester ?? null,
     task_app_url: null,
     workspace_workdir: pin.workdir,
-    workspace_terraform_version: engine.version,
+    workspace_terraform_version: engineVersion,
     workspace_execution_mode: pin.executionMode,
     timeout_seconds: task.timeoutSeconds,
   });

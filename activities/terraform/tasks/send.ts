@@ -10,6 +10,7 @@ import type { TaskResult } from '../../../workflows/terraform/contract.js';
 import { readAccountSecret, type AccountSecretResult, type SecretAccess } from '../account-secrets.js';
 import { signTaskBody, TASK_SIGNATURE_HEADER, buildTaskRequestBody } from './request-body.js';
 import type { TaskServer } from './task-server.js';
+import { readRunFacts } from '../run-facts.js';
 
 export interface TaskDeps {
   server: TaskServer;
@@ -31,7 +32,7 @@ export async function sendTask(
   const signal = Context.current().cancellationSignal;
   // Read the key first, so that an unavailable API server does not use up an attempt.
   const key = await readTaskSigningKey(task, secrets, signal);
-  const [plan, called] = [await server.plan(run), await server.call(run, stage, name)];
+  const [facts, called] = [await readRunFacts(server, pin), await server.call(run, stage, name)];
   const { request, result } = called;
   if (request === undefined) return result;
   const report = (sent: TaskSent): Promise<TaskResult> => server.sent(run, stage, name, sent);
@@ -42,7 +43,7 @@ export async function sendTask(
   const redactor = createSecretRedactor();
   redactor.add(request.token);
   if (key !== undefined) redactor.add(key.text);
-  const body = buildTaskRequestBody({ pin, task, stage }, { result, request }, plan);
+  const body = buildTaskRequestBody({ task, stage }, { result, request }, facts);
   const answer = await postToService(
     {
       url: new URL(task.endpointUrl),

@@ -5,7 +5,7 @@ import {
   type OperationView,
 } from '../../../api/terraform/operation.js';
 import { operationId } from '../../../api/terraform/operation-terms.js';
-import { RUNS_PATH, type RunPin, type StoredPlan } from '../../../api/terraform/run-pin.js';
+import { RUNS_PATH, type RunPin, type RunSnapshot, type StoredPlan } from '../../../api/terraform/run-pin.js';
 import type {
   TaskCall,
   TaskQuery,
@@ -21,6 +21,10 @@ export interface TaskServer {
   pin(run: string): Promise<RunPin>;
   /** Returns undefined if the run has no plan yet. */
   plan(run: string): Promise<StoredPlan | undefined>;
+  /** Returns undefined if the run has not fetched its inputs yet. */
+  snapshot(run: string): Promise<RunSnapshot | undefined>;
+  /** Returns the latest plan operation, or undefined if there is none. */
+  lastPlan(run: string): Promise<OperationRecord | undefined>;
   /** Returns undefined if the run has no apply. */
   apply(run: string): Promise<OperationRecord | undefined>;
   call(run: string, stage: TaskStageName, task: string): Promise<TaskCall>;
@@ -37,14 +41,21 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
     runPath(run, `tasks/${encodeURIComponent(stage)}${path}`);
   const taskPath = (run: string, stage: TaskStageName, task: string, path: string): string =>
     stagePath(run, stage, `/${encodeURIComponent(task)}/${path}`);
+  const readRecord = async (id: string): Promise<OperationRecord | undefined> => {
+    const request = requests.json<OperationView>('GET', `${OPERATIONS_PATH}/${encodeURIComponent(id)}`);
+    return (await undefinedOnRejection('UnknownOperation', request))?.record;
+  };
+  const lastPlan = async (run: string, n = 1): Promise<OperationRecord | undefined> => {
+    const record = await readRecord(operationId(run, { kind: 'plan', n }));
+    return record && ((await lastPlan(run, n + 1)) ?? record);
+  };
   return {
     pin: (run) => requests.json('GET', runPath(run, 'pin')),
     plan: (run) => undefinedOnRejection('NotStored', requests.json<StoredPlan>('GET', runPath(run, 'plan'))),
-    async apply(run) {
-      const path = `${OPERATIONS_PATH}/${encodeURIComponent(operationId(run, { kind: 'apply' }))}`;
-      return (await undefinedOnRejection('UnknownOperation', requests.json<OperationView>('GET', path)))
-        ?.record;
-    },
+    snapshot: (run) =>
+      undefinedOnRejection('NotStored', requests.json<RunSnapshot>('GET', runPath(run, 'snapshot'))),
+    lastPlan,
+    apply: (run) => readRecord(operationId(run, { kind: 'apply' })),
     call: (run, stage, task) => requests.json('POST', taskPath(run, stage, task, 'call'), {}),
     sent: (run, stage, task, sent) => requests.json('POST', taskPath(run, stage, task, 'sent'), sent),
     results: (run, stage, query) =>

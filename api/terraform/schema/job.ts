@@ -19,5 +19,9 @@ export const jobPodFields = {
   labels: textMap('Labels of the Job and its pod.'),
   annotations: textMap('Annotations of the Job and its pod.'),
   nodeSelector: textMap('Labels that the node must have.'),
-  tolerations: z.array(tolerationSchema).max(MAX_ENTRIES).optional().describe('Taints that the pod tolerates.'),
+  tolerations: z
+    .array(tolerationSchema)
+    .max(MAX_ENTRIES)
+    .optional()
+    .describe('Taints that the pod tolerates.'),
 } as const;

@@ -91,7 +91,9 @@ const runtimeFields = {
     )
     .max(64)
     .optional()
-    .describe('Exact version of the engine, or latest (default) for the newest version that required_version and the version file allow.'),
+    .describe(
+      'Exact version of the engine, or latest (default) for the newest version that required_version and the version file allow.',
+    ),
   configuration: configurationSchema,
   vcs: vcsSchema.optional(),
   workdir: z

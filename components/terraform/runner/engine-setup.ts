@@ -11,7 +11,6 @@ import type { Operation } from '../../../api/terraform/operation.js';
 /** The first version of each engine whose `init` supports `-json`. */
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };
 
-
 /** Returns a function that runs engine commands, each subject to the operation's interrupt. */
 export function createCommandRunner(context: OperationContext, engine: ReadyEngine): RunEngineCommand {
   const { paths, interruption, times } = context;

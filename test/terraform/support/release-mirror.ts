@@ -18,7 +18,8 @@ export async function startReleaseMirror(folder: string) {
   await mkdir(home, { mode: 0o700 });
   const run = promisify(execFile);
   const gpg = async (...args: string[]) =>
-    (await run('gpg', ['--homedir', home, '--batch', '--passphrase', '', ...args], { encoding: 'buffer' })).stdout;
+    (await run('gpg', ['--homedir', home, '--batch', '--passphrase', '', ...args], { encoding: 'buffer' }))
+      .stdout;
   await gpg('--quick-generate-key', 'releases', 'rsa2048', 'sign');
   const key = await gpg('--export', '--armor');
   const keysFile = join(folder, 'keys.asc');
@@ -44,7 +45,10 @@ export async function startReleaseMirror(folder: string) {
       const file = `${binary}_${version}_${os}_${arch}.zip`;
       const sums = `${'0'.repeat(64)}  other.zip\n${createHash('sha256').update(archive).digest('hex')}  ${file}\n`;
       await writeFile(join(folder, 'sums'), sums);
-      const paths = { archive: `/${directory}/${file}`, sums: `/${directory}/${binary}_${version}_SHA256SUMS` };
+      const paths = {
+        archive: `/${directory}/${file}`,
+        sums: `/${directory}/${binary}_${version}_SHA256SUMS`,
+      };
       files.set(paths.archive, archive).set(paths.sums, sums);
       files.set(`${paths.sums}.${suffix}`, await gpg('--output', '-', '--detach-sign', join(folder, 'sums')));
       return paths;
@@ -61,7 +65,12 @@ function buildZip(file: string, content: Buffer): Buffer {
   const name = Buffer.from(file);
   const facts = Buffer.alloc(26);
   facts.writeUInt16LE(10, 0);
-  for (const [at, value] of [[10, crc32(content)], [14, content.length], [18, content.length]]) facts.writeUInt32LE(value, at);
+  for (const [at, value] of [
+    [10, crc32(content)],
+    [14, content.length],
+    [18, content.length],
+  ])
+    facts.writeUInt32LE(value, at);
   facts.writeUInt16LE(name.length, 22);
   const local = Buffer.concat([Buffer.from('PK\x03\x04'), facts, name, content]);
   const directory = Buffer.concat([Buffer.from('PK\x01\x02\x0a\x00'), facts, Buffer.alloc(14), name]);

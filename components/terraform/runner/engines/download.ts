@@ -42,14 +42,20 @@ export async function downloadEngine(
     const version = await resolveVersion(name, request, source);
     const path = join(options.folder, `${name}_${version}`);
     await createPrivateFolder(options.folder);
-    await options.report(`Downloading ${name} ${version} from ${new URL(source.channel.folderUrl(version)).host}`);
-    await withLock(join(options.folder, `.${name}_${version}.lock`), { timeoutMs: LOCK_TIMEOUT_MS }, async () => {
-      if (await exists(path)) return;
-      const partial = join(options.folder, `.${name}_${version}.partial`);
-      await writeDurably(partial, await fetchBinary(version, source));
-      await chmod(partial, 0o700);
-      await rename(partial, path);
-    });
+    await options.report(
+      `Downloading ${name} ${version} from ${new URL(source.channel.folderUrl(version)).host}`,
+    );
+    await withLock(
+      join(options.folder, `.${name}_${version}.lock`),
+      { timeoutMs: LOCK_TIMEOUT_MS },
+      async () => {
+        if (await exists(path)) return;
+        const partial = join(options.folder, `.${name}_${version}.partial`);
+        await writeDurably(partial, await fetchBinary(version, source));
+        await chmod(partial, 0o700);
+        await rename(partial, path);
+      },
+    );
     return { name, version, path };
   } catch (error) {
     if (error instanceof OperationRefused) throw error;
@@ -82,7 +88,9 @@ async function fetchBinary(version: string, source: Source): Promise<Buffer> {
   const { os, arch } = goTarget();
   const file = `${channel.binary}_${version}_${os}_${arch}.zip`;
   // The file's name contains the version, so the signed checksum of another release cannot stand in.
-  const lines = (await fetchSignedChecksums(version, source)).split('\n').map((line) => line.trim().split(/\s+/));
+  const lines = (await fetchSignedChecksums(version, source))
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/));
   const digest = lines.find(([, listed]) => listed === file)?.[0];
   if (digest === undefined) throw new Error(`the release's checksums do not list ${file}`);
   const archive = await downloader.fetch(`${channel.folderUrl(version)}/${file}`, {
@@ -96,14 +104,21 @@ async function fetchBinary(version: string, source: Source): Promise<Buffer> {
   return binary;
 }
 
-async function fetchSignedChecksums(version: string, { channel, downloader, keysFile, env }: Source): Promise<string> {
+async function fetchSignedChecksums(
+  version: string,
+  { channel, downloader, keysFile, env }: Source,
+): Promise<string> {
   const file = `${channel.binary}_${version}_SHA256SUMS`;
   const url = `${channel.folderUrl(version)}/${file}`;
   const data = await downloader.fetch(url);
   const signature = await downloader.fetch(url + channel.signatureSuffix);
   const keys = await (keysFile === undefined ? downloader.fetch(channel.key.url) : readFile(keysFile));
   const signers = await listSigners({ data, signature, keys }, env);
-  if (keysFile === undefined ? signers.includes(channel.key.fingerprint) : signers.length > 0) return data.toString();
-  const trusted = keysFile === undefined ? `the vendor's key ${channel.key.fingerprint}` : `a key in ${keysFile}`;
-  throw new Error(`${file} is not signed by ${trusted}, so the release was not used; check the mirror and --iac-engine-keys`);
+  if (keysFile === undefined ? signers.includes(channel.key.fingerprint) : signers.length > 0)
+    return data.toString();
+  const trusted =
+    keysFile === undefined ? `the vendor's key ${channel.key.fingerprint}` : `a key in ${keysFile}`;
+  throw new Error(
+    `${file} is not signed by ${trusted}, so the release was not used; check the mirror and --iac-engine-keys`,
+  );
 }

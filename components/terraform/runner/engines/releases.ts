@@ -33,8 +33,10 @@ export function findReleaseChannel(name: EngineName, mirrorUrl: string | undefin
   return {
     binary: 'tofu',
     indexUrl: `${mirror ?? 'https://get.opentofu.org/tofu'}/api.json`,
-    parseIndex: ({ versions }) => [versions].flat().flatMap((each) => (isObject(each) ? [String(each.id)] : [])),
-    folderUrl: (version) => `${mirror ?? 'https://github.com/opentofu/opentofu/releases/download'}/v${version}`,
+    parseIndex: ({ versions }) =>
+      [versions].flat().flatMap((each) => (isObject(each) ? [String(each.id)] : [])),
+    folderUrl: (version) =>
+      `${mirror ?? 'https://github.com/opentofu/opentofu/releases/download'}/v${version}`,
     signatureSuffix: '.gpgsig',
     key: {
       url: mirror === undefined ? 'https://get.opentofu.org/opentofu.asc' : `${mirror}/key.asc`,

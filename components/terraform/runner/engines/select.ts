@@ -3,7 +3,12 @@ import { appendFile, readdir, realpath } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
 import type { ConfigFile } from '../../../../api/terraform/config-scan.js';
-import { chooseEngine, ENGINE_NAMES, EXACT_VERSION, requestVersion } from '../../../../api/terraform/engine.js';
+import {
+  chooseEngine,
+  ENGINE_NAMES,
+  EXACT_VERSION,
+  requestVersion,
+} from '../../../../api/terraform/engine.js';
 import type { EngineIdentity, FoundEngine, VersionRequest } from '../../../../api/terraform/engine.js';
 import { deriveVersionRequest, VERSION_FILES } from '../../../../api/terraform/version-request.js';
 import { PRIVATE_FILE } from '../../shared/durable-files.js';
@@ -41,7 +46,10 @@ export async function selectEngine(context: OperationContext, folder?: string): 
   return { identity: { name, version, digest }, program: path };
 }
 
-async function readVersionRequest({ order, paths }: OperationContext, folder: string): Promise<VersionRequest> {
+async function readVersionRequest(
+  { order, paths }: OperationContext,
+  folder: string,
+): Promise<VersionRequest> {
   const { name } = order.operation.engine;
   const version = await findUpwards(VERSION_FILES[name], folder, await realpath(paths.work));
   return throwIfRefusal(deriveVersionRequest(name, { root: await readConfigFiles(folder), version }));
@@ -80,6 +88,8 @@ async function listDownloadedEngines(folder: string): Promise<FoundEngine[]> {
   return (await readdir(folder).catch(() => [])).flatMap((file) => {
     const [prefix, version = ''] = file.split('_');
     const name = ENGINE_NAMES.find((each) => each === prefix);
-    return name !== undefined && EXACT_VERSION.test(version) ? [{ name, version, path: join(folder, file) }] : [];
+    return name !== undefined && EXACT_VERSION.test(version)
+      ? [{ name, version, path: join(folder, file) }]
+      : [];
   });
 }

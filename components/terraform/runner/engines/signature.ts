@@ -38,7 +38,10 @@ function runGpgv(folder: string, { PATH }: NodeJS.ProcessEnv): Promise<string> {
   return new Promise((resolve, reject) => {
     execFile('gpgv', args, { cwd: folder, env: { PATH }, timeout: TIMEOUT_MS }, (error, status) => {
       if (error === null || typeof error.code === 'number') resolve(status);
-      else reject(new Error(`cannot run gpgv, which verifies downloads (${error.code ?? error.signal}); install it`));
+      else
+        reject(
+          new Error(`cannot run gpgv, which verifies downloads (${error.code ?? error.signal}); install it`),
+        );
     });
   });
 }

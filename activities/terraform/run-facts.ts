@@ -1,0 +1,28 @@
+/** What run tasks and notifications report about a run. All of it comes from the state server's records. */
+import type { OperationRecord } from '../../api/terraform/operation.js';
+import type { RunPin, StoredPlan } from '../../api/terraform/run-pin.js';
+import { describeRunVcs } from '../../api/terraform/run-vcs.js';
+import type { RunVcsStatus } from '../../api/terraform/schema/vcs.js';
+import type { TaskServer } from './tasks/task-server.js';
+
+export interface RunFacts {
+  pin: RunPin;
+  plan: StoredPlan | undefined;
+  /** The latest plan operation, which may have failed. */
+  planRecord: OperationRecord | undefined;
+  vcs: RunVcsStatus | undefined;
+  /** Empty if the workspace names no exact version, and no runner has reported one yet. */
+  engineVersion: string;
+}
+
+export async function readRunFacts(server: TaskServer, pin: RunPin): Promise<RunFacts> {
+  const { run, specs, engine } = pin;
+  const [plan, planRecord, snapshot] = await Promise.all([
+    server.plan(run),
+    server.lastPlan(run),
+    server.snapshot(run),
+  ]);
+  const used = planRecord?.state === 'ended' ? planRecord.result.engine?.version : undefined;
+  const engineVersion = used ?? (engine.version === 'latest' ? '' : engine.version);
+  return { pin, plan, planRecord, vcs: describeRunVcs(specs, snapshot), engineVersion };
+}
