@@ -59,7 +59,9 @@ export async function createGitRepository(root: string, name: string): Promise<L
   const tree = join(root, name);
   await mkdir(tree, { recursive: true });
   const git = async (...args: string[]): Promise<string> =>
-    (await promisify(execFile)('git', ['-c', 'gc.auto=0', ...args], { cwd: tree, env: GIT_ENV })).stdout.trim();
+    (
+      await promisify(execFile)('git', ['-c', 'gc.auto=0', ...args], { cwd: tree, env: GIT_ENV })
+    ).stdout.trim();
   await git('init', '--quiet', '--initial-branch=main');
   return {
     tree,
@@ -87,7 +89,8 @@ export async function startGitHttpsServer(options: GitHttpsOptions): Promise<Git
   const expected = login && `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`;
   const server = createServer({ cert, key }, (request, response) => {
     if (intercept?.(request, response) === true) return;
-    if (expected === undefined || request.headers.authorization === expected) runBackend(root, request, response);
+    if (expected === undefined || request.headers.authorization === expected)
+      runBackend(root, request, response);
     else response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end();
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -20,7 +20,9 @@ export const vcsSchema = z
     provider: z
       .enum(VCS_PROVIDERS)
       .optional()
-      .describe('github, gitlab or gitea, which includes Forgejo. Required for webhooks and commit statuses.'),
+      .describe(
+        'github, gitlab or gitea, which includes Forgejo. Required for webhooks and commit statuses.',
+      ),
     pollInterval: duration('How often the branch is checked for new commits (default: never; at least 5s).')
       .meta(
         cel({
@@ -49,7 +51,9 @@ export const vcsSchema = z
     statusTokenSecretRef: keyReference(
       'An API token that may set commit statuses. Without it, no statuses are set.',
     ).optional(),
-    apiUrl: httpUrl("Base URL of the provider's API (default: derived from the repository's URL).").optional(),
+    apiUrl: httpUrl(
+      "Base URL of the provider's API (default: derived from the repository's URL).",
+    ).optional(),
   })
   .meta(
     cel(
