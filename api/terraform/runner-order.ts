@@ -33,6 +33,8 @@ export const POD_VARIABLES = {
   tokenFile: 'DROVER_SERVER_TOKEN_FILE',
   /** CA certificates in PEM format. */
   certificates: 'DROVER_SERVER_CERTIFICATES',
+  /** The path of a CLI configuration, for example with a provider mirror. The image sets it, as for a worker. */
+  cliConfig: 'DROVER_IAC_CLI_CONFIG',
   /** Overrides of {@link RunnerTimes}, as JSON. */
   times: 'DROVER_RUNNER_TIMES',
 } as const;

@@ -37,6 +37,7 @@ export async function createPodFolder(folder: string, env: NodeJS.ProcessEnv): P
       forMs: times.begin ?? RUNNER_TIMES.begin,
       isOver: () => false,
     });
+    const cliConfigFile = env[POD_VARIABLES.cliConfig];
     const order: RunnerOrder = {
       operation,
       server,
@@ -44,6 +45,7 @@ export async function createPodFolder(folder: string, env: NodeJS.ProcessEnv): P
       hostId: jobName(id),
       // Pass everything through: the pod's environment comes from the workspace's service account.
       passEnvironment: ['*'],
+      ...(cliConfigFile !== undefined && { cliConfigFile }),
       times,
     };
     await writeRunnerOrder(folder, order);
