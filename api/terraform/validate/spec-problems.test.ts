@@ -111,6 +111,34 @@ describe('rejects specs that the CRD accepts, with the path, the value and the a
     expect(workspaceProblems(spec({ ...files({ 'live/b.tf': backend }), workdir: 'live' }))).toHaveLength(1);
   });
 
+  it('a backend only if the workspace does not override it [T19.1]', () => {
+    const own = files({ 'b.tf': 'terraform {\n cloud {}\n}' });
+    const run = { workspaceRef: { name: 'app' }, ...own };
+    expect(workspaceProblems(spec(own))[0]?.message).toContain('set spec.overrideBackend');
+    expect(workspaceProblems(spec({ ...own, overrideBackend: true }))).toEqual([]);
+    expect(runProblems(run, { overrideBackend: true })).toEqual([]);
+    const encrypted = files({ 'b.tf': 'terraform {\n cloud {}\n encryption {}\n}' });
+    expect(workspaceProblems(spec({ ...encrypted, overrideBackend: true }))).toMatchObject([
+      { reason: 'EncryptionUnsupported' },
+    ]);
+  });
+
+  it.each([
+    ['/etc/prod.tfvars', 'outside the configuration'],
+    ['../../prod.tfvars', 'outside the configuration'],
+    ['prod.tfvars', 'has no file "live/prod.tfvars"'],
+    ['a\nb', 'control character'],
+  ])('the var-file %j [T19.3]', (file, message) => {
+    const own = { ...files({ 'live/main.tf': '', 'prod.tfvars': '' }), workdir: './live/' };
+    expect(workspaceProblems(spec({ ...own, varFiles: ['../prod.tfvars', file] }))).toMatchObject([
+      {
+        path: 'spec.varFiles[1]',
+        reason: 'InvalidVarFile',
+        message: expect.stringContaining(message) as string,
+      },
+    ]);
+  });
+
   it('a run with its own configuration or variables', () => {
     const bad = {
       workspaceRef: { name: 'app' },

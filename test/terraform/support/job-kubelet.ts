@@ -35,7 +35,12 @@ export interface JobKubelet {
   close: () => Promise<void>;
 }
 
-export async function startJobKubelet(kube: KubeClient, namespace: string): Promise<JobKubelet> {
+/** @param imageEnv the environment variables of the pods' image */
+export async function startJobKubelet(
+  kube: KubeClient,
+  namespace: string,
+  imageEnv: Record<string, string> = {},
+): Promise<JobKubelet> {
   const root = await mkdtemp(join(tmpdir(), 'drover-pods-'));
   // Otherwise the scheduler would assign the pods to nodes that another fake kubelet serves.
   const cordon = async (unschedulable: boolean): Promise<void> => {
@@ -93,7 +98,7 @@ export async function startJobKubelet(kube: KubeClient, namespace: string): Prom
       container!.env.map(({ name, value }) => [name, value.replace('/var/run/secrets/drover', tokens)]),
     );
     const child = spawn(process.execPath, [runnerScriptPath(), folder], {
-      env: { PATH: process.env.PATH, ...env },
+      env: { PATH: process.env.PATH, ...imageEnv, ...env },
       detached: true,
       stdio: 'ignore',
     });

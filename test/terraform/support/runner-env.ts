@@ -22,6 +22,7 @@ import type {
 } from '../../../api/terraform/operation.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { OperationResult } from '../../../api/terraform/operation-result.js';
+import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
 import { createLog } from '../../../runtime/log.js';
 import { findEngines } from '../../../components/terraform/shared/engines.js';
@@ -122,6 +123,7 @@ export interface TestOperationOptions {
   files?: string | Record<string, string>;
   variables?: (Pick<Variable, 'key' | 'value'> & Partial<Variable>)[];
   operation?: Partial<Operation>;
+  pin?: Partial<RunPin>;
   order?: Partial<RunnerOrder>;
   times?: Partial<RunnerTimes>;
   env?: NodeJS.ProcessEnv;
@@ -178,6 +180,7 @@ export async function createRunnerTestEnv(cache: PlanCache = new Map()): Promise
       hostId: HOST,
       engine,
       passEnvironment: [],
+      workspaceLinks: join(root, 'workspaces'),
       times: { ...TIMES, ...given.times },
       ...given.order,
     };
@@ -244,6 +247,7 @@ export async function createRunnerTestEnv(cache: PlanCache = new Map()): Promise
           ...(wanted !== undefined && { engine: wanted }),
           ...(workdir !== undefined && { workdir }),
           ...(timeoutMs !== undefined && { planTimeoutMs: timeoutMs, applyTimeoutMs: timeoutMs }),
+          ...given.pin,
         },
       }),
     );
