@@ -2,65 +2,34 @@
  * An agent executes the runs of its pool without Kubernetes access. If it is killed during an apply, the next agent
  * resumes the run (T2.5, T16.1).
  */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
-import { clusterId } from '../../api/core/cluster-id.js';
-import { readClusterUid } from '../../kube/cluster-id.js';
 import type { KubeObject } from '../../kube/object.js';
-import { dataPaths } from '../../local/paths.js';
-import { packageRoot } from '../../runtime/package-root.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
 import { openStack, type Stack } from '../support/stack.js';
-import { servers } from '../support/servers.js';
+import { startAgentProcess } from './support/agent-process.js';
 import { fastAndSlowResources } from './support/configurations.js';
-import { openTestKeyring } from './support/state-server.js';
 
 const POOL = 'north';
 const API = `${TERRAFORM_GROUP}/v1alpha1`;
 let folder: string;
 let stack: Stack;
-let agent: ChildProcess | undefined;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-agent-'));
   stack = await openStack();
-  const keyring = await openTestKeyring(dataPaths(servers.dataDir).server.keys);
-  await writeFile(join(folder, 'token'), await mintServerToken(keyring, { purpose: 'pool', id: POOL }));
 });
-afterEach(() => stopAgent('SIGKILL'));
 afterAll(async () => {
   await stack.close();
   await rm(folder, { recursive: true, force: true });
 });
 
-/** Starts an agent that can reach Temporal and the state server, but no cluster. */
-async function startAgent(): Promise<void> {
-  const cluster = clusterId(await readClusterUid(stack.kube));
-  agent = spawn(process.execPath, [join(packageRoot(), 'dist', 'programs', 'worker.js')], {
-    env: {
-      PATH: process.env.PATH,
-      TEMPORAL_ADDRESS: servers.temporal,
-      TEMPORAL_NAMESPACE: servers.temporalNamespace,
-      DROVER_IAC_POOL: POOL,
-      DROVER_IAC_CLUSTER: cluster,
-      DROVER_IAC_SERVER_URL: servers.endpoints.server ?? '',
-      DROVER_IAC_SERVER_TOKEN: join(folder, 'token'),
-      DROVER_IAC_WORK_DIR: join(folder, 'work'),
-    },
-    stdio: 'ignore',
-  });
-}
-
-async function stopAgent(signal: NodeJS.Signals): Promise<void> {
-  if (agent === undefined || agent.exitCode !== null) return;
-  const ended = new Promise<void>((resolve) => agent!.once('exit', () => resolve()));
-  agent.kill(signal);
-  await ended;
-  agent = undefined;
+async function startAgent(): ReturnType<typeof startAgentProcess> {
+  const agent = await startAgentProcess(stack.kube, { pool: POOL, folder });
+  onTestFinished(agent.kill);
+  return agent;
 }
 
 const create = (kind: string, name: string, spec: object): Promise<KubeObject> =>
@@ -80,9 +49,9 @@ it("executes the runs of its pool, and after a kill during an apply the host's n
     variables: [{ key: 'SCRATCH', value: folder, variableType: 'environment' }],
   });
   await create('TerraformRun', 'one', { workspaceRef: { name: 'network' } });
-  await startAgent();
+  const agent = await startAgent();
   await pollFor('the slow resource', async () => (await readLines('created')).includes('slow'));
-  await stopAgent('SIGKILL');
+  await agent.kill();
   await startAgent();
   const phase = (): Promise<string | undefined> =>
     kube
