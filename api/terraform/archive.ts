@@ -35,6 +35,7 @@ export const REMOTE_DATA_FOLDER = '.drover-remote-data';
 
 const MAX_PATH = 1024;
 const MAX_LINKS = 40;
+const REMOVE_LINK = 'remove the link, or list it in .terraformignore';
 
 /** Files and directories that engines generate. An archive may include them by mistake. */
 const ENGINE_GENERATED_NAMES = [
@@ -120,7 +121,7 @@ function findEntryProblem({ path, kind, target }: ArchiveEntry, isExactCopy: boo
   const isLink = kind === 'symlink' || kind === 'hardlink';
   if (isLink && (target === undefined || target === '')) return 'is a link with an empty target';
   if (isLink && target!.startsWith('/') && !(isExactCopy && kind === 'symlink'))
-    return `is a link to ${JSON.stringify(target)}, which is outside the archive`;
+    return `is a link to ${JSON.stringify(target)}, which is outside the archive; ${REMOVE_LINK}`;
   return undefined;
 }
 
@@ -132,8 +133,7 @@ const normalizePath = (path: string): string =>
 
 /** Resolves every link through all other links, as the operating system will after extraction. */
 function checkLinks(entries: readonly ArchiveEntry[], mayEscape: boolean): Refusal | undefined {
-  const symlinks = new Map<string, string>();
-  for (const { path, kind, target = '' } of entries) if (kind === 'symlink') symlinks.set(path, target);
+  const symlinks = mapSymlinks(entries);
   const files = new Set(entries.filter(({ kind }) => kind === 'file').map(({ path }) => path));
   for (const { path, kind, target = '' } of entries) {
     const through = parentsOf(path).find((parent) => symlinks.has(parent));
@@ -147,7 +147,7 @@ function checkLinks(entries: readonly ArchiveEntry[], mayEscape: boolean): Refus
     }
     if (kind === 'symlink' && !mayEscape && resolveSymlink(path, symlinks) === undefined) {
       return refusal(
-        `${JSON.stringify(path)} is a link to ${JSON.stringify(target)}, which escapes the archive or forms a loop`,
+        `${JSON.stringify(path)} is a link to ${JSON.stringify(target)}, which escapes the archive or forms a loop; ${REMOVE_LINK}`,
       );
     }
   }
@@ -159,8 +159,12 @@ const parentsOf = (path: string): string[] => {
   return names.slice(1).map((_, index) => names.slice(0, index + 1).join('/'));
 };
 
-/** Returns the path that a link resolves to, or undefined if it escapes the archive or loops. */
-function resolveSymlink(link: string, symlinks: ReadonlyMap<string, string>): string | undefined {
+/** Returns the target of each symbolic link, by its path. */
+export const mapSymlinks = (entries: readonly Omit<ArchiveEntry, 'size'>[]): Map<string, string> =>
+  new Map(entries.flatMap(({ path, kind, target = '' }) => (kind === 'symlink' ? [[path, target]] : [])));
+
+/** Resolves the links in a path. Returns undefined if one of them escapes the archive or loops. */
+export function resolveSymlink(link: string, symlinks: ReadonlyMap<string, string>): string | undefined {
   const ahead = link.split('/');
   const done: string[] = [];
   let followed = 0;

@@ -195,7 +195,7 @@ describe('git credentials', () => {
     const { answer } = await fetch(at('login'));
     expect(answer).toMatchObject({ kind: 'fetched', commit: expect.stringMatching(/^[0-9a-f]{40}$/) });
     expect(git.requests.some(({ authorization }) => authorization === expected)).toBe(true);
-    expect(seen.some((text) => text.includes('GIT_ASKPASS'))).toBe(true);
+    expect(seen.some((text) => text.includes('.helper'))).toBe(true);
     expect(seen.filter((text) => text.includes(CANARY))).toEqual([]);
   });
 

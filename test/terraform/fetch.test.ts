@@ -21,6 +21,7 @@ import type { TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createEndpointClient } from '../../kube/client.js';
 import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { createGitRepository } from '../../demo/git-server.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
 import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';
 import { storeCompleteState } from '../../components/terraform/server/state-reading.js';
@@ -360,7 +361,11 @@ describe('git', () => {
     ];
     for (const [ref, commit] of cases) {
       const run = await pin(at(ref));
-      expect([ref, await fetch(run)]).toEqual([ref, { kind: 'fetched', lineage: '', serial: 0, commit }]);
+      const vcs = { commit, message: 'a change', ...(!commit.startsWith(ref) && { branch: ref }) };
+      expect([ref, await fetch(run)]).toEqual([
+        ref,
+        { kind: 'fetched', lineage: '', serial: 0, commit, vcs },
+      ]);
       const { files, names } = await readStoredArchive(run);
       expect(names).toEqual(['env/x.tf', 'main.tf']);
       expect(files.get('main.tf')?.includes('changed')).toBe(commit === second);
@@ -428,7 +433,7 @@ describe('git', () => {
       const source = {
         url: git.url,
         ref: await commitNested(),
-        credentials: { username: 'u', password: 'secret' },
+        credentials: { https: { username: 'u', password: 'secret' } },
       };
       const askForLogin: GitServer['intercept'] = (request, response) => {
         if (request.headers.authorization !== undefined) return false;
@@ -499,8 +504,11 @@ describe('git', () => {
       response.writeHead(302, { location: `https://localhost:${git.port}${request.url}` }).end();
       return true;
     };
-    expect(await expectRefusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
-    expect(git.requests).toHaveLength(4);
+    expect(await expectRefusal(at('main'))).toMatchObject({
+      reason: 'FetchFailed',
+      message: expect.stringMatching(/302; redirects are not followed/),
+    });
+    expect(git.requests).toHaveLength(1);
     git.intercept = undefined;
     const clear = { git: { url: git.url.replace('https:', 'http:'), ref: 'main' } };
     expect(await expectRefusal(clear)).toMatchObject({ reason: 'EgressRefused' });
@@ -522,6 +530,54 @@ describe('git', () => {
     git.requests.length = 0;
     expect(await expectRefusal(at('main'))).toMatchObject({ reason: 'FetchFailed' });
     expect(git.requests).toHaveLength(1);
+  });
+
+  it("reports all of git's output, including the server's own message [T23.2]", async () => {
+    git.intercept = (_, response) => {
+      response
+        .writeHead(403, { 'content-type': 'text/plain' })
+        .end('The token has \u001b[1mexpired.\nAsk for a new one.');
+      return true;
+    };
+    expect((await expectRefusal(at('main'))).message).toMatch(
+      /remote: The token has expired\. remote: Ask for a new one\. fatal: .* 403; put a username and password/,
+    );
+  });
+
+  it('adds .git to a URL if the server redirects it [T23.6]', async () => {
+    git.intercept = (request, response) => {
+      if (request.url?.startsWith('/tree.git/') === true) return false;
+      response.writeHead(301, { location: request.url?.replace('/tree/', '/tree.git/') }).end();
+      return true;
+    };
+    const run = await pin({ git: { url: `${git.origin(GIT_HOST)}/tree`, ref: 'main' } });
+    expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
+  });
+
+  it('leaves out ignored files, a stray link and 10,000 unrelated files [T23.4] [T23.5]', async () => {
+    const { tree, commit } = await createGitRepository(join(folder, 'git'), 'monorepo');
+    await symlink('/absent/bazel-out', join(tree, 'bazel-out'));
+    const longName = `modules/net/${'ü'.repeat(80)}.txt`;
+    const kept = {
+      '.terraformignore': '*.md\n',
+      'envs/prod/main.tf': 'module "net" { source = "../../modules/net" }',
+      'modules/net/main.tf': MAIN,
+      [longName]: 'a file with an extended header',
+      'scripts/computed-path.sh': '',
+      'vars/prod.tfvars': 'size = 1',
+    };
+    const unrelated = Object.fromEntries(
+      Array.from({ length: 10_000 }, (_, index) => [`web/${index}.js`, '']),
+    );
+    await commit({ ...kept, ...unrelated, 'envs/prod/README.md': 'ignored' });
+    const run = await pin(
+      { git: { url: `${git.origin(GIT_HOST)}/monorepo`, ref: 'main' } },
+      { pin: { workdir: 'envs/prod', options: { varFiles: ['../../vars/prod.tfvars'] } } },
+    );
+    expect(await fetch(run)).toMatchObject({
+      omitted: expect.stringMatching(/"bazel-out"; left out 10000 files .*"web\/"/),
+    });
+    expect(Object.fromEntries((await readStoredArchive(run)).files)).toEqual(kept);
   });
 
   it('leaves nothing on the disk [T5.5]', async () => {

@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../kube/object.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import { withIdentityCheck, type ConfirmIdentity } from '../../core/identity.js';
 import { fromKubeError } from '../../core/kube-errors.js';
-import { readSecretKey } from '../../core/secrets.js';
+import { openSecret, readSecretKey, type OpenedSecret } from '../../core/secrets.js';
 
 /** The cluster client and its impersonation settings. */
 export interface ClusterReader {
@@ -23,8 +23,17 @@ export interface ClusterReader {
 export interface AccountReader {
   /** @param host the host that the value will be sent to; omit it if the value stays within the run */
   secretKey(ref: { name: string; key: string }, what: string, host?: string): Promise<string>;
+  /** Reads a Secret whose values will be sent to `host`. */
+  secret(name: string, what: string, host: string): Promise<OpenedSecret>;
   /** Returns the entries of a ConfigMap as files. */
   configMap(name: string, what: string): Promise<Map<string, Buffer>>;
+}
+
+/** A workspace, and its service account or the installation's default. */
+export interface WorkspaceIdentity {
+  namespace: string;
+  workspaceName: string;
+  account?: string | undefined;
 }
 
 /**
@@ -34,10 +43,11 @@ export interface AccountReader {
  */
 export function createWorkspaceKubeClient(
   { kube, confirmIdentity, controllerIdentity }: ClusterReader,
-  { namespace, workspaceName, specs }: RunPin,
+  of: RunPin | WorkspaceIdentity,
   signal: AbortSignal,
 ): { kube: KubeClient; user: string } {
-  const account = getRunServiceAccount(specs);
+  const { namespace, workspaceName } = of;
+  const account = 'run' in of ? getRunServiceAccount(of.specs) : of.account;
   const where = `workspace ${namespace}/${workspaceName}`;
   if (account === undefined && !controllerIdentity)
     throw new OperationRefused({
@@ -55,9 +65,13 @@ export function createWorkspaceKubeClient(
 }
 
 /** @throws Refused `NoServiceAccount` */
-export function createAccountReader(cluster: ClusterReader, pin: RunPin, signal: AbortSignal): AccountReader {
-  const { kube: reader, user } = createWorkspaceKubeClient(cluster, pin, signal);
-  const { namespace } = pin;
+export function createAccountReader(
+  cluster: ClusterReader,
+  of: RunPin | WorkspaceIdentity,
+  signal: AbortSignal,
+): AccountReader {
+  const { kube: reader, user } = createWorkspaceKubeClient(cluster, of, signal);
+  const { namespace } = of;
   const withKubeErrors = async <T>(read: () => Promise<T>): Promise<T> => {
     try {
       return await read();
@@ -80,6 +94,13 @@ export function createAccountReader(cluster: ClusterReader, pin: RunPin, signal:
       );
       if ('kind' in read) throw new OperationRefused({ reason: read.reason, message: read.message });
       return read.text;
+    },
+    async secret(name, what, host) {
+      const read = await withKubeErrors(() =>
+        openSecret(name, what, { kube: reader, namespace, signal }, [host]),
+      );
+      if ('kind' in read) throw new OperationRefused({ reason: read.reason, message: read.message });
+      return read;
     },
     async configMap(name, what) {
       const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace, name };

@@ -6,9 +6,11 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
+import { toGitVariables } from '../../../api/terraform/git-credentials.js';
+import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
+import { describeRunVcs } from '../../../api/terraform/run-vcs.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
 import { unpackArchive } from '../../../components/terraform/runner/archive-files.js';
@@ -19,11 +21,15 @@ import type { IacServer } from '../iac-server.js';
 import { awaitServerResponse, refusedAnswer } from '../refusals.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
 import { downloadArchive, decompressArchive } from './download.js';
+import { readGitCredentials } from './git-credentials.js';
 import { withFetchRetries } from './not-fetched.js';
 import { packArchive } from './pack.js';
+import { mayDownloadModules } from './references.js';
 import { buildRemoteDataFiles } from './remote-data.js';
+import { dropIgnoredFiles, fitRepository } from './select-files.js';
 import { createInMemoryFile, listSourceEntries, type SourceEntry } from './source.js';
 import { fetchWithSubmodules } from './submodules.js';
+import { listTarEntries } from './tar-entries.js';
 import { resolveRunVariables } from './variables.js';
 
 export interface FetchDeps {
@@ -57,14 +63,14 @@ export async function fetchRunInputs(
   const { server } = deps;
   const pin = await awaitServerResponse(server.pin(run));
   const known = await server.snapshot(run);
-  if (known !== undefined) return toFetchAnswer(known);
+  if (known !== undefined) return toFetchAnswer(pin, known);
   const folder = await mkdtemp(join(tmpdir(), 'drover-fetch-'));
   try {
     const { specs } = pin;
     if (specs === undefined)
       return refusedAnswer('InvalidConfiguration', `run ${run} is pinned without its specs`);
     const reader = createAccountReader(deps.cluster, pin, signal);
-    return toFetchAnswer(await fetchAll({ ...deps, pin, specs, reader, folder, signal }));
+    return await fetchAll({ ...deps, pin, specs, reader, folder, signal });
   } catch (error) {
     if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
     throw error;
@@ -73,41 +79,55 @@ export async function fetchRunInputs(
   }
 }
 
-const toFetchAnswer = ({ lineage, serial, commit }: RunSnapshot): FetchAnswer => ({
-  kind: 'fetched',
-  lineage,
-  serial,
-  ...(commit !== undefined && { commit }),
-});
+function toFetchAnswer({ specs }: RunPin, snapshot: RunSnapshot, omitted?: string): FetchAnswer {
+  const { lineage, serial, commit } = snapshot;
+  const vcs = describeRunVcs(specs, snapshot);
+  return {
+    kind: 'fetched',
+    lineage,
+    serial,
+    ...(commit !== undefined && { commit }),
+    ...(vcs !== undefined && { vcs }),
+    ...(omitted !== undefined && { omitted }),
+  };
+}
 
-async function fetchAll(context: FetchContext): Promise<RunSnapshot> {
+async function fetchAll(context: FetchContext): Promise<FetchAnswer> {
   const { server, pin, specs, reader, folder } = context;
-  const { run, workdir } = pin;
+  const { run, workdir, options } = pin;
   const source = selectSource(pin, specs);
-  const { entries, commit } = await fetchConfiguration(source, context);
+  const fetched = await fetchConfiguration(source, context);
   const remote = await buildRemoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
+  const all = [...(await dropIgnoredFiles(fetched.entries)), ...remote];
+  const { entries, omitted } =
+    source.git === undefined
+      ? { entries: all, omitted: undefined }
+      : await fitRepository(all, { workdir, varFiles: options?.varFiles });
   const archive = join(folder, 'archive.tar');
-  await packArchive([...entries, ...remote], { workdir, file: archive });
+  await packArchive(entries, { workdir, file: archive, overrideBackend: options?.overrideBackend });
   // Variables are never written to disk here, because they may be secrets.
   const variables = await resolveRunVariables(
     specs.workspace.variables ?? [],
     specs.run.variables ?? [],
     reader,
+    // A run with its own files, such as a local checkout, needs the same modules as its workspace.
+    await readModuleCredentials(source.git ?? specs.workspace.configuration.git, entries, reader),
   );
   const { digest, isOurs } = await server.storeArchive(run, archive);
-  return server.makeSnapshot(run, {
+  const snapshot = await server.makeSnapshot(run, {
     archive: digest,
     variables: await server.storeVariables(run, variables),
     // An earlier attempt may have stored a different archive, which this commit would not describe.
-    ...(commit !== undefined && isOurs && { commit }),
+    ...(isOurs && fetched.revision),
   });
+  return toFetchAnswer(pin, snapshot, omitted);
 }
 
 type Source = NonNullable<WorkspaceSpec['configuration']>;
 
 /** Only a plan-only run may supply its own configuration (T1.3). */
 function selectSource({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
-  if (run.configuration === undefined) return workspace.configuration;
+  if (run.configuration === undefined) return withCommit(workspace.configuration, run.vcs?.commit);
   if (type === 'plan_only') return run.configuration;
   throw new OperationRefused({
     reason: 'InvalidConfiguration',
@@ -115,11 +135,25 @@ function selectSource({ type }: RunPin, { workspace, run }: PinnedSpecs): Source
   });
 }
 
+function withCommit(source: Source, commit: string | undefined): Source {
+  if (commit === undefined) return source;
+  if (source.git !== undefined) return { git: { ...source.git, ref: commit } };
+  throw new OperationRefused({
+    reason: 'InvalidConfiguration',
+    message: `spec.vcs.commit is ${commit}, but the workspace's configuration does not come from git; create a run without spec.vcs`,
+  });
+}
+
+interface FetchedSource {
+  entries: SourceEntry[];
+  revision?: { commit: string; commitMessage: string };
+}
+
 async function fetchConfiguration(
   { files, configMapRef, git, archive }: Source,
   context: FetchContext,
-): Promise<{ entries: SourceEntry[]; commit?: string }> {
-  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = context;
+): Promise<FetchedSource> {
+  const { reader, folder, egress, signal, pauseMs = PAUSE_MS } = context;
   if (files !== undefined)
     return { entries: Object.entries(files).map(([path, text]) => createInMemoryFile(path, text)) };
   if (configMapRef !== undefined) {
@@ -127,59 +161,43 @@ async function fetchConfiguration(
     return { entries: [...found].map(([path, bytes]) => createInMemoryFile(path, bytes)) };
   }
   if (archive !== undefined) {
-    const file = join(folder, 'download');
+    const [file, tree] = [join(folder, 'download'), join(folder, 'tree')];
     await withFetchRetries(() => downloadArchive(archive, { egress, file, signal }), { pauseMs, signal });
-    return { entries: await unpackEntries([await decompressArchive(file)], folder) };
+    await createPrivateFolder(tree);
+    throwIfRefusal(await unpackArchive(await decompressArchive(file), tree));
+    return { entries: await listSourceEntries(tree) };
   }
-  if (git === undefined)
-    throw new OperationRefused({
-      reason: 'InvalidConfiguration',
-      message: 'configuration must set one of files, configMapRef, git or archive',
-    });
-  const credentials = await readGitCredentials(git, reader);
-  const { commit, tars } = await withFetchRetries(
+  if (git !== undefined) return fetchRepository(git, context);
+  throw new OperationRefused({
+    reason: 'InvalidConfiguration',
+    message: 'configuration must set one of files, configMapRef, git or archive',
+  });
+}
+
+async function fetchRepository(
+  git: NonNullable<Source['git']>,
+  context: FetchContext,
+): Promise<FetchedSource> {
+  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = context;
+  const source = { url: git.url, ref: git.ref, credentials: await readGitCredentials(git, reader) };
+  const { commit, message, tars } = await withFetchRetries(
     async (attempt) => {
       const own = join(folder, `git-${attempt}`);
       await createPrivateFolder(own);
-      const source = { url: git.url, ref: git.ref, ...(credentials !== undefined && { credentials }) };
       return fetchWithSubmodules(source, { egress, folder: own, env, signal });
     },
     { pauseMs, signal },
   );
-  return { entries: await unpackEntries(tars, folder), commit };
+  return { entries: await listTarEntries(tars), revision: { commit, commitMessage: message } };
 }
 
-async function readGitCredentials(
-  { url, credentialsSecretRef }: NonNullable<Source['git']>,
+/** A runner gets the credentials only if it may need them (T23.3). */
+async function readModuleCredentials(
+  git: Source['git'],
+  entries: readonly SourceEntry[],
   reader: AccountReader,
-): Promise<{ username: string; password: string } | undefined> {
-  if (credentialsSecretRef === undefined) return undefined;
-  const { hostname } = new URL(url);
-  const { name } = credentialsSecretRef;
-  const read = (key: string): Promise<string> =>
-    reader.secretKey({ name, key }, 'which holds the git credentials', hostname);
-  return { username: await read('username'), password: await read('password') };
-}
-
-/** @throws Refused `InvalidArchive` */
-async function unpackEntries(tars: readonly string[], folder: string): Promise<SourceEntry[]> {
-  const entries: SourceEntry[] = [];
-  for (const [index, tar] of tars.entries()) {
-    // Each archive has its own directory, so that none is written through the links of another.
-    const tree = join(folder, `tree-${index}`);
-    await createPrivateFolder(tree);
-    throwIfRefusal(await unpackArchive(tar, tree));
-    entries.push(...(await listSourceEntries(tree)));
-    checkTotalSize(entries);
-  }
-  return entries;
-}
-
-function checkTotalSize(entries: readonly SourceEntry[]): void {
-  const bytes = entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.size : 0), 0);
-  if (bytes > MAX_ARCHIVE_BYTES)
-    throw new OperationRefused({
-      reason: 'TooLarge',
-      message: `the configuration is ${bytes} bytes; the limit is ${MAX_ARCHIVE_BYTES}`,
-    });
+): Promise<Variable[]> {
+  if (git?.credentialsSecretRef === undefined || !(await mayDownloadModules(entries))) return [];
+  const credentials = await readGitCredentials(git, reader);
+  return credentials === undefined ? [] : toGitVariables({ url: git.url, credentials });
 }

@@ -1,53 +1,81 @@
-/**
- * Fetches a commit with the system's git (T5.2). It uses HTTPS, connects only to checked addresses, and ignores all
- * repository, user and system configuration. Credentials are kept in files that only this process and git read.
- */
-import { spawn } from 'node:child_process';
+/** Fetches commits into a temporary bare repository (T5.2). */
 import { mkdir, writeFile } from 'node:fs/promises';
-import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
-import { createSecretRedactor } from '../../../api/core/redact.js';
-import { PRIVATE_FILE, createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
+import { cutText, printable } from '../../../api/core/text.js';
+import { MAX_COMMIT_MESSAGE } from '../../../api/terraform/schema/vcs.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
-import { portOf } from '../../core/addresses.js';
-import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
-import { NotFetched } from './not-fetched.js';
+import { createGitCommand, type GitCommand, type GitOptions, type GitRemote } from './git-command.js';
+import { REDIRECTED } from './git-errors.js';
 
-export interface GitSource {
-  url: string;
+export interface GitSource extends GitRemote {
   ref: string;
-  credentials?: { username: string; password: string };
   /** For a submodule, its directory in the configuration. */
   path?: string;
 }
 
-export interface GitOptions {
-  egress: EgressPolicy;
-  /** An empty directory. */
-  folder: string;
-  /** Only PATH and the certificate variables are passed on. */
-  env: NodeJS.ProcessEnv;
-  signal: AbortSignal;
+/** An empty local repository with one remote. Its methods throw like {@link GitCommand}. */
+export interface GitRepository {
+  git: GitCommand;
+  fetch(options: readonly string[], refspecs: readonly string[]): Promise<void>;
+  /** Returns the commit of a remote branch, or undefined if there is no such branch. */
+  findBranch(branch: string): Promise<string | undefined>;
+  /** Writes the files of a commit to a tar file. @returns its path */
+  exportCommit(commit: string, prefix?: string): Promise<string>;
 }
-
-const MAX_TEXT = 4000;
-/** Errors that a retry cannot fix. */
-const PERMANENT_ERROR =
-  /couldn't find remote ref|Authentication failed|could not read (Username|Password)|not found|not our ref/i;
-const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
-
-/** A server that does not serve commits by ID reports one of these. */
-const COMMIT_NOT_SERVED = /not our ref|unadvertised object/i;
-const MAX_OUTPUT_BYTES = 16 * 1024 ** 2;
-
-/** Runs git in a repository. @returns its output */
-export type GitCommand = (args: string[]) => Promise<string>;
 
 export interface FetchedCommit {
   commit: string;
+  /** The subject, as one printable line. */
+  message: string;
   tar: string;
   git: GitCommand;
+}
+
+const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
+/** A server that does not serve commits by ID reports one of these. */
+const COMMIT_NOT_SERVED = /not our ref|unadvertised object/i;
+
+export async function openRepository(remote: GitRemote, options: GitOptions): Promise<GitRepository> {
+  const run = await createGitCommand(remote, options);
+  const folder = join(options.folder, 'repository');
+  await run(['init', '--quiet', '--bare', '--template=', folder]);
+  // Override the repository's attributes, so that every file is exported unmodified.
+  await mkdir(join(folder, 'info'), { recursive: true });
+  await writeFile(
+    join(folder, 'info', 'attributes'),
+    '* -export-ignore -export-subst -text -ident -filter\n',
+  );
+  const git: GitCommand = (args) => run([`--git-dir=${folder}`, ...args]);
+  // Git and the URL parser must agree on the host.
+  let url = remote.url.startsWith('https:') ? new URL(remote.url).href : remote.url;
+  /** GitLab redirects a URL without `.git` to the one with it (T23.6). */
+  async function callRemote(before: readonly string[], after: readonly string[]): Promise<string> {
+    try {
+      return await git([...before, '--', url, ...after]);
+    } catch (error) {
+      if (url.endsWith('.git') || !REDIRECTED.test(errorMessage(error))) throw error;
+      url = url.replace(/(\.git)?\/?$/, '.git');
+      return callRemote(before, after);
+    }
+  }
+  return {
+    git,
+    async fetch(flags, refspecs) {
+      await callRemote(['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...flags], refspecs);
+    },
+    async findBranch(branch) {
+      const name = `refs/heads/${branch}`;
+      const lines = (await callRemote(['ls-remote', '--heads'], [name])).split('\n');
+      return lines.map((line) => line.split('\t')).find(([, ref]) => ref === name)?.[0];
+    },
+    async exportCommit(commit, prefix) {
+      const tar = join(options.folder, 'commit.tar');
+      const flags = prefix === undefined ? [] : [`--prefix=${prefix}/`];
+      await git(['archive', '--format=tar', ...flags, `--output=${tar}`, commit]);
+      return tar;
+    },
+  };
 }
 
 /**
@@ -57,160 +85,30 @@ export interface FetchedCommit {
  * @throws NotFetched if a retry may help
  */
 export async function fetchCommit(source: GitSource, options: GitOptions): Promise<FetchedCommit> {
-  const { folder } = options;
-  const url = new URL(source.url);
-  const pinned = await resolvePinnedAddress(url, options.egress);
-  const git = await createGitCommand(source, options, pinned);
-  const repository = join(folder, 'repository');
-  const tar = join(folder, 'commit.tar');
-  await git(['init', '--quiet', '--bare', '--template=', repository]);
-  // Override the repository's attributes, so that every file is exported unmodified.
-  await mkdir(join(repository, 'info'), { recursive: true });
-  await writeFile(
-    join(repository, 'info', 'attributes'),
-    '* -export-ignore -export-subst -text -ident -filter\n',
-  );
-  const inRepository: GitCommand = (args) => git([`--git-dir=${repository}`, ...args]);
-  const name = await fetchRef(inRepository, url, source.ref);
-  const commit = (await inRepository(['rev-parse', '--revs-only', `${name}^{commit}`])).trim();
+  const repository = await openRepository(source, options);
+  const { git } = repository;
+  const name = await fetchRef(repository, source.ref);
+  const commit = (await git(['rev-parse', '--revs-only', `${name}^{commit}`])).trim();
   if (commit === '')
     throw new OperationRefused({
       reason: 'FetchFailed',
-      message: `${source.url}: the repository has no commit ${source.ref}`,
+      message: `${source.url}: the repository has no commit ${source.ref}; if a force-push removed it, run a commit that exists`,
     });
-  const prefix = source.path === undefined ? [] : [`--prefix=${source.path}/`];
-  await inRepository(['archive', '--format=tar', ...prefix, `--output=${tar}`, commit]);
-  return { commit, tar, git: inRepository };
+  const subject = await git(['log', '-1', '--format=%s', commit, '--']);
+  const message = cutText(printable(subject), MAX_COMMIT_MESSAGE - 1, '…');
+  return { commit, message, tar: await repository.exportCommit(commit, source.path), git };
 }
 
 /** Fetches only the commit if possible, and otherwise all branches and tags. @returns the commit's local name */
-async function fetchRef(git: GitCommand, url: URL, ref: string): Promise<string> {
-  const fetch = (...args: string[]): Promise<string> =>
-    git(['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...args]);
+async function fetchRef(repository: GitRepository, ref: string): Promise<string> {
   if (!SHORT_COMMIT.test(ref)) {
     try {
-      await fetch('--depth=1', '--', url.href, `+${ref}:refs/fetched`);
+      await repository.fetch(['--depth=1'], [`+${ref}:refs/fetched`]);
       return 'refs/fetched';
     } catch (error) {
       if (!COMMIT_NOT_SERVED.test(errorMessage(error))) throw error;
     }
   }
-  await fetch('--', url.href, '+refs/heads/*:refs/heads/*', '+refs/tags/*:refs/tags/*');
+  await repository.fetch([], ['+refs/heads/*:refs/heads/*', '+refs/tags/*:refs/tags/*']);
   return ref;
-}
-
-/**
- * Returns the addresses that git must connect to, in libcurl's resolve format, or undefined if the URL contains an IP
- * address.
- */
-async function resolvePinnedAddress(url: URL, egress: EgressPolicy): Promise<string | undefined> {
-  const refuse = (why: string): OperationRefused =>
-    new OperationRefused({ reason: 'EgressRefused', message: `${url.origin} is not allowed: ${why}` });
-  if (url.protocol !== 'https:') throw refuse('git repositories can be fetched only over https');
-  const why = egress.refuse(url);
-  if (why !== undefined) throw refuse(why);
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  const port = portOf(url);
-  try {
-    const addresses = await egress.addresses(host, port);
-    if (isIP(host) !== 0) return undefined;
-    const texts = addresses.map(({ address, family }) => (family === 6 ? `[${address}]` : address));
-    return `${host}:${port}:${texts.join(',')}`;
-  } catch (error) {
-    if (error instanceof EgressRefused) throw refuse(error.message);
-    throw new NotFetched(`${url.origin}: ${errorMessage(error)}`);
-  }
-}
-
-async function createGitCommand(
-  { url, credentials }: GitSource,
-  { folder, env, signal }: GitOptions,
-  pinned: string | undefined,
-): Promise<GitCommand> {
-  const home = join(folder, 'home');
-  await createPrivateFolder(home);
-  const secrets = createSecretRedactor();
-  if (credentials !== undefined) {
-    secrets.add(credentials.password);
-    await writeFile(join(home, 'username'), credentials.username, { mode: PRIVATE_FILE });
-    await writeFile(join(home, 'password'), credentials.password, { mode: PRIVATE_FILE });
-    // git reads the credentials from files through this script, so they never appear in arguments or environment
-    // variables.
-    const askpassScript =
-      '#!/bin/sh\ncase "$1" in Username*) cat "$HOME/username" ;; *) cat "$HOME/password" ;; esac\n';
-    await writeFile(join(home, 'ask'), askpassScript, { mode: 0o700 });
-  }
-  const certificates = env.GIT_SSL_CAINFO ?? env.SSL_CERT_FILE;
-  const own: Record<string, string> = {
-    PATH: env.PATH ?? '/usr/local/bin:/usr/bin:/bin',
-    HOME: home,
-    LC_ALL: 'C',
-    GIT_CONFIG_NOSYSTEM: '1',
-    GIT_CONFIG_GLOBAL: '/dev/null',
-    GIT_ATTR_NOSYSTEM: '1',
-    GIT_TERMINAL_PROMPT: '0',
-    GIT_ASKPASS: credentials === undefined ? '' : join(home, 'ask'),
-    ...(certificates !== undefined && { GIT_SSL_CAINFO: certificates }),
-  };
-  const settings = [
-    ...['protocol.allow=never', 'protocol.https.allow=always', 'http.followRedirects=false', 'http.proxy='],
-    ...['credential.helper=', 'core.hooksPath=/dev/null', 'core.askPass=', 'submodule.recurse=false'],
-    ...['gc.auto=0', 'http.lowSpeedLimit=1000', 'http.lowSpeedTime=60', 'tar.umask=0022'],
-    ...(pinned === undefined ? [] : [`http.curloptResolve=${pinned}`]),
-  ].flatMap((setting) => ['-c', setting]);
-  return async (args) => {
-    const { code, out, err } = await runProcess('git', [...settings, ...args], {
-      env: own,
-      folder: home,
-      signal,
-    });
-    if (code === 0) return out;
-    const lastLine = secrets.redact(err).trim().split('\n').at(-1) ?? '';
-    const message = `${url}: git exited with code ${code}: ${lastLine.slice(0, MAX_TEXT)}`;
-    if (PERMANENT_ERROR.test(err)) throw new OperationRefused({ reason: 'FetchFailed', message });
-    throw new NotFetched(message);
-  };
-}
-
-/** Runs a process to completion. Aborting the signal kills its whole process group. */
-async function runProcess(
-  program: string,
-  args: string[],
-  { env, folder, signal }: { env: Record<string, string>; folder: string; signal: AbortSignal },
-): Promise<{ code: number; out: string; err: string }> {
-  signal.throwIfAborted();
-  const child = spawn(program, args, { env, cwd: folder, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-  const out: Buffer[] = [];
-  let outBytes = 0;
-  let err = '';
-  child.stdout.on('data', (chunk: Buffer) => {
-    outBytes += chunk.length;
-    if (outBytes <= MAX_OUTPUT_BYTES) out.push(chunk);
-  });
-  child.stderr.on('data', (chunk: Buffer) => (err = (err + chunk.toString()).slice(-MAX_TEXT)));
-  const end = (): void => {
-    try {
-      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
-    } catch {
-      // The process has already exited.
-    }
-  };
-  signal.addEventListener('abort', end, { once: true });
-  try {
-    const code = await new Promise<number>((resolve, reject) => {
-      child.once('error', (error) =>
-        reject(new NotFetched(`${program} cannot be started: ${error.message}`)),
-      );
-      child.once('close', (exit) => resolve(exit ?? -1));
-    });
-    signal.throwIfAborted();
-    if (outBytes > MAX_OUTPUT_BYTES)
-      throw new OperationRefused({
-        reason: 'TooLarge',
-        message: `the repository's listing has ${outBytes} bytes; the limit is ${MAX_OUTPUT_BYTES}`,
-      });
-    return { code, out: Buffer.concat(out).toString('utf8'), err };
-  } finally {
-    signal.removeEventListener('abort', end);
-  }
 }

@@ -18,11 +18,15 @@ import type { SourceEntry } from './source.js';
  */
 export async function packArchive(
   entries: readonly SourceEntry[],
-  { workdir, file }: { workdir: string; file: string },
+  {
+    workdir,
+    file,
+    overrideBackend,
+  }: { workdir: string; file: string; overrideBackend?: boolean | undefined },
 ): Promise<void> {
   const checked = throwIfRefusal(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));
   const kept = checked.entries.map(({ position, path }) => ({ ...entries[position]!, path }));
-  await validateWorkdir(kept, workdir);
+  await validateWorkdir(kept, workdir, { overrideBackend });
   const archive = pack();
   const written = pipeline(archive, createWriteStream(file, { mode: PRIVATE_FILE }));
   const adding = (async () => {
@@ -57,13 +61,17 @@ async function add(archive: ReturnType<typeof pack>, entry: SourceEntry): Promis
   await pipeline(stream instanceof Readable ? stream : Readable.from(stream), sink);
 }
 
-async function validateWorkdir(entries: readonly SourceEntry[], workdir: string): Promise<void> {
+async function validateWorkdir(
+  entries: readonly SourceEntry[],
+  workdir: string,
+  options: Parameters<typeof validateConfigFiles>[1],
+): Promise<void> {
   const workdirExists =
     workdir === '' || entries.some(({ path }) => path === workdir || path.startsWith(`${workdir}/`));
   if (!workdirExists)
     throw new OperationRefused({
       reason: 'InvalidConfiguration',
-      message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such directory`,
+      message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such directory, or .terraformignore excludes it`,
     });
   const files = entries.flatMap((entry) => {
     const folder = posix.dirname(entry.path);
@@ -75,6 +83,6 @@ async function validateWorkdir(entries: readonly SourceEntry[], workdir: string)
     files.map(async ({ path, content }) => ({ name: posix.basename(path), text: await content.text() })),
   );
   // Symlink targets are validated on the host, before the engine reads them.
-  const refusal = validateConfigFiles(texts);
+  const refusal = validateConfigFiles(texts, options);
   if (refusal !== undefined) throw new OperationRefused(refusal);
 }

@@ -4,16 +4,22 @@ import { readFile, readdir, readlink, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 
-export type SourceEntry =
-  | { path: string; kind: 'symlink'; target: string }
-  | { path: string; kind: 'file'; size: number; isExecutable: boolean; content: SourceContent };
+export type SourceEntry = { path: string; kind: 'symlink'; target: string } | SourceFile;
+
+interface SourceFile {
+  path: string;
+  kind: 'file';
+  size: number;
+  isExecutable: boolean;
+  content: SourceContent;
+}
 
 export interface SourceContent {
   stream(): Readable | Buffer;
   text(): Promise<string>;
 }
 
-export function createInMemoryFile(path: string, bytes: string | Buffer): SourceEntry {
+export function createInMemoryFile(path: string, bytes: string | Buffer): SourceFile {
   const buffer = Buffer.from(bytes);
   const content: SourceContent = {
     stream: () => buffer,

@@ -2,15 +2,18 @@
  * Fetches a commit with its submodules (T5.2). Each submodule is fetched like any other repository, not by git's own
  * recursion, so that its address passes the egress policy.
  */
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { MAX_SUBMODULES } from '../../../api/terraform/bounds.js';
+import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
+import { parseGitUrl, webOrigin } from '../../../api/terraform/git-url.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
-import { fetchCommit, type FetchedCommit, type GitOptions, type GitSource } from './git.js';
+import type { GitOptions } from './git-command.js';
+import { fetchCommit, type FetchedCommit, type GitSource } from './git.js';
 import { NotFetched } from './not-fetched.js';
 
 /**
- * Fetches a commit and, recursively, its submodules. Only the repository's own origin receives the credentials.
+ * Fetches a commit and, recursively, its submodules. Only the repository's own host receives the credentials.
  *
  * @returns one tar file for each repository, with paths from the root of the configuration
  * @throws Refused `EgressRefused`, `FetchFailed`, `TooLarge`
@@ -19,15 +22,14 @@ import { NotFetched } from './not-fetched.js';
 export async function fetchWithSubmodules(
   source: GitSource,
   options: GitOptions,
-): Promise<{ commit: string; tars: string[] }> {
-  const { origin } = new URL(source.url);
+): Promise<{ commit: string; message: string; tars: string[] }> {
   const sources = [source];
   const fetched: FetchedCommit[] = [];
   // The loop also visits the sources that it appends.
   for (const [index, each] of sources.entries()) {
     const folder = join(options.folder, String(index));
     await createPrivateFolder(folder);
-    const credentials = new URL(each.url).origin === origin ? source.credentials : undefined;
+    const credentials = selectCredentials(source, each.url);
     const found = await fetchCommit({ ...each, credentials }, { ...options, folder }).catch(
       (error: unknown) => {
         throw each.path === undefined ? error : nameSubmodule(each.path, error);
@@ -41,7 +43,15 @@ export async function fetchWithSubmodules(
         message: `${source.url} has more than ${MAX_SUBMODULES} submodules; ${HOW_TO_SKIP}`,
       });
   }
-  return { commit: fetched[0]!.commit, tars: fetched.map(({ tar }) => tar) };
+  const { commit, message } = fetched[0]!;
+  return { commit, message, tars: fetched.map(({ tar }) => tar) };
+}
+
+/** A password is also bound to the port, because another server on the same host would learn it. */
+function selectCredentials({ url, credentials }: GitSource, target: string): GitCredentials | undefined {
+  const [own, other] = [parseGitUrl(url), parseGitUrl(target)];
+  if (own === undefined || other?.host !== own.host) return undefined;
+  return other.protocol === 'ssh' || other.origin === webOrigin(own) ? credentials : undefined;
 }
 
 const HOW_TO_SKIP = 'to skip a submodule, set "update = none" for it in .gitmodules';
@@ -81,7 +91,10 @@ async function listSubmodules(parent: GitSource, { commit, git }: FetchedCommit)
 
 type SubmoduleSettings = Partial<Record<string, string>>;
 
-async function readGitmodules({ commit, git }: Omit<FetchedCommit, 'tar'>): Promise<SubmoduleSettings[]> {
+async function readGitmodules({
+  commit,
+  git,
+}: Pick<FetchedCommit, 'commit' | 'git'>): Promise<SubmoduleSettings[]> {
   if ((await git(['ls-tree', commit, '.gitmodules'])) === '') return [];
   const listed = await git(['config', '--no-includes', '-z', '--list', `--blob=${commit}:.gitmodules`]);
   const byName = new Map<string, SubmoduleSettings>();
@@ -92,22 +105,21 @@ async function readGitmodules({ commit, git }: Omit<FetchedCommit, 'tar'>): Prom
   return [...byName.values()];
 }
 
-/** `ssh://git@host:22/path` or `git@host:path`. */
-const SSH_URL = /^(?:ssh:\/\/(?:[^@/]+@)?([^:/]+)(?::\d+)?\/|(?:[^@/]+@)?([^:/]+):(?!\/\/)\/?)(.+)$/;
-
 /**
- * Returns the https URL of a submodule, or undefined if it has none. An SSH URL on the parent's host is fetched from
- * the parent's origin. The commit's ID guarantees that the files are the same.
+ * Returns the URL from which to fetch a submodule, or undefined if there is none. If the parent is fetched over HTTPS,
+ * so is an SSH URL on its host. The commit's ID guarantees that the files are the same.
  */
 export function resolveSubmoduleUrl(written: string, parentUrl: string): string | undefined {
-  const parent = new URL(parentUrl);
-  // Unlike a browser, git resolves against the parent's URL as a directory.
-  if (/^\.\.?\//.test(written)) return new URL(written, parent.href.replace(/\/*$/, '/')).href;
-  const [, longHost, shortHost, path] = SSH_URL.exec(written) ?? [];
-  if (path !== undefined)
-    return (longHost ?? shortHost)?.toLowerCase() === parent.hostname
-      ? `${parent.origin}/${path}`
-      : undefined;
-  const url = URL.canParse(written) ? new URL(written) : undefined;
-  return url?.protocol === 'https:' && url.password === '' ? `${url.origin}${url.pathname}` : undefined;
+  if (/^\.\.?\//.test(written)) return resolveRelativeUrl(written, parentUrl);
+  const [url, parent] = [parseGitUrl(written), parseGitUrl(parentUrl)];
+  if (url?.protocol === 'https') return `${url.origin}/${url.path}`;
+  if (url === undefined || url.host !== parent?.host) return undefined;
+  return parent.protocol === 'https' ? `${parent.origin}/${url.path}` : written;
+}
+
+/** Unlike a browser, git resolves against the parent's URL as a directory. */
+function resolveRelativeUrl(written: string, parentUrl: string): string {
+  if (parentUrl.includes('://')) return new URL(written, parentUrl.replace(/\/*$/, '/')).href;
+  const pathStart = parentUrl.indexOf(':') + 1;
+  return parentUrl.slice(0, pathStart) + posix.join(parentUrl.slice(pathStart), written);
 }

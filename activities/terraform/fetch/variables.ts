@@ -10,6 +10,7 @@ import type { AccountReader } from './account.js';
  * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and
  * key.
  *
+ * @param more entries to store with the variables
  * @returns a JSON array
  * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`, `TooLarge`
  */
@@ -17,12 +18,13 @@ export async function resolveRunVariables(
   workspace: readonly VariableSpec[],
   run: readonly VariableSpec[],
   reader: AccountReader,
+  more: readonly Variable[] = [],
 ): Promise<Buffer> {
   const chosen = new Map([...workspace, ...run].map((spec) => [nameOf(spec), spec]));
   const variables: Variable[] = [];
   for (const [, spec] of [...chosen].sort(([a], [b]) => (a < b ? -1 : 1)))
     variables.push(await resolveVariable(spec, reader));
-  const bytes = Buffer.from(JSON.stringify(variables));
+  const bytes = Buffer.from(JSON.stringify([...variables, ...more]));
   if (bytes.length > MAX_VARIABLES_BYTES)
     throw new OperationRefused({
       reason: 'TooLarge',

@@ -29,6 +29,15 @@ describe('reading a configuration from a directory', () => {
     expect(notes).toEqual([`skipped in ${folder}: .terraform, terraform.tfstate, terraform.tfstate.backup`]);
   });
 
+  it('leaves out what .terraformignore lists, even a broken link [T23.4]', async () => {
+    const kept = { '.terraformignore': 'build/\n!build/kept.tf\nstray', 'build/kept.tf': 'a' };
+    await mkdir(join(folder, 'build'));
+    for (const [path, text] of Object.entries(kept)) await writeFile(join(folder, path), text);
+    await writeFile(join(folder, 'build', 'binary'), Buffer.from([0xff]));
+    await symlink('nowhere', join(folder, 'stray'));
+    expect(await readConfigurationDir(folder, String)).toEqual(kept);
+  });
+
   it('follows symbolic links to files and directories', async () => {
     await mkdir(join(folder, 'prod'));
     await mkdir(join(folder, 'shared'));

@@ -1,20 +1,24 @@
 /** Reads a Terraform configuration from a local directory. */
-import { readdir, readFile, realpath, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
+import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/terraformignore.js';
 import { CliError } from '../core/cli-error.js';
 
 /** The size limit for the inline files of a Workspace or a run. */
 const MAX_BYTES = 256 * 1024;
 const MAX_FILES = 1000;
-const HINTS = ['remove files that the configuration does not need, or use a git or archive source'];
+const HINTS = [
+  `remove files that the configuration does not need, list them in ${IGNORE_FILE}, or use a git or archive source`,
+];
 
 /** What engines, version control, file managers and editors keep next to a configuration. */
 const NOT_CONFIGURATION = /^\.(terraform|git|hg|svn|DS_Store|.+\.sw[op])$|\.tfstate(\.|$)/;
 
 /**
- * Returns the text of every file in a directory, by path, including hidden files. Symbolic links are followed, because
- * inline files cannot represent them.
+ * Returns the text of every file in a directory, by path, including hidden files, except those that
+ * `.terraformignore` lists. Symbolic links are followed, because inline files cannot represent them.
  *
  * @param note receives a message that lists what was skipped, such as `.terraform` and state files
  * @throws CliError if the files exceed the limits, are not text or cannot be read
@@ -26,7 +30,9 @@ export async function readConfigurationDir(
   const files: [path: string, text: string][] = [];
   const skipped: string[] = [];
   let bytes = 0;
-  for await (const { path, size } of walk(folder, { path: '', parents: [], skipped })) {
+  const ignoreFile = join(folder, IGNORE_FILE);
+  const isIgnored = parseIgnoreFile(existsSync(ignoreFile) ? await readText(ignoreFile) : '');
+  for await (const { path, size } of walk(folder, { path: '', parents: [], skipped, isIgnored })) {
     bytes += size;
     if (bytes > MAX_BYTES)
       throw new CliError(`the files in ${folder} exceed ${MAX_BYTES / 1024} KiB at ${path}`, {
@@ -45,7 +51,7 @@ export async function readConfigurationDir(
 /** @param at.parents the real paths of the directories above `at.path` */
 async function* walk(
   root: string,
-  at: { path: string; parents: readonly string[]; skipped: string[] },
+  at: { path: string; parents: readonly string[]; skipped: string[]; isIgnored: (path: string) => boolean },
 ): AsyncIterable<{ path: string; size: number }> {
   const folder = join(root, at.path);
   const real = await orCannotRead(folder, realpath(folder));
@@ -54,6 +60,8 @@ async function* walk(
   for (const name of (await orCannotRead(folder, readdir(folder))).sort()) {
     const path = at.path === '' ? name : `${at.path}/${name}`;
     const file = join(root, path);
+    // An ignored directory is still read, because a later pattern may include a file in it.
+    if (at.isIgnored(path) && !(await orCannotRead(file, lstat(file))).isDirectory()) continue;
     const found = NOT_CONFIGURATION.test(name) ? undefined : await orCannotRead(file, stat(file));
     if (found?.isDirectory()) yield* walk(root, { ...at, path, parents: [...at.parents, real] });
     else if (found?.isFile()) yield { path, size: found.size };
