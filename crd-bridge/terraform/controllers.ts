@@ -35,6 +35,7 @@ import { createTfRunMirror } from './status/run-mirror.js';
 import { trimRun } from './status/trim-run.js';
 import { createTfRunCallerVerifier } from './status/caller-verifier.js';
 import type { CachedRun, IacDeps } from './types.js';
+import { createVcsControllers } from './vcs/controllers.js';
 
 /** The Terraform subsystem of the bridge. */
 export interface TerraformSystem {
@@ -78,6 +79,7 @@ export function createTerraformSystem(services: Services): TerraformSystem {
       createWorkspaceController(services, deps, review),
       runs,
       ...createTfStatusControllers(services, deps, review),
+      ...createVcsControllers(services, deps),
     ],
     actionRuns: createActionRuns(deps, authority),
   };

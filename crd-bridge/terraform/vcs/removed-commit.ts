@@ -1,0 +1,14 @@
+import type { RunPin } from '../../../api/terraform/run-pin.js';
+import type { Workspace } from '../../../api/terraform/schema/workspace.js';
+import type { PendingPlan } from '../activities/approvals.js';
+
+/** Returns the `CommitRemoved` acknowledgment if a force-push has removed the run's commit from the branch (T24.10). */
+export function listRemovedCommitAcks(
+  pin: RunPin | undefined,
+  workspace: Workspace | undefined,
+): PendingPlan['acks'] {
+  const removed = workspace?.status?.vcs?.removed?.find(({ run }) => run === pin?.runName);
+  if (removed === undefined) return [];
+  const why = `a force-push has removed commit ${removed.commit.slice(0, 12)} from the branch; reject this plan to let the run of the new commit start`;
+  return [{ word: 'CommitRemoved', why }];
+}
