@@ -29,6 +29,7 @@ import {
   valueType,
 } from '../runtime/options/types.js';
 import { ALARMS, checkAlarmOptions } from './plan/alarms/options.js';
+import { checkVcsWebhookOptions, VCS_WEBHOOKS } from './terraform/vcs/options.js';
 import { checkReportSettings, REPORT_OPTIONS } from './plan/report/settings.js';
 
 const HOUR_MS = 3_600_000;
@@ -341,6 +342,7 @@ const OPTIONS = {
   ...ALARMS,
   ...IAC_SERVER,
   ...IAC,
+  ...VCS_WEBHOOKS,
   ...RAMEN,
   ...PLACEMENTS,
   ...TIMEOUTS,
@@ -373,12 +375,14 @@ export const BRIDGE: ComponentDefinition<typeof OPTIONS> = {
         ? []
         : ['--codec-port needs --encryption-keys: there is nothing to decode']),
       ...checkAlarmOptions(values),
+      ...checkVcsWebhookOptions(values),
       ...checkReportSettings(values),
       ...findPortConflicts({
         ...probePortsByFlag(values),
         '--webhook-port': values['webhook-port'],
         '--codec-port': codec,
         '--alarm-port': values['alarm-port'],
+        '--vcs-webhook-port': values['vcs-webhook-port'],
       }),
     ];
   },

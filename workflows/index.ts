@@ -14,4 +14,5 @@ export { tfPing } from './terraform/ping.js';
 export { tfRun } from './terraform/run.js';
 export { tfSettle } from './terraform/settle.js';
 export { tfTaskStage } from './terraform/task-stage.js';
+export { tfVcsCall } from './terraform/vcs-call.js';
 export { tfWorkspace } from './terraform/workspace.js';

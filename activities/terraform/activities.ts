@@ -15,6 +15,7 @@ import { createServerActivities } from './server-activities.js';
 import { startOnHost } from './start.js';
 import { createTaskActivities } from './tasks/activities.js';
 import { createTaskServer } from './tasks/task-server.js';
+import { createVcsActivities } from './vcs/activities.js';
 import { watchOperation, withHeartbeats } from './watch.js';
 
 /** The activities on the main task queue. */
@@ -27,8 +28,9 @@ export function createTerraformActivities(
     kube,
     egress,
     controllerIdentity,
+    sealer,
     traceRequest = untraced,
-  }: Pick<CoreActivityDeps, 'kube' | 'egress' | 'controllerIdentity' | 'traceRequest'>,
+  }: Pick<CoreActivityDeps, 'kube' | 'egress' | 'controllerIdentity' | 'sealer' | 'traceRequest'>,
 ): TerraformActivities {
   const cluster = { kube, controllerIdentity, confirmIdentity: createIdentityCheck() };
   return {
@@ -41,6 +43,7 @@ export function createTerraformActivities(
         outgoing: { egress, traceRequest },
       }),
     ),
+    ...createVcsActivities({ cluster, sealer, egress, traceRequest, env }),
     tfFetch: ({ run }) =>
       withHeartbeats((signal) => fetchRunInputs({ server, cluster, egress, env }, run, signal)),
   };

@@ -34,6 +34,7 @@ import { canonicalJson } from './json.js';
  * - `adoption`: the identity of a run that a release without seals started
  * - `readiness`: the input or the result of a readiness evaluation
  * - `notification`: a message about a run or a plan, and its destination
+ * - `vcs`: a call to a git host, or its result
  */
 export const SEAL_PURPOSES = [
   'run',
@@ -61,6 +62,7 @@ export const SEAL_PURPOSES = [
   'adoption',
   'readiness',
   'notification',
+  'vcs',
 ] as const;
 export type SealPurpose = (typeof SEAL_PURPOSES)[number];
 

@@ -73,7 +73,8 @@ export type PlanArtifactName = (typeof PLAN_ARTIFACTS)[number];
 export interface Variable {
   key: string;
   value: string;
-  variableType: 'terraform' | 'environment';
+  /** `git` marks the credentials for modules, which the engine does not receive as a variable (T23.3). */
+  variableType: 'terraform' | 'environment' | 'git';
   /** `hcl` is an HCL expression, and `auto` depends on the declared type. Both are only for `terraform` variables. */
   valueFormat: 'string' | 'hcl' | 'auto';
   sensitive: boolean;

@@ -10,6 +10,7 @@ import type { ConfigurationSpec, VariableSpec } from '../schema/common.js';
 import type { TerraformRunSpec } from '../schema/run.js';
 import type { WorkspaceSpec } from '../schema/workspace.js';
 import { validateVariableName } from '../variables.js';
+import { normalizeWorkdir } from '../workdir.js';
 import { varFileProblems } from './var-files.js';
 
 /** The total size of inline files, in bytes (T1.2a). */
@@ -77,7 +78,7 @@ function configurationProblems(
   const names = entries.flatMap(([name]) => nameProblem(name, `${path}.files`));
   if (names.length > 0) return names;
   // Only the root module's directory is checked. Child modules may contain such blocks.
-  const folder = workdir === '' ? '' : `${workdir}/`;
+  const folder = normalizeWorkdir(workdir) === '' ? '' : `${normalizeWorkdir(workdir)}/`;
   const read = entries
     .filter(([name]) => name.startsWith(folder) && !name.slice(folder.length).includes('/'))
     .map(([name, text]) => ({ name: name.slice(folder.length), text }));

@@ -26,6 +26,7 @@ import { fetchArtefact, fetchState, fetchVariables } from './inputs.js';
 import { statePaths } from './local-backend.js';
 import { runApplyStep, type ApplyStepResult, type StateBefore } from './apply-step.js';
 import { runPlanStep, type PlanStepResult } from './plan-step.js';
+import { withModuleCredentials } from './module-credentials.js';
 import { installProviders } from './providers.js';
 import { redactOperationResult } from './redacted-result.js';
 import { OperationRefused } from './refused.js';
@@ -112,7 +113,8 @@ async function runSteps(context: OperationContext, found: PartialResult, temp: s
   found.before = before;
   const facts = before.file.kind === 'whole' ? before.file.facts : { lineage: '', serial: 0 };
   if (isApply) throwIfStateChanged(context, facts);
-  if (reused === undefined) await installProviders(context, initial);
+  if (reused === undefined)
+    await withModuleCredentials(context, { engine: initial, variables }, installProviders);
   throwIfInterrupted(context);
   if (isApply) await restorePlan(context);
   const engine = await claimStablePath(context, initial);

@@ -13,6 +13,7 @@ const REQUIRED_VARIABLES = [
   'LANG',
   'SSL_CERT_FILE',
   'SSL_CERT_DIR',
+  'GIT_SSL_CAINFO',
   'NODE_EXTRA_CA_CERTS',
   // For engine downloads.
   ...['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'],

@@ -18,6 +18,7 @@ import { RUN_REQUESTS } from '../review/run-requests.js';
 import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
+import { listRemovedCommitAcks } from '../vcs/removed-commit.js';
 import type { IacServer } from '../server.js';
 import {
   listRequiredAcks,
@@ -224,6 +225,7 @@ export async function loadPendingPlan(
     requester: pin?.about?.requester ?? '',
     acks: [
       ...listRequiredAcks({ changed, inDoubt: [...new Set([...inDoubt, ...created])] }),
+      ...listRemovedCommitAcks(pin, now),
       ...(await listEmptyStateAcks(deps.server, pin, storedPlan)),
     ],
   };

@@ -12,6 +12,7 @@ import type { NotificationTarget } from '../../../api/terraform/schema/notificat
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
+import { normalizeWorkdir } from '../../../api/terraform/workdir.js';
 import type { TfRefusedAnswer } from '../../../workflows/terraform/contract-activities.js';
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
 import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
@@ -163,7 +164,7 @@ async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pr
   const type = normalizeRunType(spec);
   const { user = '', groups = [] } = readVerifiedRequester(deps, run) ?? {};
   const account = resolveWorkspaceAccount(workspace.spec, deps.settings);
-  const { agentPool, executionMode = 'local', workdir = '' } = workspace.spec;
+  const { agentPool, executionMode = 'local' } = workspace.spec;
   const { engine = 'terraform', terraformVersion = 'latest' } = workspace.spec;
   const { description } = spec;
   const options = selectEngineOptions({ workspace: workspace.spec, run: spec });
@@ -174,7 +175,7 @@ async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pr
     runName: name,
     workspaceName: workspace.metadata.name,
     type,
-    workdir,
+    workdir: normalizeWorkdir(workspace.spec.workdir),
     ...(options !== undefined && { options }),
     executionMode,
     isDestroy: spec.isDestroy === true,

@@ -18,6 +18,7 @@ import { findWorkspace } from '../start/find-workspace.js';
 import { workspaceNotFound } from '../start/prepare.js';
 import { formatCycleMessage, findTriggerCycles } from '../triggers/cycles.js';
 import type { IacDeps } from '../types.js';
+import { listVerbsForVcs } from '../vcs/authorize.js';
 import { applyAuthorizationMode } from './authority.js';
 import type { IacAuthorizer } from './authority.js';
 import { checkWorkspaceAcceptsRun, checkRunPermissions, checkAccountAndPoolUse } from './run-permissions.js';
@@ -70,6 +71,7 @@ async function reviewWorkspace(
   const isLockChanged = before !== undefined && isLocked !== (before.locked === true);
   const refusal =
     (isLockChanged ? await authority.onWorkspace(subject, [lockVerb], { namespace, name }) : undefined) ??
+    (await authority.onWorkspace(subject, listVerbsForVcs(spec, before), { namespace, name })) ??
     (account === undefined ? undefined : await authority.useAccount(subject, { namespace, name: account })) ??
     (spec.agentPool === undefined
       ? undefined

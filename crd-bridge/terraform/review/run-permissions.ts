@@ -34,6 +34,7 @@ export async function checkRunPermissions(
   if (refusal !== undefined) return refusal;
   const canReadSecrets =
     spec.configuration !== undefined ||
+    spec.vcs !== undefined ||
     spec.logLevel !== undefined ||
     (spec.variables ?? []).some(
       ({ variableType, valueFrom }) =>
@@ -45,7 +46,7 @@ export async function checkRunPermissions(
     ? undefined
     : {
         ...updateRefusal,
-        message: `a run's own configuration, log level, environment variables or variables from Secrets can read the secrets of its workspace: ${updateRefusal.message}`,
+        message: `a run's own configuration, commit, log level, environment variables or variables from Secrets can read the secrets of its workspace: ${updateRefusal.message}`,
       };
 }
 

@@ -25,7 +25,12 @@ export function watchRequiredAcks(deps: Deps): WatchHandler {
   };
   /** The workspace fields that affect the required acknowledgments. */
   const fingerprintOf = ({ metadata, status }: Workspace): string =>
-    JSON.stringify([metadata.uid, metadata.generation, status?.inDoubt?.map(({ address }) => address)]);
+    JSON.stringify([
+      metadata.uid,
+      metadata.generation,
+      status?.inDoubt?.map(({ address }) => address),
+      status?.vcs?.removed,
+    ]);
   return {
     connect() {
       caches.runs.onChange((change) => {

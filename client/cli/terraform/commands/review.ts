@@ -33,7 +33,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
       command
         .option(
           '--ack <words>',
-          'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (the state of the overridden backend was not brought over)',
+          'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (the state of the overridden backend was not brought over), CommitRemoved (a force-push removed the planned commit)',
         )
         .option('--watch', 'watch the run until it finishes');
     }
