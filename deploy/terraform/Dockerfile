@@ -9,12 +9,8 @@ FROM ${DROVER} AS drover
 FROM ${BASE_IMAGE}
 # ssh does not run for a user without an entry in /etc/passwd.
 RUN apt-get update \
-<<<<<<< Updated upstream
   && apt-get install --yes --no-install-recommends ca-certificates git gpgv libatomic1 openssh-client \
-=======
-  && apt-get install --yes --no-install-recommends ca-certificates git libatomic1 openssh-client \
   && useradd --uid 1000 --no-create-home --home-dir /nonexistent drover \
->>>>>>> Stashed changes
   && rm -rf /var/lib/apt/lists/*
 COPY --from=drover /usr/bin/tini /usr/bin/tini
 COPY --from=drover /nodejs /nodejs
