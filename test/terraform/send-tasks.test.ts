@@ -80,6 +80,7 @@ let service: Server;
 let url: string;
 let received: ReceivedRequest[];
 let respond: Respond;
+let expectsPing: boolean;
 let run: string;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'drover-send-'));
@@ -95,6 +96,8 @@ beforeAll(async () => {
     void (async () => {
       let body = '';
       for await (const chunk of request) body += String(chunk);
+      // The stack's own bridge also pings the RunTasks of earlier tests, and may do so late.
+      if (!expectsPing && body.includes('"stage":"test"')) return void response.end();
       const one = { path: request.url ?? '', headers: request.headers, body };
       received.push(one);
       const { status, text = '', location } = await respond(one);
@@ -131,6 +134,7 @@ afterAll(async () => {
 });
 beforeEach(() => {
   received = [];
+  expectsPing = false;
   respond = () => Promise.resolve({ status: 200 });
 });
 
@@ -448,6 +452,7 @@ describe('workflows', () => {
       metadata: { name: `task-${randomUUID().slice(0, 8)}`, namespace: env.namespace },
       spec: { endpointUrl: `${url}/scan`, ...spec },
     });
+    expectsPing = true;
     const { name, namespace, uid, generation } = made.metadata;
     const object = { name, namespace, uid, ...change } as ObjectRef;
     return client.workflow.execute(PING_WORKFLOW, {
