@@ -19,7 +19,7 @@ import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
 import { retainedScenario } from './retained.js';
 import { scaleScenario } from './scale.js';
-import { terraformScenario } from './terraform.js';
+import { terraformIdleScenario, terraformLargeScenario, terraformScenario } from './terraform.js';
 import { throughputScenario } from './throughput.js';
 import { waitsScenario } from './waits.js';
 import { wideScenario } from './wide.js';
@@ -53,6 +53,8 @@ export const SCENARIOS: readonly Scenario[] = [
   migrationScenario,
   migrationLargeScenario,
   terraformScenario,
+  terraformLargeScenario,
+  terraformIdleScenario,
   placementScenario,
   placementIdleScenario,
   readinessScenario,

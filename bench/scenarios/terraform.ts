@@ -5,17 +5,16 @@ import { measureIdleWorkspaces } from '../terraform/idle.js';
 import { measureTerraformCancel, measureTerraformRuns } from '../terraform/runs.js';
 import { openTerraformBench } from '../terraform/terraform-bench.js';
 import { measureStates } from '../terraform/states.js';
+import { measureLargeRun } from '../terraform/large.js';
 
 export const terraformScenario: Scenario = {
   name: 'terraform',
   summary:
-    'Terraform runs: overhead over the engine, cancellation, state storage, run task results, idle workspaces',
+    'Terraform runs: overhead over the engine, cancellation, state storage, run task results',
   sizes: {
     runs: { value: 10, meaning: 'sequential runs of each type' },
     callbacks: { value: 1000, meaning: 'run task results to send' },
     rate: { value: 100, meaning: 'results per second' },
-    workspaces: { value: 1000, meaning: 'idle workspaces' },
-    seconds: { value: 60, meaning: 'seconds to measure while idle' },
   },
   needs: 'embedded',
   fresh: true,
@@ -29,10 +28,39 @@ export const terraformScenario: Scenario = {
         ...(await withProgressStep(progress, 'cancelling plans', () => measureTerraformCancel(site))),
         ...(await withProgressStep(progress, 'storing states', () => measureStates(site))),
         ...(await measureCallbacks(bench)),
-        ...(await withProgressStep(progress, 'measuring idle workspaces', () => measureIdleWorkspaces(site))),
       ];
     } finally {
       await site.close();
     }
+  },
+};
+
+export const terraformLargeScenario: Scenario = {
+  name: 'terraform-large',
+  summary: 'a Terraform run of 2,000 resources, compared with the engine alone',
+  sizes: { resources: { value: 2000, meaning: 'resources that the run creates' } },
+  needs: 'embedded',
+  fresh: true,
+  once: true,
+  async run(bench) {
+    const site = await openTerraformBench(bench);
+    return measureLargeRun(site).finally(() => site.close());
+  },
+};
+
+export const terraformIdleScenario: Scenario = {
+  name: 'terraform-idle',
+  summary: 'the share of a core that 1,000 idle workspaces add',
+  sizes: {
+    workspaces: { value: 1000, meaning: 'idle workspaces' },
+    seconds: { value: 60, meaning: 'seconds to measure while idle' },
+  },
+  needs: 'embedded',
+  fresh: true,
+  once: true,
+  async run(bench) {
+    const site = await openTerraformBench(bench);
+    const measure = (): ReturnType<typeof measureIdleWorkspaces> => measureIdleWorkspaces(site);
+    return withProgressStep(bench.progress, 'measuring idle workspaces', measure).finally(() => site.close());
   },
 };
