@@ -151,6 +151,10 @@ bridge:
     enabled: false
     # A Secret of type kubernetes.io/tls with a certificate for drover-alarms.NAMESPACE.svc.
     tlsSecret: drover-alarms-tls
+  # Receive the webhooks of git hosts at the Service drover-vcs, over plain HTTP: put an Ingress with TLS in front of it.
+  # The bridge may then impersonate the accounts in planNamespaces. See docs/terraform/version-control.md.
+  vcsWebhooks:
+    enabled: false
   resources:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 512Mi }

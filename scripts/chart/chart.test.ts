@@ -33,7 +33,7 @@ const settingsOf = (component: string): Record<string, Schema> => at(component, 
 
 /** Options that are set by other chart values or do not apply in a pod. */
 const EXCLUDED_OPTIONS =
-  /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|alarm-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|deployment-name)/;
+  /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|alarm-|vcs-webhook-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|deployment-name)/;
 const components: Record<string, OptionTable> = { bridge: BRIDGE.options, worker: WORKER.options };
 const optionsOf = (component: string): [string, OptionTable[string]][] =>
   listDocumentedOptions(components[component] ?? {}).filter(([name]) => !EXCLUDED_OPTIONS.test(name));

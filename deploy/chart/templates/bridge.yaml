@@ -1,4 +1,4 @@
-{{- /* The bridge starts runs and writes their status. It also serves the admission webhook and, if enabled, the codec and alarm endpoints. */}}
+{{- /* The bridge starts runs and writes their status. It also serves the admission webhook and, if enabled, the codec, alarm and git webhook endpoints. */}}
 {{- $codec := .Values.bridge.codec }}
 {{- define "drover.bridge.env" }}
 {{- $webhook := .Values.webhook }}
@@ -28,6 +28,10 @@
 - { name: DROVER_ALARM_CERT, value: /etc/drover/alarms/tls.crt }
 - { name: DROVER_ALARM_KEY, value: /etc/drover/alarms/tls.key }
 {{- end }}
+{{- if .Values.bridge.vcsWebhooks.enabled }}
+- { name: DROVER_VCS_WEBHOOK_HOST, value: '::' }
+- { name: DROVER_VCS_WEBHOOK_PORT, value: '8084' }
+{{- end }}
 {{- end }}
 {{- define "drover.bridge.ports" }}
 {{- if .Values.webhook.enabled }}
@@ -38,6 +42,9 @@
 {{- end }}
 {{- if .Values.bridge.alarms.enabled }}
 - { name: alarms, containerPort: 8083 }
+{{- end }}
+{{- if .Values.bridge.vcsWebhooks.enabled }}
+- { name: vcs, containerPort: 8084 }
 {{- end }}
 {{- end }}
 {{- $volumes := list }}
@@ -92,6 +99,22 @@ spec:
     {{- include "drover.selector" (dict "component" "bridge") | nindent 4 }}
   ports:
     - { name: https, port: 443, targetPort: alarms }
+{{- end }}
+{{- if .Values.bridge.vcsWebhooks.enabled }}
+---
+# Receives the webhooks of git hosts for Workspaces.
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-vcs
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "drover.labels" (dict "root" . "component" "bridge") | nindent 4 }}
+spec:
+  selector:
+    {{- include "drover.selector" (dict "component" "bridge") | nindent 4 }}
+  ports:
+    - { name: http, port: 80, targetPort: vcs }
 {{- end }}
 {{- range $endpoint := list "codec" "alarms" }}
 {{- if and $.Values.rbac.create (index $.Values.bridge $endpoint).enabled }}

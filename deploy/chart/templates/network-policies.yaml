@@ -56,7 +56,7 @@ spec:
       to:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-{{- if or $.Values.webhook.enabled $.Values.bridge.codec.enabled $.Values.bridge.alarms.enabled }}
+{{- if or $.Values.webhook.enabled $.Values.bridge.codec.enabled $.Values.bridge.alarms.enabled $.Values.bridge.vcsWebhooks.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -80,6 +80,9 @@ spec:
         {{- end }}
         {{- if $.Values.bridge.alarms.enabled }}
         - port: 8083
+        {{- end }}
+        {{- if $.Values.bridge.vcsWebhooks.enabled }}
+        - port: 8084
         {{- end }}
 {{- end }}
 ---

@@ -51,8 +51,8 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: {{ $.Release.Namespace }}
-  {{- if .parameterValues }}
-  # The bridge resolves valueFrom parameters before a run starts.
+  {{- if or .parameterValues $.Values.bridge.vcsWebhooks.enabled }}
+  # The bridge resolves valueFrom parameters before a run starts, and reads the secrets of git webhooks.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: {{ $.Release.Namespace }}

@@ -39,6 +39,7 @@ bridge:
     { plan-wait: 1m, history-limit: 10, authorization: Warn, start-window: 2000, previous-controller: '' }
   codec: { enabled: true, origins: [https://temporal.example.com] }
   alarms: { enabled: true, tlsSecret: alarms-certificate }
+  vcsWebhooks: { enabled: true }
   podDisruptionBudget: { minAvailable: 2 }
   podLabels: { tier: control }
   podAnnotations: { example.com/log: json }

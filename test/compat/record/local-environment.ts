@@ -16,6 +16,7 @@ export async function recordLocalEnvironments(): Promise<void> {
     await recordBackup(cli);
     await pingRunTask(cli);
     await notifyAboutReadiness(cli);
+    await checkBranch(cli);
     await deleteLongLivedObjects(cli);
   });
   await recordEnvironment(MIGRATION_ENVIRONMENT, async (cli) => {
@@ -63,6 +64,21 @@ async function pingRunTask(cli: Cli): Promise<void> {
   } finally {
     await service.close();
   }
+}
+
+/** The Secret is missing, so `tfVcsCall` finishes without contacting a host. */
+async function checkBranch(cli: Cli): Promise<void> {
+  const git = { url: 'https://127.0.0.1:1/infra', ref: 'main', credentialsSecretRef: { name: 'missing' } };
+  await cli.apply({
+    apiVersion: 'iac.drover.dev/v1alpha1',
+    kind: 'Workspace',
+    metadata: { name: 'polled', namespace: 'iac' },
+    spec: { serviceAccountName: 'infra', configuration: { git }, vcs: { pollInterval: '1h' } },
+  });
+  await poll(
+    () => listWorkflows(cli.dataDir),
+    (workflows) => workflows.some(({ type, status }) => type === 'tfVcsCall' && status === 'COMPLETED'),
+  );
 }
 
 /** The plan is not ready because its action lacks a Secret, which runs both `drReadiness` and `drNotification`. */
