@@ -17,6 +17,7 @@ import {
   steer,
   untilWaiting,
 } from '../support/steering.js';
+import { crashBridgeAt } from '../faults/bridge-crash.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -264,7 +265,9 @@ describe('a skip', () => {
     await expect(skip('1/0/1')).rejects.toThrow('ApprovalNotSkippable');
     for (const at of ['0/0/2', '1/0/0', '0/0/0']) expect((await skip(at)).result).toBe('Applied');
     await running(1);
-    expect(await cli('skip', run.metadata.name, '--action', 'watch', '--wait', '--yes')).toMatchObject({
+    const skip = ['skip', run.metadata.name, '--action', 'watch', '--wait', '--yes'];
+    expect(await cli(...skip)).toMatchObject({ code: 2, err: expect.stringContaining('needs a reason') });
+    expect(await cli(...skip, '--reason', 'not today')).toMatchObject({
       code: 0,
     });
     const ended = await stack.ended(run);
@@ -273,7 +276,7 @@ describe('a skip', () => {
       reason: 'SkippedByUser',
       message: expect.stringMatching(/^skipped by \S+: not needed$/),
     });
-    expect(actionAt(ended, 0, 0, 1).message).toMatch(/: no reason given$/);
+    expect(actionAt(ended, 0, 0, 1).message).toMatch(/: not today$/);
     expect(['/s1', '/s2', '/s3', '/s4'].map((path) => recorder.of(path).length)).toEqual([0, 1, 0, 1]);
   });
 });
@@ -365,6 +368,27 @@ describe('authorization', () => {
 });
 
 describe('a request during an outage', () => {
+  it('takes effect once if the bridge crashes before it records the result [O1.7] [O11.3]', async () => {
+    onTestFinished(repairStack);
+    const run = await failing([call('c1', 'status=400')]);
+    const crashed = await crashBridgeAt(stack.kube, {
+      resource: 'drplanexecutions/status',
+      matches: ({ object }) => JSON.stringify(object.status).includes('"result":"Applied"'),
+      write: 'lost',
+    });
+    const id = newestRequestId(await annotate(stack.kube, run, 'retry', { at: '0/0' }));
+    await crashed();
+    await restartDeadComponents();
+    expect((await resultOf(stack, run, id)).result).toBe('Applied');
+    await stack.until(
+      run,
+      (now) => actionAt(now, 0, 0, 0).round === 1 && now.status.waitingFor === 'Failure',
+    );
+    await steer(stack, run, 'abort', { at: '0/0', round: 1 });
+    expect((await stack.ended(run)).status.interventions).toHaveLength(2);
+    expect(recorder.of('/c1')).toHaveLength(2);
+  });
+
   it('takes effect once, although a restarted bridge sends it again [O1.7] [O1.8] [O11.3]', async () => {
     onTestFinished(repairStack);
     const run = await failing([call('o1', 'status=400')]);
