@@ -27,7 +27,7 @@ export async function buildOperationUpdate(
   view: OperationView,
   nameOf: (hostId: string) => string,
 ): Promise<OperationUpdate> {
-  const { operation, record, revision, heartbeatAt, step, moves, control } = view;
+  const { operation, record, revision, heartbeatAt, step, waiting, moves, control } = view;
   const hostId = record.state === 'started' ? record.runner.hostId : resultOf(record)?.runner.hostId;
   const end = await buildEndUpdate(server, view);
   return {
@@ -38,6 +38,7 @@ export async function buildOperationUpdate(
     moves: moves.map(({ id: _, ...move }) => move),
     ...(hostId !== undefined && { host: nameOf(hostId) }),
     ...(step !== undefined && { step }),
+    ...(waiting !== undefined && end === undefined && { waiting }),
     ...(heartbeatAt !== undefined && { heartbeatAt }),
     ...(control.interrupt !== undefined && { isInterrupted: true }),
     ...(end !== undefined && { end }),

@@ -52,6 +52,8 @@ export interface OperationUpdate {
   revision: number;
   host?: string;
   step?: OperationStep;
+  /** What the runner is waiting for. */
+  waiting?: WaitingReason;
   /** The progress of each started resource action, at most 200. */
   moves: ResourceMove[];
   /** The runner's last heartbeat. */

@@ -60,7 +60,7 @@ export async function watchOperationOnHost(
       from: from.hostId,
       limitMs: times.hostSilent,
     });
-    reporter.setWaiting(silent);
+    reporter.setWaiting(silent ?? latest?.waiting);
     if (update.end !== undefined) result ??= { kind: 'ended', end: update.end };
     else if (silent !== undefined && update.state === 'prepared') result ??= { kind: 'elsewhere', revision };
     else if (watches >= MAX_WATCHES) result ??= { kind: 'long', revision };

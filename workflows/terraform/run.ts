@@ -171,5 +171,6 @@ function handleOperationReport(
   problems.end('HostSilent');
   // Keep the run's own waiting reason for an engine that does not exit.
   if (waiting !== undefined) status.setWaiting(waiting);
-  else if (['HostFull', 'NoHost'].includes(status.waitingReason() ?? '')) status.setWaiting(undefined);
+  else if (['HostFull', 'NoHost', 'WorkdirBusy'].includes(status.waitingReason() ?? ''))
+    status.setWaiting(undefined);
 }

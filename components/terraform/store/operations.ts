@@ -44,6 +44,7 @@ export interface BeginArguments {
 export interface OperationHeartbeat {
   runner: { hostId: string };
   step: string;
+  waiting?: HeartbeatRow['waiting'];
   moves: HeartbeatRow['moves'];
   interrupted?: unknown;
   log: Record<string, LogPart | undefined>;
@@ -378,7 +379,7 @@ function checkSameRunner(
 
 function mergeHeartbeat(
   before: HeartbeatRow | undefined,
-  { runner, step, moves, interrupted = before?.interrupted }: OperationHeartbeat,
+  { runner, step, waiting, moves, interrupted = before?.interrupted }: OperationHeartbeat,
   { at, log }: Pick<HeartbeatRow, 'at' | 'log'>,
 ): HeartbeatRow {
   const known = new Map((before?.moves ?? []).map((move) => [`${move.action} ${move.address}`, move]));
@@ -386,11 +387,19 @@ function mergeHeartbeat(
     const name = `${move.action} ${move.address}`;
     if (known.has(name) || known.size < MAX_MOVES) known.set(name, move);
   }
-  const reported = { step, moves: [...known.values()], ...(interrupted !== undefined && { interrupted }) };
+  const reported = {
+    step,
+    moves: [...known.values()],
+    ...(waiting !== undefined && { waiting }),
+    ...(interrupted !== undefined && { interrupted }),
+  };
   const hasChanged =
     before === undefined ||
     before.step !== step ||
-    !isDeepStrictEqual([before.moves, before.interrupted], [reported.moves, interrupted]);
+    !isDeepStrictEqual(
+      [before.moves, before.interrupted, before.waiting],
+      [reported.moves, interrupted, waiting],
+    );
   return { at, runner, log, ...reported, revision: (before?.revision ?? 0) + (hasChanged ? 1 : 0) };
 }
 

@@ -128,6 +128,7 @@ export interface HeartbeatRow {
   at: string;
   runner: unknown;
   step: string;
+  waiting?: { reason: string; message: string };
   /** One entry for each action and address. Only the first entries are kept, up to a limit. */
   moves: { address: string; action: string; status: string; id?: string }[];
   interrupted?: unknown;

@@ -59,6 +59,7 @@ export const beginBody: z.ZodType<BeginRequest> = z.object({
 export const syncBody: z.ZodType<SyncRequest> = z.object({
   runner,
   step: z.enum(OPERATION_STEPS),
+  waiting: z.object({ reason: text, message: text }).optional(),
   log: z.object({ out: part.optional(), err: part.optional() }),
   moves: z.array(move).max(MAX_RESOURCE_ROWS),
   interrupted: interrupted.optional(),

@@ -21,6 +21,7 @@ export function toOperationView(state: OperationState): OperationView {
     record: operationRecordOf(state),
     revision,
     ...(beat !== undefined && { heartbeatAt: beat.at, step: beat.step as OperationStep }),
+    ...(beat?.waiting !== undefined && { waiting: beat.waiting }),
     moves: (beat?.moves ?? []) as ResourceMove[],
     control: operation.control,
   };
