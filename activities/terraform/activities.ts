@@ -4,9 +4,11 @@ import type {
   TfHostActivities,
   TfMainActivities,
 } from '../../workflows/terraform/contract-activities.js';
+import type { TfInventoryActivities } from '../../workflows/terraform/contract-inventory.js';
 import { untraced } from '../../api/core/trace-context.js';
 import type { CoreActivityDeps } from '../core/deps.js';
 import { createIdentityCheck } from '../core/identity.js';
+import { deliverInventory } from './deliver-inventory.js';
 import type { TerraformDeps } from './deps.js';
 import { fetchRunInputs } from './fetch/fetch.js';
 import type { EngineHost } from './host.js';
@@ -19,7 +21,10 @@ import { createVcsActivities } from './vcs/activities.js';
 import { watchOperation, withHeartbeats } from './watch.js';
 
 /** The activities on the main task queue. */
-export type TerraformActivities = TfMainActivities & TfExecutingActivities & TfHostActivities;
+export type TerraformActivities = TfMainActivities &
+  TfExecutingActivities &
+  TfHostActivities &
+  TfInventoryActivities;
 
 /** Creates the activities for the main task queue. */
 export function createTerraformActivities(
@@ -44,6 +49,10 @@ export function createTerraformActivities(
       }),
     ),
     ...createVcsActivities({ cluster, sealer, egress, traceRequest, env }),
+    tfDeliverInventory: (delivery) =>
+      withHeartbeats(() =>
+        deliverInventory({ server, secrets: cluster, outgoing: { egress, traceRequest } }, delivery),
+      ),
     tfFetch: ({ run }) =>
       withHeartbeats((signal) => fetchRunInputs({ server, cluster, egress, env }, run, signal)),
   };

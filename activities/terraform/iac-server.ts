@@ -32,7 +32,7 @@ export interface IacServer {
   /** The address to pass on to runners. */
   readonly address: ServerAddress;
   /** Access to other endpoints. Paths are relative to the server root. */
-  readonly requests: Pick<ServerRequests, 'json'>;
+  readonly requests: Pick<ServerRequests, 'json' | 'bytes'>;
   pin(run: string): Promise<RunPin>;
   slot(run: string): Promise<SlotView>;
   /** @param turn the turn from the previous read of the slot */

@@ -1,36 +1,23 @@
 /** Reads the state outputs that are safe to publish (T5.5): not sensitive, free of secret values, and short. */
 import { createReadStream } from 'node:fs';
-import { mkdtemp, open, rm } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createSecretRedactor } from '../../api/core/redact.js';
-import { createJsonPathReader } from '../../api/terraform/json-paths.js';
-import type { ByteRange } from '../../api/terraform/state.js';
-import { collectSecretValues } from '../../api/terraform/variables.js';
+import { shortenAddress, type WithheldOutput } from '../../api/terraform/plan-facts.js';
+import type { StateOutput } from '../../api/terraform/review.js';
+import { MAX_WITHHELD_OUTPUTS } from '../../api/terraform/schema/review.js';
+import { MAX_OUTPUT_BYTES } from '../../api/terraform/schema/run.js';
+import { readStateOutputs } from '../../api/terraform/state-outputs.js';
+import type { OperationEndUpdate } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
 
-/** Total size of names and values. */
-const MAX_PUBLIC_BYTES = 1024;
+type PublicOutputs = Pick<OperationEndUpdate, 'outputs' | 'withheldOutputs'>;
 
-interface FoundOutput {
-  value?: ByteRange;
-  isSensitive: boolean;
-}
-
-/**
- * Returns the outputs of the latest final state, as JSON values keyed by name. An output that contains the value of a
- * secret variable is omitted, even if the configuration does not mark it as sensitive.
- */
-export const readPublicOutputs = (
-  server: IacServer,
-  operation: string,
-): Promise<Record<string, string> | undefined> =>
+/** Returns the outputs of the latest final state, as JSON values keyed by name, and those that are withheld. */
+export const readPublicOutputs = (server: IacServer, operation: string): Promise<PublicOutputs | undefined> =>
   withStateFile(server, operation, async (file) => {
-    const secrets = createSecretRedactor();
-    for (const text of collectSecretValues(await server.variables(operation))) secrets.add(text);
-    const isSecret = (text: string): boolean =>
-      extractStrings(text).some((each) => secrets.redact(each) !== each);
-    return readOutputsFromState(file, isSecret);
+    const variables = await server.variables(operation);
+    return fitOutputs(await readStateOutputs(createReadStream(file, { highWaterMark: 1 << 18 }), variables));
   });
 
 /**
@@ -50,64 +37,25 @@ export async function withStateFile<T>(
   }
 }
 
-/** Returns the JSON text itself, plus every decoded key and string in it. */
-function extractStrings(json: string): string[] {
-  const found = [json];
-  JSON.parse(json, (key, value: unknown) => {
-    found.push(key);
-    if (typeof value === 'string') found.push(value);
-    return value;
-  });
-  return found;
-}
-
-/** Reads the publishable outputs of a state file in file order, skipping those that exceed the size limit. */
-export async function readOutputsFromState(
-  file: string,
-  isSecret: (json: string) => boolean,
-): Promise<Record<string, string>> {
-  const found = await findOutputs(file);
-  const handle = await open(file, 'r');
-  try {
-    const shown: Record<string, string> = {};
-    let left = MAX_PUBLIC_BYTES;
-    for (const [name, { value, isSensitive }] of found) {
-      if (value === undefined || isSensitive) continue;
-      const bytes = value.end - value.start;
-      const needed = Buffer.byteLength(name) + bytes;
-      if (needed > left) continue;
-      const text = Buffer.alloc(bytes);
-      await handle.read(text, 0, bytes, value.start);
-      const json = text.toString('utf8');
-      if (isSecret(json)) continue;
-      shown[name] = json;
+/** Keeps the values that fit the size limit, in order, and lists every other output as withheld. */
+function fitOutputs(all: readonly StateOutput[]): PublicOutputs {
+  const shown = new Map<string, string>();
+  const withheld: WithheldOutput[] = [];
+  let left = MAX_OUTPUT_BYTES;
+  for (const output of all) {
+    const needed = 'json' in output ? Buffer.byteLength(output.name + output.json) : 0;
+    if ('json' in output && needed <= left) {
+      shown.set(output.name, output.json);
       left -= needed;
+    } else {
+      withheld.push({
+        name: shortenAddress(output.name),
+        reason: 'json' in output ? 'TooLarge' : output.withheld,
+      });
     }
-    return shown;
-  } finally {
-    await handle.close();
   }
-}
-
-async function findOutputs(file: string): Promise<Map<string, FoundOutput>> {
-  const found = new Map<string, FoundOutput>();
-  const outputNamed = (name: string): FoundOutput => {
-    const output = found.get(name) ?? { isSensitive: false };
-    found.set(name, output);
-    return output;
+  return {
+    outputs: Object.fromEntries(shown),
+    ...(withheld.length > 0 && { withheldOutputs: withheld.slice(0, MAX_WITHHELD_OUTPUTS) }),
   };
-  const reader = createJsonPathReader(
-    { value: ['outputs', '{}', 'value'], sensitive: ['outputs', '{}', 'sensitive'] },
-    ({ name, at, start, end, text }) => {
-      const output = outputNamed(String(at[0]));
-      // If the key appears twice, the output is sensitive when either value marks it so.
-      if (name === 'sensitive') output.isSensitive ||= text !== 'false';
-      else output.value = { start, end };
-    },
-  );
-  for await (const chunk of createReadStream(file, { highWaterMark: 1 << 18 })) {
-    if (!reader.push(chunk as Buffer)) break;
-  }
-  // An invalid or truncated document yields no outputs.
-  return reader.end() === undefined ? found : new Map();
 }

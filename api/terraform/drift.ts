@@ -52,7 +52,7 @@ const TOKEN = /\\.|""|"|\[\]|\{\}/g;
  * remains a difference even if its value is empty. Engines write compact JSON with sorted keys, so values are compared
  * as text, which keeps large numbers exact (T8.5).
  */
-function replaceEmptyWithNull(json: string): string {
+export function replaceEmptyWithNull(json: string): string {
   let isInString = false;
   return json.replace(TOKEN, (token) => {
     if (token === '"') isInString = !isInString;

@@ -41,10 +41,14 @@ interface OpenValue {
 /**
  * Creates a reader that reports each value at the given paths when the value ends. A duplicate key in an object is
  * reported twice.
+ *
+ * @param onBegin called with the byte offset at which such a value starts. If it is given, the caller collects the
+ *   bytes itself, so scalars are reported without their text and can have any length.
  */
 export function createJsonPathReader<Name extends string>(
   paths: Readonly<Record<Name, JsonPathPattern>>,
   onValue: (found: FoundValue<Name>) => void,
+  onBegin?: (start: number) => void,
 ): JsonReader {
   const root = [buildPathTree(paths)];
   const open: OpenValue[] = [];
@@ -53,7 +57,9 @@ export function createJsonPathReader<Name extends string>(
       const parent = open.at(-1);
       const here = parent === undefined ? root : childBranches(parent);
       open.push({ kind, start, here, key: kind === 'list' ? -1 : '' });
-      return kind === 'scalar' && here.some(({ names }) => names.length > 0);
+      const isWanted = here.some(({ names }) => names.length > 0);
+      if (isWanted) onBegin?.(start);
+      return kind === 'scalar' && isWanted && onBegin === undefined;
     },
     valueEnds(end, text) {
       const { here, start } = open.pop()!;

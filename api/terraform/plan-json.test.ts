@@ -39,13 +39,17 @@ describe('the plan JSON reader [T4.4, T6.1]', () => {
         change: 1,
         destroy: 3,
         resources: [
-          { address: 't.a', type: 't', name: 'a', action: 'create' },
-          { address: 't.b', type: 't', name: 'b', action: 'update' },
           { address: 't.c', type: 't', name: 'c', action: 'delete' },
           { address: 't.d', type: 't', name: 'd', action: 'replace' },
           { address: 'module.m.t.e', type: 't', name: 'e', module: 'module.m', action: 'replace' },
+          { address: 't.b', type: 't', name: 'b', action: 'update' },
+          { address: 't.a', type: 't', name: 'a', action: 'create' },
         ],
         resourceCount: 5,
+        imports: 0,
+        moves: 0,
+        forgets: 1,
+        stateChanges: [{ address: 't.g', action: 'forget' }],
         outputs: ['o'],
       },
       refreshed: [expect.objectContaining({ address: 't.a' })],
@@ -67,6 +71,30 @@ describe('the plan JSON reader [T4.4, T6.1]', () => {
     expect([reading.plan.resources.length, reading.plan.resourceCount, reading.plan.add]).toEqual([
       200, 300, 300,
     ]);
+  });
+
+  it('counts an import or a move in addition to the change of the same resource [T30.4]', () => {
+    const reading = read({
+      format_version: '1.2',
+      resource_changes: [
+        { ...change('t.new', 'update'), previous_address: 't.old' },
+        { ...change('t.found'), change: { actions: ['no-op'], importing: { id: 'x' } } },
+        change('t.kept', 'create', 'forget'),
+      ],
+      output_changes: Object.fromEntries(
+        Array.from({ length: 201 }, (_, i) => [`o${i}`, { actions: ['create'] }]),
+      ),
+    });
+    expect(reading).toMatchObject({
+      plan: {
+        ...{ add: 1, change: 1, imports: 1, moves: 1, forgets: 1, outputCount: 201 },
+        stateChanges: [
+          { address: 't.kept', action: 'forget' },
+          { address: 't.found', action: 'import' },
+          { address: 't.new', action: 'move', from: 't.old' },
+        ],
+      },
+    });
   });
 
   it.each([

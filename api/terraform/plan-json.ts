@@ -1,16 +1,10 @@
 /** A streaming reader for the `show -json` output of a saved plan (T4.4, T6.1). */
 import type { Refusal } from '../core/refusal.js';
-import { MAX_RESOURCE_ROWS } from './bounds.js';
 import type { RefreshedResource } from './drift.js';
 import { createJsonPathReader, type FoundValue } from './json-paths.js';
 import type { Redactor } from '../core/redact.js';
-import {
-  shortenAddress,
-  redactAddress,
-  type PlanFacts,
-  type PlannedResource,
-  type ResourceAction,
-} from './plan-facts.js';
+import { createChangeCollector, type ResourceChange } from './plan-changes.js';
+import { shortenAddress, redactAddress, type PlanFacts } from './plan-facts.js';
 
 /** Omits what depends on the engine's exit code, and what `findDrift` derives from `refreshed`. */
 type PlannedChanges = Omit<PlanFacts, 'hasChanges' | 'drifted' | 'driftedCount'>;
@@ -32,6 +26,8 @@ const PATHS = {
   format: ['format_version'],
   resource: ['resource_changes', '[]'],
   address: ['resource_changes', '[]', 'address'],
+  previousAddress: ['resource_changes', '[]', 'previous_address'],
+  importing: ['resource_changes', '[]', 'change', 'importing'],
   module: ['resource_changes', '[]', 'module_address'],
   mode: ['resource_changes', '[]', 'mode'],
   type: ['resource_changes', '[]', 'type'],
@@ -46,19 +42,11 @@ const PATHS = {
 
 /** @param redact applied to the instance keys in addresses */
 export function createPlanReader(redact: Redactor): PlanReader {
-  const plan: PlannedChanges = {
-    add: 0,
-    change: 0,
-    destroy: 0,
-    resources: [],
-    resourceCount: 0,
-    outputs: [],
-  };
+  const changes = createChangeCollector();
   const refreshed: RefreshedResource[] = [];
   let entry: RefreshedResource = { address: '' };
   let format: unknown;
-  let resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>> = {};
-  let actions: string[] = [];
+  let resource: ResourceChange = { actions: [] };
   const outputs = new Set<string>();
   const reader = createJsonPathReader(PATHS, (found) => {
     const value = textOf(found);
@@ -67,15 +55,17 @@ export function createPlanReader(redact: Redactor): PlanReader {
         format = value;
         return;
       case 'action':
-        actions.push(value ?? '');
+        resource.actions.push(value ?? '');
+        return;
+      case 'importing':
+        resource.isImported = found.text !== 'null';
         return;
       case 'resource':
-        countChange(plan, resource, actions);
-        resource = {};
-        actions = [];
+        changes.add(resource);
+        resource = { actions: [] };
         return;
       case 'outputAction':
-        if (value !== 'no-op' && outputs.size < MAX_OUTPUTS) outputs.add(shortenAddress(String(found.at[0])));
+        if (value !== 'no-op') outputs.add(String(found.at[0]));
         return;
       case 'refreshed':
         refreshed.push(entry);
@@ -89,6 +79,7 @@ export function createPlanReader(redact: Redactor): PlanReader {
         entry[found.name] = { start: found.start, end: found.end };
         return;
       case 'address':
+      case 'previousAddress':
       case 'module':
         if (value !== undefined) resource[found.name] = redactAddress(value, redact);
         return;
@@ -106,7 +97,12 @@ export function createPlanReader(redact: Redactor): PlanReader {
       if (typeof format !== 'string' || !FORMAT.test(format)) {
         return unknownFormat(`its format_version is ${JSON.stringify(format) ?? 'missing'}`);
       }
-      return { plan: { ...plan, outputs: [...outputs] }, refreshed };
+      const plan = {
+        ...changes.finish(),
+        outputs: [...outputs].slice(0, MAX_OUTPUTS).map(shortenAddress),
+        ...(outputs.size > MAX_OUTPUTS && { outputCount: outputs.size }),
+      };
+      return { plan, refreshed };
     },
   };
 }
@@ -120,35 +116,3 @@ const textOf = ({ text }: FoundValue<string>): string | undefined => {
   const value: unknown = text === undefined ? undefined : JSON.parse(text);
   return typeof value === 'string' ? value : undefined;
 };
-
-function countChange(
-  plan: PlannedChanges,
-  resource: Partial<Record<'address' | 'module' | 'mode' | 'type' | 'resourceName', string>>,
-  actions: readonly string[],
-): void {
-  const action = actionOf(actions);
-  if (action === undefined || resource.mode === 'data') return;
-  if (action === 'create' || action === 'replace') plan.add += 1;
-  if (action === 'update') plan.change += 1;
-  if (action === 'delete' || action === 'replace') plan.destroy += 1;
-  plan.resourceCount += 1;
-  if (plan.resources.length >= MAX_RESOURCE_ROWS) return;
-  const row: PlannedResource = {
-    address: resource.address ?? '',
-    type: resource.type ?? '',
-    name: resource.resourceName ?? '',
-    ...(resource.module !== undefined && { module: resource.module }),
-    action,
-  };
-  plan.resources.push(row);
-}
-
-/** Returns undefined for actions that change no real infrastructure: no-op, read and forget. */
-function actionOf(actions: readonly string[]): ResourceAction | undefined {
-  const isCreated = actions.includes('create');
-  const isDeleted = actions.includes('delete');
-  if (isCreated && isDeleted) return 'replace';
-  if (isCreated) return 'create';
-  if (isDeleted) return 'delete';
-  return actions.includes('update') ? 'update' : undefined;
-}

@@ -5,6 +5,7 @@ import { truncateSummary } from '../core/text.js';
 import { iacQueues } from './contract.js';
 import type { ExecutionPlace } from './contract.js';
 import type { TfExecutingActivities, TfHostActivities, TfMainActivities } from './contract-activities.js';
+import type { TfInventoryActivities } from './contract-inventory.js';
 
 /** Any workflow input, since all of them name their cluster. */
 interface ClusterInput {
@@ -52,8 +53,8 @@ export function fetchActivities({ cluster }: ClusterInput): Pick<TfMainActivitie
 export function outboundCallActivities(
   { cluster }: ClusterInput,
   summary: string,
-): Pick<TfMainActivities, 'tfSendTask' | 'tfDeliver'> {
-  return proxyActivities<TfMainActivities>({
+): Pick<TfMainActivities, 'tfSendTask' | 'tfDeliver'> & TfInventoryActivities {
+  return proxyActivities<TfMainActivities & TfInventoryActivities>({
     taskQueue: taskQueues(cluster).worker,
     startToCloseTimeout: '3m',
     heartbeatTimeout: HEARTBEAT_TIMEOUT,

@@ -4,7 +4,12 @@ import type { OperationEndUpdate, OperationUpdate } from './contract-activities.
 import { runOperation } from './operations.js';
 import { stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
-import { summarizeInDoubt, applyMovesToRows, finalizeResourceRows } from './resources.js';
+import {
+  summarizeInDoubt,
+  applyMovesToRows,
+  completeResourceRows,
+  finalizeResourceRows,
+} from './resources.js';
 import { cancelledEnd, pinOf } from './run-context.js';
 import type { TfRunContext } from './run-context.js';
 
@@ -83,7 +88,7 @@ function createApplyMonitor(run: TfRunContext): {
 
 function evaluateApplyEnd(
   run: TfRunContext,
-  { verdict, inDoubt, outputs, state }: OperationEndUpdate,
+  { verdict, inDoubt, outputs, withheldOutputs, state }: OperationEndUpdate,
 ): RunEnd {
   const { status } = run;
   if (verdict.kind === 'revoked') {
@@ -99,8 +104,12 @@ function evaluateApplyEnd(
     status.set('stateSaved', true);
   }
   const rows = status.get('resources');
-  if (rows !== undefined) status.set('resources', finalizeResourceRows(rows, inDoubt));
+  if (rows !== undefined) {
+    const isApplied = applyVerdict.phase === 'applied';
+    status.set('resources', isApplied ? completeResourceRows(rows) : finalizeResourceRows(rows, inDoubt));
+  }
   if (outputs !== undefined) status.set('outputs', outputs);
+  if (withheldOutputs !== undefined) status.set('withheldOutputs', withheldOutputs);
   switch (applyVerdict.phase) {
     case 'applied':
       return { phase: 'applied', reason: 'Applied', message: 'applied' };

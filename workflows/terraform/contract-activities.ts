@@ -6,7 +6,7 @@ import type { EngineIdentity } from '../../api/terraform/engine.js';
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import type { ResourceMove } from '../../api/terraform/operation-result.js';
 import type { OperationId, OperationStep } from '../../api/terraform/operation-terms.js';
-import type { PlanFacts } from '../../api/terraform/plan-facts.js';
+import type { PlanFacts, WithheldOutput } from '../../api/terraform/plan-facts.js';
 import type { ApplyVerdict, PlanVerdict } from '../../api/terraform/verdict.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { ExecutionPlace, RunEvent, TaskResult, TaskStage, WaitingReason } from './contract.js';
@@ -90,6 +90,8 @@ export interface OperationEndUpdate {
   inDoubtCount: number;
   /** The non-sensitive outputs of the final state, as JSON. At most 1 KiB in total. */
   outputs?: Record<string, string>;
+  /** The other outputs, if there are any. */
+  withheldOutputs?: WithheldOutput[];
 }
 
 /** The activities on the main task queue, `taskQueues(cluster).worker`. */

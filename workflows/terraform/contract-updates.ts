@@ -3,7 +3,12 @@
  * previous value.
  */
 import type { InDoubt } from '../../api/terraform/operation-result.js';
-import type { ResourceAction } from '../../api/terraform/plan-facts.js';
+import type {
+  PlanCounts,
+  ResourceAction,
+  StateChange,
+  WithheldOutput,
+} from '../../api/terraform/plan-facts.js';
 import type { TaskResult } from './contract.js';
 
 /** A run's update. Absent sections are left unchanged. */
@@ -22,10 +27,8 @@ export interface TfRunUpdate {
     host?: string;
     engineVersion?: string;
   };
-  plan?: {
-    changesAdd: number;
-    changesChange: number;
-    changesDestroy: number;
+  plan?: PlanCounts & {
+    stateChanges?: StateChange[];
     planDigest: string;
     approveBy?: string;
   };
@@ -70,6 +73,7 @@ export interface TfRunUpdate {
   drift?: { hasDrift: boolean; driftCount: number; digest: string; resources: string[] };
   inDoubt?: Pick<InDoubt, 'address' | 'action' | 'id'>[];
   outputs?: Record<string, string>;
+  withheldOutputs?: WithheldOutput[];
   /** The `StateSaved` condition. False while an apply's state is being finalized. */
   stateSaved?: boolean;
   /** Emitted as Kubernetes Events, once per key. */

@@ -1,12 +1,18 @@
 /** Pure functions that maintain the status rows of a plan's resources during an apply (T4.4). */
 import type { InDoubt, ResourceMove } from '../../api/terraform/operation-result.js';
-import { shortenAddress } from '../../api/terraform/plan-facts.js';
+import { countPlanChanges, shortenAddress } from '../../api/terraform/plan-facts.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { TfRunUpdate } from './contract-updates.js';
 
 /** The resource rows in a run's status. */
 export type RunResourceRows = NonNullable<TfRunUpdate['resources']>;
 type Row = RunResourceRows['rows'][number];
+
+/** Returns the status section that summarizes a plan (T30.4). */
+export function summarizePlan(planDigest: string, facts: PlanFacts): NonNullable<TfRunUpdate['plan']> {
+  const { stateChanges } = facts;
+  return { ...countPlanChanges(facts), planDigest, ...(stateChanges !== undefined && { stateChanges }) };
+}
 
 /** Returns the rows for a plan that has not been applied yet. */
 export function buildPlannedRows({ resources, resourceCount }: PlanFacts): RunResourceRows {
@@ -46,7 +52,13 @@ function statusOf({ action }: Row, moves: readonly ResourceMove[]): Row['applySt
   return completed >= (action === 'replace' ? 2 : 1) ? 'completed' : 'applying';
 }
 
-/** Finalizes the rows after an apply. Actions that started but did not finish become `unknown`. */
+/** Completes all rows after a successful apply. Progress is reported for only 200 resources, which may be other ones. */
+export const completeResourceRows = ({ rows, leftOut }: RunResourceRows): RunResourceRows => ({
+  rows: rows.map((row) => ({ ...row, applyStatus: 'completed' })),
+  leftOut,
+});
+
+/** Finalizes the rows after any other apply. Actions that started but did not finish become `unknown`. */
 export function finalizeResourceRows(
   { rows, leftOut }: RunResourceRows,
   inDoubt: readonly { address: string }[],

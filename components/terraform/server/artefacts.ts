@@ -20,6 +20,7 @@ const MAX_BYTES: Record<ArtifactName, number> = {
   lockFile: MAX_LOCK_FILE_BYTES,
   planFile: MAX_PLAN_BYTES,
   planJson: MAX_PLAN_BYTES,
+  planText: MAX_PLAN_BYTES,
   planLockFile: MAX_LOCK_FILE_BYTES,
   planDirectory: MAX_PLAN_BYTES,
   driftFingerprint: 64,

@@ -4,8 +4,10 @@ import { authenticateCaller } from './auth/callers.js';
 import { resolveComponentCaller } from './auth/pods.js';
 import type { ServerContext } from './context.js';
 import { createRouteServer } from './http/serve.js';
+import { inventoryRoutes } from './inventory/routes.js';
 import type { ServerMetrics } from './metrics.js';
 import { operationRoutes } from './operations/routes.js';
+import { reviewRoutes } from './review/routes.js';
 import { runRoutes } from './runs/routes.js';
 import { stateRoutes } from './state/routes.js';
 import { jsonApiErrors, publicRoutes } from './tasks/public-routes.js';
@@ -25,6 +27,8 @@ export function createDroverServer(
       ...runRoutes(context),
       ...taskRoutes(context),
       ...stateRoutes(context),
+      ...reviewRoutes(context),
+      ...inventoryRoutes(context),
     ],
     authenticate: async (request) =>
       resolveComponentCaller(await authenticateCaller(request, context.keyring), context),

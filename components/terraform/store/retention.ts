@@ -1,6 +1,7 @@
 /** Removes expired data (T1.6, T5.1, T9.3). */
 import type { StoreBackend } from './backend.js';
 import type { WorkspaceDocuments, Transact } from './documents.js';
+import { listInventoryBlobs } from './inventory.js';
 import type { ArtifactRow, OperationRow, PinRow, TaskRow, VersionRow } from './rows.js';
 import { dropArtefact } from './runs.js';
 import { dropTasks } from './tasks.js';
@@ -76,5 +77,6 @@ async function listReferencedBlobs(documents: WorkspaceDocuments): Promise<Set<s
     ...artefacts.map(({ row }) => row.blob),
     ...versions.map(({ content }) => content.blob),
     ...tasks.flatMap(({ row }) => (row.outcomes === undefined ? [] : [row.outcomes.blob])),
+    ...(await listInventoryBlobs(documents)),
   ]);
 }

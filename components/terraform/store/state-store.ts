@@ -5,6 +5,7 @@ import { KeyringError, type Keyring } from '../../../runtime/encryption/keyring.
 import type { StoreBackend } from './backend.js';
 import { createContentStore, type ContentStore } from './contents.js';
 import { createTransact } from './documents.js';
+import { createInventoryStore, type InventoryStore } from './inventory.js';
 import { createWorkspaceNameIndex, type WorkspaceNameIndex } from './name-index.js';
 import { createOperationStore, type OperationStore } from './operations.js';
 import { sweepStore } from './retention.js';
@@ -22,6 +23,7 @@ export interface StateStore {
   runs: RunStore;
   operations: OperationStore;
   tasks: TaskStore;
+  inventory: InventoryStore;
   contents: ContentStore;
   /**
    * Calls the listener after this process changes an operation or the tasks of a run. @returns a function that
@@ -82,6 +84,7 @@ export async function openStateStore(options: {
       onChange: (id) => changes.emit(id),
     }),
     tasks: createTaskStore({ backend, transact, contents, now, onChange: (run) => changes.emit(run) }),
+    inventory: createInventoryStore(transact, now),
     contents,
     onChange(id, listener) {
       changes.on(id, listener);

@@ -37,6 +37,7 @@ export function mergeTfRunStatus(
     ...(update.plan !== undefined && update.plan),
     ...listFieldsOf(update),
     ...(update.outputs !== undefined && { outputs: limitOutputs(update.outputs) }),
+    ...(update.withheldOutputs !== undefined && { withheldOutputs: update.withheldOutputs }),
     ...(at.generation !== undefined && { observedGeneration: at.generation }),
   };
   return { ...next, conditions: buildConditions(next, update, at) };
@@ -201,6 +202,8 @@ export function shrinkTfRunStatus(status: TerraformRunStatus): TerraformRunStatu
   });
   return {
     ...rest,
+    stateChanges: undefined,
+    withheldOutputs: undefined,
     ...(taskResults !== undefined && { taskResults: taskResults.map(withoutText) }),
     ...(triggers !== undefined && { triggers: triggers.map(withoutText) }),
     ...(resources.length > 0 && { resourcesLeftOut: resourcesLeftOut + resources.length }),

@@ -23,10 +23,12 @@ import { mintServerToken } from '../../shared/server-tokens.js';
 import { parseArtefactName, readArtefact, storeArtefact } from '../artefacts.js';
 import { requirePurpose, requireOperationToken, requireWorker, type ServerCaller } from '../auth/callers.js';
 import { resolveJobPodCaller } from '../auth/pods.js';
+import { requireLogReader } from '../auth/users.js';
 import type { ServerContext } from '../context.js';
 import { streamBody, readJsonBody, createDigestVerifier } from '../http/bodies.js';
 import { RequestRefused } from '../http/refusal.js';
 import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
+import { storeMaskedPlanText } from '../review/plan-text.js';
 import { findStoredPlan, buildOperationSpec, readPinnedRun, type PinnedRun } from '../runs/plans.js';
 import { storeCompleteState } from '../state-reading.js';
 import { mandatoryTaskGates } from '../tasks/pinned-tasks.js';
@@ -279,6 +281,7 @@ async function putArtefact({ store }: ServerContext, call: OperationRunRequest):
       `operation ${id} is ${record.state}`,
     );
   const name = parseArtefactName(parts[0] ?? '', PLAN_ARTIFACTS);
+  if (name === 'planText') return jsonResponse(await storeMaskedPlanText(store, { run, workspace, request }));
   return jsonResponse(await storeArtefact(store, { run, workspace, name, request }));
 }
 
@@ -324,20 +327,8 @@ async function readLog(
   call: OperationRunRequest,
 ): Promise<RouteResponse> {
   const { id, caller, pin, parts, query } = call;
-  if (caller.purpose === 'person') {
-    const { namespace, runName } = pin;
-    const review = await reviewUser(caller.token, {
-      verb: 'get',
-      resource: 'terraformruns',
-      subresource: 'log',
-      namespace,
-      name: runName,
-    });
-    if (review.kind === 'refused')
-      throw new RequestRefused(review.status === 401 ? 'Unauthenticated' : 'Forbidden', review.message);
-  } else {
-    requireBridgeOperationOrWorker(caller, id, pin);
-  }
+  if (caller.purpose === 'person') await requireLogReader(reviewUser, caller, pin);
+  else requireBridgeOperationOrWorker(caller, id, pin);
   const stream = LOG_STREAMS.find((each) => each === parts[0]);
   if (stream === undefined)
     throw new RequestRefused('BadRequest', `the valid streams are ${LOG_STREAMS.join(' and ')}`);

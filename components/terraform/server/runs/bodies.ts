@@ -44,7 +44,7 @@ const runTask = z.object({
   serviceAccountName: name.optional(),
 });
 
-const target = z.object({
+export const pinnedTargetBody = z.object({
   name,
   namespace: name,
   notificationType: z.enum(NOTIFICATION_TYPES),
@@ -82,7 +82,7 @@ export const pinBody: z.ZodType<RunPin> = z.object({
   applyTimeoutMs: duration,
   about: z.object({ requester: text, createdAt: z.iso.datetime(), description: text.optional() }).optional(),
   tasks: z.array(runTask).max(MAX_TASKS).optional(),
-  notifications: z.array(target).max(MAX_TASKS).optional(),
+  notifications: z.array(pinnedTargetBody).max(MAX_TASKS).optional(),
   // Not validated further, because only the bridge writes it and its readers know its shape.
   specs: z.custom<PinnedSpecs>(isObject).optional(),
 });

@@ -14,6 +14,7 @@ import type { ServerContext } from '../context.js';
 import { readJsonBody } from '../http/bodies.js';
 import { RequestRefused } from '../http/refusal.js';
 import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
+import { recordInventory } from '../inventory/record.js';
 import type { WorkspaceRow } from '../../store/rows.js';
 import { grantBody, permitBody, pinBody, releaseBody, snapshotBody } from './bodies.js';
 import { readRemoteOutputs } from './remote-outputs.js';
@@ -117,9 +118,10 @@ export function runRoutes(context: ServerContext): Route[] {
         ),
       );
     }),
-    route('POST', 'release', async ({ run, workspace, caller, request }) => {
+    route('POST', 'release', async ({ run, workspace, caller, pin, request }) => {
       requirePurpose(caller, 'worker');
       const { turn } = await readJsonBody(request, { schema: releaseBody, maxBytes: MAX_SMALL_BYTES });
+      await recordInventory(context, pin);
       const row = await slots.release(workspace, { run, turn, decide: decideSlotEnd });
       return jsonResponse(await buildSlotView(context, workspace, row));
     }),

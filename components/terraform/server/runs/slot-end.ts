@@ -35,7 +35,7 @@ export function decideSlotEnd(
   return { kind: 'free' };
 }
 
-function planHasNoChanges(operations: readonly OperationRow[]): boolean {
+export function planHasNoChanges(operations: readonly OperationRow[]): boolean {
   return operations.some(({ kind, record }) => {
     if (kind !== 'plan' || record.state !== 'ended') return false;
     const verdict = evaluatePlanResult(record.result as OperationResult);

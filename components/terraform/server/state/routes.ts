@@ -3,46 +3,28 @@
  * T9.3).
  */
 import { MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
-import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
 import type { VersionRow, WorkspaceRow } from '../../store/rows.js';
 import { requirePurpose, type ServerCaller } from '../auth/callers.js';
+import { requireWorkspaceUser } from '../auth/users.js';
 import type { ServerContext } from '../context.js';
 import { parseBody, readWholeBody, streamBody, readJsonBody, verifyMd5 } from '../http/bodies.js';
 import { RequestRefused } from '../http/refusal.js';
-import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from '../http/route.js';
+import { jsonResponse, type RouteResponse, type Route } from '../http/route.js';
+import { recordInventory } from '../inventory/record.js';
 import { freeBody, workspaceBody } from '../runs/bodies.js';
+import { readPinnedRun } from '../runs/plans.js';
 import { buildSlotView } from '../runs/routes.js';
 import { decideSlotEnd } from '../runs/slot-end.js';
 import { storeCompleteState, scanStoredState, replaceSerial } from '../state-reading.js';
 import { describeLockHolder, lockBody } from './lock-info.js';
+import { createWorkspaceRouter, type WorkspaceRequest } from './workspace-route.js';
 
 const MAX_SMALL_BYTES = 64 * 1024;
-
-/** A request about a workspace. */
-interface WorkspaceRequest extends RouteRequest {
-  workspace: string;
-  row: WorkspaceRow;
-}
 
 export function stateRoutes(context: ServerContext): Route[] {
   const { store } = context;
   const { slots, versions } = store;
-
-  const route = (
-    method: string,
-    path: string,
-    handle: (call: WorkspaceRequest) => Promise<RouteResponse>,
-  ): Route => ({
-    method,
-    name: `state ${method} ${path.replace(/\/.*/, '')}`.trim(),
-    pattern: new RegExp(
-      `^${STATES_PATH}/([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})${path === '' ? '' : `/${path}`}$`,
-    ),
-    async handle(request) {
-      const [workspace = '', ...parts] = request.parts;
-      return handle({ ...request, parts, workspace, row: await slots.slot(workspace) });
-    },
-  });
+  const route = createWorkspaceRouter(context);
 
   return [
     route('GET', '', async ({ workspace, row, caller }) => {
@@ -88,9 +70,11 @@ export function stateRoutes(context: ServerContext): Route[] {
       requirePurpose(caller, 'bridge');
       return jsonResponse(await buildSlotView(context, workspace, await slots.startEmpty(workspace)));
     }),
-    route('POST', 'free', async ({ workspace, caller, request }) => {
+    route('POST', 'free', async ({ workspace, row: { held, lastApply }, caller, request }) => {
       requirePurpose(caller, 'bridge');
       const { turn } = await readJsonBody(request, { schema: freeBody, maxBytes: MAX_SMALL_BYTES });
+      if (held?.kind === 'run' && held.holder === lastApply)
+        await recordInventory(context, (await readPinnedRun(store, lastApply)).pin);
       return jsonResponse(
         await buildSlotView(context, workspace, await slots.free(workspace, { turn, decide: decideSlotEnd })),
       );
@@ -102,31 +86,17 @@ export function stateRoutes(context: ServerContext): Route[] {
 type UserVerb = 'get' | 'update' | 'unlock';
 
 /** Authorizes a Kubernetes user. @returns the user name */
-async function authorizeUser(
+const authorizeUser = (
   { reviewUser }: ServerContext,
   caller: ServerCaller,
-  { object }: WorkspaceRow,
+  row: WorkspaceRow,
   verb: UserVerb,
-): Promise<string> {
-  if (caller.purpose !== 'person')
-    throw new RequestRefused(
-      'Forbidden',
-      `this request is allowed only for a Kubernetes user, not for ${caller.purpose}`,
-    );
-  if (object === undefined)
-    throw new RequestRefused(
-      'UnknownOperation',
-      'the server has no workspace with this UID: it has had no run yet',
-    );
-  const review = await reviewUser(caller.token, {
-    verb,
-    resource: 'workspaces',
-    ...object,
-    ...(verb !== 'unlock' && { subresource: 'state' }),
-  });
-  if (review.kind === 'allowed') return review.user;
-  throw new RequestRefused(review.status === 401 ? 'Unauthenticated' : 'Forbidden', review.message);
-}
+): Promise<string> =>
+  requireWorkspaceUser(
+    reviewUser,
+    { caller, row },
+    { verb, ...(verb !== 'unlock' && { subresource: 'state' }) },
+  );
 
 /** Checks an optional permission without rejecting the request. */
 const isUserAllowed = (context: ServerContext, call: WorkspaceRequest, verb: UserVerb): Promise<boolean> =>

@@ -1,6 +1,7 @@
 /** The conformance suite that every store backend must pass. */
 import { afterEach, beforeEach, describe } from 'vitest';
 import { describeContents } from './contents.suite.js';
+import { describeInventory } from './inventory.suite.js';
 import { describeNamesakes } from './namesakes.suite.js';
 import { describeOperations } from './operations.suite.js';
 import { describeRuns } from './runs.suite.js';
@@ -22,5 +23,6 @@ export function describeStore(title: string, createLocation: () => Promise<Store
     describeVersions(env);
     describeSlots(env);
     describeNamesakes(env);
+    describeInventory(env);
   });
 }
