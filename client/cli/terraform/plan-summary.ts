@@ -1,4 +1,5 @@
 /** Formats the planned changes and the phase of a run for display. */
+import { formatPlanCounts } from '../../../api/terraform/plan-facts.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import { oneLine } from '../core/render/text.js';
@@ -13,7 +14,7 @@ export function formatChangeCounts(status: Status | undefined): string | undefin
   const { changesAdd, changesChange, changesDestroy } = status ?? {};
   if (changesAdd === undefined && changesChange === undefined && changesDestroy === undefined)
     return undefined;
-  return `${changesAdd ?? 0} to create, ${changesChange ?? 0} to change, ${changesDestroy ?? 0} to destroy`;
+  return formatPlanCounts(status ?? {});
 }
 
 /** The change counts plus the digest that an approval refers to. */

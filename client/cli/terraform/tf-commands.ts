@@ -9,8 +9,11 @@ import { addTfGet } from './commands/get.js';
 import { addTfImport } from './commands/import.js';
 import { addTfLock } from './commands/lock.js';
 import { addTfLogs } from './commands/logs.js';
+import { addTfOutput } from './commands/output.js';
 import { addTfOverride } from './commands/override.js';
+import { addTfResources } from './commands/resources.js';
 import { addTfRun } from './commands/run.js';
+import { addTfShow } from './commands/show.js';
 import { addTfState } from './commands/state.js';
 import { addTfStop } from './commands/stop.js';
 import { addTfTest } from './commands/test.js';
@@ -27,11 +30,21 @@ export function addTf(program: Command, perform: CommandRunner): void {
   tf.commandsGroup('Runs:');
   for (const add of [addTfRun, addTfWatch, addTfReview, addTfOverride, addTfStop]) add(tf, perform);
   tf.commandsGroup('Inspect:');
-  for (const add of [addTfGet, addTfDescribe, addTfLogs, addTfTriggersAndDeliveries]) add(tf, perform);
+  for (const add of [
+    addTfGet,
+    addTfDescribe,
+    addTfShow,
+    addTfLogs,
+    addTfOutput,
+    addTfResources,
+    addTfTriggersAndDeliveries,
+  ])
+    add(tf, perform);
   tf.commandsGroup('Workspaces:');
   for (const add of [addTfLock, addTfState, addTfAdopt, addTfEnv, addTfTest, addTfImport]) add(tf, perform);
   addExamples(tf, [
     ['tf run network', 'plan a workspace and wait for approval'],
+    ['tf show network-x7k2p', 'read the plan of a run'],
     ['tf approve network-x7k2p --watch', 'approve the plan of a run and watch the apply'],
     ['tf describe network-x7k2p', 'show the status of a run, who must act, and what to do next'],
   ]);

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { ReviewOptions } from '../work/review.js';
+import { addServerOptions } from './shared.js';
 
 const REVIEW_HELP = {
   approve: {
@@ -30,7 +31,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
       )
       .option('--comment <text>', 'comment to record in the status of the run');
     if (answer === 'approve') {
-      command
+      addServerOptions(command)
         .option(
           '--ack <words>',
           'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (the state of the overridden backend was not brought over), CommitRemoved (a force-push removed the planned commit)',

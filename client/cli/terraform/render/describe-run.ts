@@ -1,4 +1,5 @@
 /** Describes a run: its phase, planned changes, required approvals, resources in doubt and suggested commands. */
+import type { RunTaskOutcomes } from '../../../../api/terraform/review.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
@@ -15,6 +16,8 @@ import {
 } from '../plan-summary.js';
 import { formatWaitReason } from '../watch/transitions.js';
 import { findRequiredUserAction } from '../watch/waits.js';
+import { formatWithheldOutput } from './outputs.js';
+import { formatRunCommit, listAdvisoryWarnings, listChangeRows, taskDetailLines } from './run-review.js';
 
 export interface TfDescribeOptions {
   style: Style;
@@ -27,13 +30,18 @@ export interface TfDescribeOptions {
 export function describeTfRun(
   run: TerraformRun,
   workspace: Workspace | undefined,
-  options: TfDescribeOptions,
+  options: TfDescribeOptions & { outcomes?: RunTaskOutcomes['tasks'] },
 ): string[] {
-  const { style, now } = options;
+  const { style, now, outcomes = [] } = options;
   return [
     ...headLines(run, options),
+    ...section(
+      'Warnings',
+      listAdvisoryWarnings(run).map((line) => style.warn(line)),
+      style,
+    ),
     ...section('Approval', approvalLines(run, workspace), style),
-    ...section('Tasks', taskLines(run), style),
+    ...section('Tasks', taskLines(run, outcomes), style),
     ...section('Resources', resourceLines(run), style),
     ...section('In doubt', inDoubtLines(run, style), style),
     ...section('Triggers', triggerLines(run), style),
@@ -49,6 +57,7 @@ const section = (title: string, lines: readonly string[], style: Style): string[
 function headLines(run: TerraformRun, { style, now }: TfDescribeOptions): string[] {
   const { metadata, spec, status } = run;
   const partial = status?.partial === true ? '; the plan was partially applied and the state was saved' : '';
+  const link = status?.vcs?.pullRequest?.url ?? status?.vcs?.commitUrl;
   return fieldLines(
     [
       ['Run', style.bold(oneLine(metadata.name))],
@@ -60,6 +69,9 @@ function headLines(run: TerraformRun, { style, now }: TfDescribeOptions): string
       ['Waiting', formatWaitReason(run)],
       ['Requested by', status?.requester === undefined ? undefined : oneLine(status.requester)],
       ['Description', spec.description === undefined ? undefined : oneLine(spec.description)],
+      ['Commit', formatRunCommit(run)],
+      ['Link', link === undefined ? undefined : oneLine(link)],
+      ['Commit status', formatCommitStatus(run)],
       ['Targets', spec.targets?.map(oneLine).join(', ')],
       ['Replace', spec.replace?.map(oneLine).join(', ')],
       ['Plan', formatChangeCounts(status)],
@@ -76,6 +88,12 @@ function headLines(run: TerraformRun, { style, now }: TfDescribeOptions): string
     ],
     style,
   );
+}
+
+function formatCommitStatus({ status }: TerraformRun): string | undefined {
+  if (status?.commitStatus === undefined) return undefined;
+  const { state, delivery, errorMessage } = status.commitStatus;
+  return oneLine(`${state} (${delivery}${errorMessage === undefined ? '' : `: ${errorMessage}`})`);
 }
 
 /** Shows the required approvers, the deadline and the reviews so far. */
@@ -98,26 +116,29 @@ function approvalLines(run: TerraformRun, workspace: Workspace | undefined): str
   ];
 }
 
-function taskLines({ status }: TerraformRun): string[] {
-  const rows = (status?.taskResults ?? []).map(
-    ({ name, stage, enforcementLevel, status: result, message, overrideBy }) => [
-      name,
-      stage,
-      enforcementLevel,
-      result,
-      oneLine(overrideBy === undefined ? (message ?? '') : `overridden by ${overrideBy}; ${message ?? ''}`),
-    ],
-  );
-  return rows.length === 0 ? [] : renderTextTable(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
+function taskLines({ status }: TerraformRun, outcomes: RunTaskOutcomes['tasks']): string[] {
+  const tasks = status?.taskResults ?? [];
+  if (tasks.length === 0) return [];
+  const rows = tasks.map(({ name, stage, enforcementLevel, status: result, message, overrideBy }) => [
+    name,
+    stage,
+    enforcementLevel,
+    result,
+    oneLine(overrideBy === undefined ? (message ?? '') : `overridden by ${overrideBy}; ${message ?? ''}`),
+  ]);
+  const [header = '', ...lines] = renderTextTable(['TASK', 'STAGE', 'LEVEL', 'RESULT', ''], rows);
+  return [
+    header,
+    ...tasks.flatMap((task, at) => [
+      lines[at] ?? '',
+      ...taskDetailLines(task, outcomes).map((line) => `  ${line}`),
+    ]),
+  ];
 }
 
-function resourceLines({ status }: TerraformRun): string[] {
-  const rows = (status?.resources ?? []).map(({ resourceAddress, action, applyStatus }) => [
-    action,
-    oneLine(resourceAddress),
-    applyStatus,
-  ]);
-  const omitted = status?.resourcesLeftOut ?? 0;
+function resourceLines(run: TerraformRun): string[] {
+  const { rows: changes, leftOut: omitted } = listChangeRows(run);
+  const rows = changes.map(({ action, address, applyStatus = '' }) => [action, address, applyStatus]);
   return [
     ...(rows.length === 0 ? [] : renderTextTable(['ACTION', 'ADDRESS', 'APPLY'], rows)),
     ...(omitted > 0 ? [`and ${omitted} more`] : []),
@@ -159,13 +180,17 @@ export function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: num
 }
 
 const outputLines = ({ status }: TerraformRun): string[] =>
-  Object.entries(status?.outputs ?? {}).map(([name, value]) => oneLine(`${name} = ${value}`));
+  [
+    ...Object.entries(status?.outputs ?? {}).map(([name, value]) => `${name} = ${value}`),
+    ...(status?.withheldOutputs ?? []).map(formatWithheldOutput),
+  ].map(oneLine);
 
 /** Suggests commands for the run's current phase. */
 function nextCommandLines(run: TerraformRun, { formatCommand }: TfDescribeOptions): string[] {
   const { metadata, spec, status } = run;
   const wait = findRequiredUserAction(run);
-  if (wait !== undefined) return wait.next.map(formatCommand);
+  const show = status?.phase === 'apply_pending' ? [`tf show ${metadata.name}`] : [];
+  if (wait !== undefined) return [...show, ...wait.next].map(formatCommand);
   if (!hasTfRunEnded(run))
     return [formatCommand(`tf watch ${metadata.name}`), formatCommand(`tf logs ${metadata.name} --follow`)];
   switch (status?.phase) {
@@ -176,6 +201,12 @@ function nextCommandLines(run: TerraformRun, { formatCommand }: TfDescribeOption
       ];
     case 'failed':
       return [formatCommand(`tf logs ${metadata.name}`)];
+    case 'success':
+      return [formatCommand(`tf show ${metadata.name}`)];
+    case 'applied':
+      return status.withheldOutputs?.some(({ reason }) => reason === 'TooLarge') === true
+        ? [formatCommand(`tf output ${spec.workspaceRef.name}`)]
+        : [];
     default:
       return [];
   }

@@ -88,10 +88,18 @@ function headLines(
       ],
       ['Waiting', status?.waitingRuns === undefined ? undefined : `${status.waitingRuns} runs`],
       ['Drift', formatDrift(workspace, now)],
+      ['Commit', status?.vcs?.commit === undefined ? undefined : oneLine(status.vcs.commit)],
+      ['VCS', formatCondition(workspace, 'VcsReady')],
+      ['Inventory', formatCondition(workspace, 'InventorySynced')],
       ['Created', timeWithAge(metadata.creationTimestamp, age(metadata.creationTimestamp, now))],
     ],
     style,
   );
+}
+
+function formatCondition(workspace: Workspace, type: string): string | undefined {
+  const found = findTfCondition(workspace, type);
+  return found && oneLine(`${found.reason}: ${found.message}`);
 }
 
 /** The lock identifies a run by uid, so this looks up the run's name. */

@@ -72,6 +72,14 @@ describe('describing a run that is waiting for approval', () => {
 });
 
 describe('describing a run', () => {
+  it('names the commit, with its branch and message as text [T30.6]', () => {
+    const commit = 'a'.repeat(40);
+    const vcs = { commit, branch: 'fix', message: 'Open \u001b[2Jport 22', pullRequest: { number: 7 } };
+    expect(describeTfRun(runOf({ phase: 'success', vcs }), undefined, how).join('\n')).toContain(
+      `${commit} on fix, pull request #7: Open port 22`,
+    );
+  });
+
   it('shows the changes in doubt and the next command after apply_unknown', () => {
     const lines = describeTfRun(
       runOf({

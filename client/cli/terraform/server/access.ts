@@ -144,7 +144,7 @@ async function requestAccountToken(
           : `you are not allowed to create a token for ServiceAccount ${namespace}/${name}: ${error.message}`,
         {
           hints: [
-            `create one: kubectl -n ${namespace} create serviceaccount ${name}; then grant it these verbs in API group iac.drover.dev: get and update on workspaces/state, unlock on workspaces, get on terraformruns/log`,
+            `create one: kubectl -n ${namespace} create serviceaccount ${name}; then grant it these verbs in API group iac.drover.dev: get and update on workspaces/state, unlock on workspaces, get on terraformruns/log, workspaces/outputs and workspaces/inventory`,
           ],
           cause: error,
         },

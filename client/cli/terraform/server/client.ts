@@ -1,4 +1,4 @@
-/** The CLI's HTTP client for `drover-server`, used for states, locks and logs. */
+/** The CLI's HTTP client for `drover-server`, used for states, locks, plans and logs. */
 import { createHash } from 'node:crypto';
 import { Agent, fetch } from 'undici';
 import { isObject, parseJson } from '../../../../api/core/json.js';
@@ -25,10 +25,16 @@ export interface TfServerClient {
   close(): Promise<void>;
 }
 
+/** The token is valid, but its user lacks a permission. */
+export class TfAccessDenied extends CliError {}
+
 const TIMEOUT_MS = 120_000;
 
 /** @throws CliError if the URL would send the token over the network unencrypted */
-export function createTfServerClient({ url, ca, token, identity }: ServerAccess): TfServerClient {
+export function createTfServerClient(
+  { url, ca, token, identity }: ServerAccess,
+  timeoutMs = TIMEOUT_MS,
+): TfServerClient {
   const base = parseServerUrl(url);
   const agent = new Agent({ connect: { ...(ca !== undefined && { ca }) } });
   return {
@@ -36,7 +42,7 @@ export function createTfServerClient({ url, ca, token, identity }: ServerAccess)
       const response = await fetch(new URL(path, base), {
         method,
         dispatcher: agent,
-        signal: AbortSignal.timeout(TIMEOUT_MS),
+        signal: AbortSignal.timeout(timeoutMs),
         redirect: 'error',
         headers: { authorization: `Bearer ${token}`, ...headersOf(body) },
         ...(body !== undefined && { body: 'json' in body ? JSON.stringify(body.json) : body.bytes }),
@@ -47,7 +53,7 @@ export function createTfServerClient({ url, ca, token, identity }: ServerAccess)
       const value = parseJson(bytes.toString('utf8'));
       const result = { status: response.status, bytes, body: isObject(value) ? value : {} };
       if (result.status === 401 || result.status === 403 || result.status >= 500)
-        throw new CliError(
+        throw new (result.status === 403 ? TfAccessDenied : CliError)(
           `request to drover-server failed (${result.status}): ${serverErrorMessage(result)}`,
           {
             hints:

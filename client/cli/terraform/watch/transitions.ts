@@ -3,6 +3,7 @@ import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { hasTaskFailed } from '../render/run-review.js';
 
 /** Returns a line for each change, or for the whole status if there is no previous version. */
 export function transitionLines(
@@ -55,7 +56,7 @@ function taskLines(before: TerraformRun | undefined, after: TerraformRun, style:
   return (after.status?.taskResults ?? [])
     .filter((result) => !known.has(keyOf(result)))
     .map(({ stage, name, enforcementLevel, status, message }) => {
-      const isFailure = ['failed', 'error', 'timeout', 'unreachable'].includes(status);
+      const isFailure = hasTaskFailed({ status });
       const text = `${status}${message === undefined ? '' : `: ${oneLine(message)}`}`;
       return `  task ${name} (${enforcementLevel}, ${stage}) ${isFailure ? style.bad(text) : text}`;
     });

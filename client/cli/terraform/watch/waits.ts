@@ -1,6 +1,7 @@
 /** Determines whether a run needs user action and which commands would unblock it. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { findTfCondition, hasTfRunEnded, SHORT_DIGEST_LENGTH } from '../plan-summary.js';
+import { hasTaskFailed } from '../render/run-review.js';
 
 export interface RequiredUserAction {
   /** A short description of why the run is waiting. */
@@ -66,9 +67,6 @@ function buildApprovalAction({ metadata, status }: TerraformRun): RequiredUserAc
 
 /** Returns the name of a mandatory task that did not pass. */
 function findFailedTask({ status }: TerraformRun): string | undefined {
-  const failureStatuses = ['failed', 'error', 'timeout', 'unreachable'];
-  return status?.taskResults?.find(
-    ({ enforcementLevel, status: result }) =>
-      enforcementLevel === 'mandatory' && failureStatuses.includes(result),
-  )?.name;
+  return status?.taskResults?.find((task) => task.enforcementLevel === 'mandatory' && hasTaskFailed(task))
+    ?.name;
 }

@@ -1,4 +1,5 @@
 import { CliError } from '../../core/cli-error.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { asList, printValue, withoutManagedFields } from '../../core/output.js';
@@ -7,6 +8,13 @@ import { getTf, listTf, TF_KINDS, tfKey, parseTfName, type TfKind, type TfObject
 import { describeSimpleTfObject } from '../render/describe-other.js';
 import { describeTfRun } from '../render/describe-run.js';
 import { describeWorkspace } from '../render/describe-workspace.js';
+import type { ServerOptions } from '../server/access.js';
+import { fetchReviewDetails } from '../server/review-client.js';
+
+/** Options of `drover tf describe`. The server is needed only for the outcomes of run tasks. */
+export interface DescribeOptions extends ServerOptions {
+  output?: OutputFormat;
+}
 
 /** The kinds that a name without a kind can refer to. */
 const DEFAULT_KINDS: readonly TfKind[] = ['TerraformRun', 'Workspace'];
@@ -15,8 +23,9 @@ const DEFAULT_KINDS: readonly TfKind[] = ['TerraformRun', 'Workspace'];
 export async function describeTfObjects(
   context: CommandContext,
   text: string,
-  format: OutputFormat | undefined,
+  options: DescribeOptions,
 ): Promise<number> {
+  const { output: format } = options;
   const { kind, name } = parseTfName(text, TF_KINDS);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
@@ -38,7 +47,7 @@ export async function describeTfObjects(
   }
   for (const [index, { kind: which, object }] of found.entries()) {
     if (index > 0) terminal.out('');
-    for (const line of await renderObject(context, scope, which, object)) terminal.out(line);
+    for (const line of await renderObject(context, { cluster, options }, which, object)) terminal.out(line);
   }
   return EXIT.ok;
 }
@@ -61,10 +70,11 @@ async function buildNotFoundError(scope: Parameters<typeof getTf>[0], name: stri
 
 async function renderObject(
   context: CommandContext,
-  { kube, namespace }: Parameters<typeof getTf>[0],
+  access: { cluster: ClusterConnection; options: ServerOptions },
   kind: TfKind,
   object: TfObjectOf[TfKind],
 ): Promise<string[]> {
+  const { kube, namespace } = access.cluster;
   const describeOptions = {
     style: context.terminal.outStyle,
     now: context.now(),
@@ -76,7 +86,8 @@ async function renderObject(
       const workspace = await kube.get<TfObjectOf['Workspace']>(
         tfKey('Workspace', namespace, run.spec.workspaceRef.name),
       );
-      return describeTfRun(run, workspace, describeOptions);
+      const { outcomes } = await fetchReviewDetails(context, access, { run, withPlanText: false });
+      return describeTfRun(run, workspace, { ...describeOptions, outcomes });
     }
     case 'Workspace': {
       const runs = await listTf(kube, 'TerraformRun', namespace);

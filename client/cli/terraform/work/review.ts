@@ -5,11 +5,20 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { planTextLines } from '../render/plan-text.js';
+import {
+  formatRunCommit,
+  listAdvisoryWarnings,
+  listChangeRows,
+  taskDetailLines,
+} from '../render/run-review.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
+import type { ServerOptions } from '../server/access.js';
+import { fetchReviewDetails, type ReviewDetails } from '../server/review-client.js';
 import { watchTfRun } from '../watch/watch-run.js';
 
 /** Options of `drover tf approve` and `drover tf reject`. */
-export interface ReviewOptions {
+export interface ReviewOptions extends ServerOptions {
   digest?: string;
   comment?: string;
   ack?: string;
@@ -19,6 +28,12 @@ export interface ReviewOptions {
 
 /** The maximum number of resources listed in the confirmation prompt. */
 const MAX_SHOWN = 20;
+/** The maximum number of outcomes listed for each task. */
+const MAX_OUTCOMES = 10;
+/** A longer plan would scroll out of sight, so the prompt points to `tf show` instead. */
+const MAX_PLAN_LINES = 500;
+
+const NO_DETAILS: ReviewDetails = { outcomes: [] };
 
 /** Approves or rejects the plan of a run. */
 export async function reviewTfPlan(
@@ -36,6 +51,12 @@ export async function reviewTfPlan(
   const { kube, namespace } = cluster;
   const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
   const digest = requirePendingDigest(context, run, options.digest);
+  const { planText, outcomes } =
+    answer === 'approve'
+      ? await fetchReviewDetails(context, { cluster, options }, { run, withPlanText: true })
+      : NO_DETAILS;
+  const isPlanShown = printPlanText(context, planText);
+  const commit = formatRunCommit(run);
   await confirmAndSubmitTfRequest(
     context,
     cluster,
@@ -60,8 +81,11 @@ export async function reviewTfPlan(
             'run',
             `${name}, ${formatTfRunPhase(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`,
           ],
+          ...(commit === undefined ? [] : [['commit', commit] as const]),
           ['plan', formatPlanSummary(run.status) ?? 'none'],
           ...formatResourceChanges(run).map((line) => ['', line] as const),
+          ...(isPlanShown ? [] : [['full plan', context.formatCommand(`tf show ${name}`)] as const]),
+          ...listTaskFacts(run, outcomes),
           ['approved by', formatApprovers(run)],
         ],
         warnings: buildWarnings(run, answer),
@@ -103,14 +127,40 @@ function requirePendingDigest(
   return planDigest;
 }
 
-function formatResourceChanges({ status }: TerraformRun): string[] {
-  const all = status?.resources ?? [];
-  const omitted = all.length - MAX_SHOWN + (status?.resourcesLeftOut ?? 0);
+/** @returns whether the text was printed */
+function printPlanText({ terminal }: CommandContext, text: string | undefined): boolean {
+  if (text === undefined) return false;
+  const lines = planTextLines(text, terminal.noteStyle);
+  if (lines.length > MAX_PLAN_LINES) {
+    terminal.note(`The plan has ${lines.length} lines, so only its summary is shown.\n`);
+    return false;
+  }
+  terminal.note(`${lines.join('\n')}\n`);
+  return true;
+}
+
+function formatResourceChanges(run: TerraformRun): string[] {
+  const { rows, leftOut } = listChangeRows(run);
+  const omitted = Math.max(0, rows.length - MAX_SHOWN) + leftOut;
   return [
-    ...all.slice(0, MAX_SHOWN).map(({ action, resourceAddress }) => `${action} ${oneLine(resourceAddress)}`),
+    ...rows.slice(0, MAX_SHOWN).map(({ action, address }) => `${action} ${address}`),
     ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ];
 }
+
+const listTaskFacts = ({ status }: TerraformRun, outcomes: ReviewDetails['outcomes']): [string, string][] =>
+  (status?.taskResults ?? []).flatMap((task): [string, string][] => {
+    const { name, stage, enforcementLevel, status: result, message } = task;
+    return [
+      [
+        'task',
+        oneLine(
+          `${name} (${enforcementLevel}, ${stage}) ${result}${message === undefined ? '' : `: ${message}`}`,
+        ),
+      ],
+      ...taskDetailLines(task, outcomes, MAX_OUTCOMES).map((line): [string, string] => ['', line]),
+    ];
+  });
 
 const formatApprovers = ({ status }: TerraformRun): string =>
   (status?.answers ?? [])
@@ -118,11 +168,13 @@ const formatApprovers = ({ status }: TerraformRun): string =>
     .map(({ user }) => oneLine(user))
     .join(', ') || 'none';
 
-function buildWarnings({ status }: TerraformRun, answer: 'approve' | 'reject'): string[] {
+function buildWarnings(run: TerraformRun, answer: 'approve' | 'reject'): string[] {
   if (answer === 'reject') return [];
+  const { status } = run;
   const destroys = status?.changesDestroy ?? 0;
   return [
-    ...(destroys > 0 ? [`${destroys} resources will be destroyed`] : []),
+    ...(destroys > 0 ? [`${destroys} ${destroys === 1 ? 'resource' : 'resources'} will be destroyed`] : []),
+    ...listAdvisoryWarnings(run),
     ...(status?.acknowledge ?? []).map(({ word, why }) =>
       oneLine(`pass --ack ${word} to acknowledge: ${why}`),
     ),
