@@ -8,6 +8,7 @@ export { drStageSettlement } from './plan/settlement.js';
 export { clusterMigration, migrationBatch, migrationPreflight } from './migration/workflows.js';
 export { drCluster } from './placement/cluster.js';
 export { drPlacement } from './placement/placement.js';
+export { tfInventory } from './terraform/inventory.js';
 export { tfNotify } from './terraform/notify.js';
 export { tfOperation } from './terraform/operation.js';
 export { tfPing } from './terraform/ping.js';

@@ -88,7 +88,7 @@ async function buildEndUpdate(
     ...(state !== undefined && {
       state: { serial: state.serial, lineage: state.lineage, resourceCount: state.resourceCount },
     }),
-    ...(outputs !== undefined && { outputs }),
+    ...outputs,
   };
 }
 

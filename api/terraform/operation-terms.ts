@@ -45,7 +45,8 @@ export type OperationStep = (typeof OPERATION_STEPS)[number];
 /**
  * The artifacts that an operation reads and writes, besides state. A run has one set. Its plan writes `planFile`,
  * `planJson` and `planLockFile`, and either `planDirectory` for its apply (T8.1) or `driftFingerprint` for a drift
- * check (T13.3). Preparing a later plan discards what the earlier one wrote.
+ * check (T13.3). A plan with changes also writes `planText` (T30.1). Preparing a later plan discards what the earlier
+ * one wrote.
  */
 export const OPERATION_ARTIFACTS = [
   'archive',
@@ -53,6 +54,7 @@ export const OPERATION_ARTIFACTS = [
   'lockFile',
   'planFile',
   'planJson',
+  'planText',
   'planLockFile',
   'planDirectory',
   'driftFingerprint',
@@ -63,6 +65,7 @@ export type ArtifactName = (typeof OPERATION_ARTIFACTS)[number];
 export const PLAN_ARTIFACTS = [
   'planFile',
   'planJson',
+  'planText',
   'planLockFile',
   'planDirectory',
   'driftFingerprint',

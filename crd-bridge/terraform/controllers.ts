@@ -19,6 +19,7 @@ import type { ActionRuns } from './action-runs.js';
 import { readRunOrigin } from './activities/create-run.js';
 import { createTfRunBridgeActivities } from './activities/run-activities.js';
 import { createTfWorkspaceBridgeActivities } from './activities/workspace-activities.js';
+import { withInventorySync } from './inventory/sync.js';
 import { createTfStatusControllers } from './kinds/status-kinds.js';
 import { createTerraformRunKind, rankTerraformRun } from './kinds/terraform-run.js';
 import { createWorkspaceKind, workspaceProjection } from './kinds/workspace.js';
@@ -108,7 +109,7 @@ function buildDependencies(services: Services): IacDeps {
 /** Creates the workspace controller. Each reconcile syncs with the server before it reconciles the workflow. */
 function createWorkspaceController(services: Services, deps: IacDeps, review: () => KindReview): Controller {
   const cache: Informer<Workspace> = deps.caches.workspaces;
-  const syncer = createWorkspaceSyncer(deps);
+  const syncer = withInventorySync(deps, createWorkspaceSyncer(deps));
   cache.onChange(({ kind, object }) => {
     if (kind === 'gone') syncer.forget(object.metadata.uid ?? '');
   });

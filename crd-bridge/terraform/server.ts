@@ -1,4 +1,6 @@
 /** The bridge's client for `drover-server`. */
+import { inventoryOutboxPath } from '../../api/terraform/inventory.js';
+import type { InventoryOutbox, InventorySettings } from '../../api/terraform/inventory.js';
 import { OPERATIONS_PATH, DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type {
   ControlRequest,
@@ -39,6 +41,8 @@ export interface IacServer {
   free(workspace: string, turn: number): Promise<SlotView>;
   /** Declines the state of a former workspace with the same name. */
   startEmpty(workspace: string): Promise<SlotView>;
+  /** Reports a workspace's inventory settings. @returns the progress of its deliveries */
+  configureInventory(workspace: string, settings: InventorySettings): Promise<InventoryOutbox>;
   /** Returns the record of a run's apply, or undefined if there is none. */
   applyOf(run: string): Promise<OperationRecord | undefined>;
   /** Returns undefined if the server does not know the operation. */
@@ -108,6 +112,7 @@ export function createIacServerClient(
     slot: (uid) => send('GET', state(uid, 'slot')),
     free: (uid, turn) => send('POST', state(uid, 'free'), { turn }),
     startEmpty: (uid) => send('POST', state(uid, 'start-empty'), {}),
+    configureInventory: (uid, settings) => send('PUT', inventoryOutboxPath(uid), settings),
     applyOf: async (uid) => {
       const id = operationId(uid, { kind: 'apply' });
       return (await ignoreNotFound(send<OperationView>('GET', operation(id))))?.record;

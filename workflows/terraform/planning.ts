@@ -7,7 +7,7 @@ import type { OperationEndUpdate } from './contract-activities.js';
 import { runOperation } from './operations.js';
 import { nextStepAfterPlan, stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
-import { buildPlannedRows } from './resources.js';
+import { buildPlannedRows, summarizePlan } from './resources.js';
 import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
 import type { TfRunContext } from './run-context.js';
 
@@ -87,13 +87,7 @@ function evaluatePlanEnd(run: TfRunContext, end: OperationEndUpdate): RunEnd | u
 }
 
 function publishPlan(run: TfRunContext, { digest, facts }: { digest: string; facts: PlanFacts }): void {
-  const { add, change, destroy } = facts;
-  run.status.set('plan', {
-    changesAdd: add,
-    changesChange: change,
-    changesDestroy: destroy,
-    planDigest: digest,
-  });
+  run.status.set('plan', summarizePlan(digest, facts));
   run.status.set('resources', buildPlannedRows(facts));
   const { type, knownDrift } = pinOf(run);
   if (type !== 'drift_check') return;

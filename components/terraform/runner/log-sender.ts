@@ -1,5 +1,6 @@
 /** Sends one log stream to the state server. Secrets are redacted before the text leaves the host (T5.5). */
 import { MAX_LOG_LINE_BYTES } from '../../../api/terraform/bounds.js';
+import { redactLogLine } from '../../../api/terraform/json-redact.js';
 import type { StreamPart } from '../../../api/terraform/operation.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import { createLineReader } from './line-reader.js';
@@ -27,7 +28,10 @@ export function createLogSender(path: string, redact: Redactor): LogSender {
   async function fill(maxBytes: number, isOver: boolean): Promise<boolean> {
     const lines = await reader.next(maxBytes, isOver);
     if (lines.length === 0) return false;
-    unconfirmed = Buffer.concat([unconfirmed, ...lines.map((line) => Buffer.from(redact(line)))]);
+    unconfirmed = Buffer.concat([
+      unconfirmed,
+      ...lines.map((line) => Buffer.from(redactLogLine(line, redact))),
+    ]);
     return true;
   }
 

@@ -15,6 +15,7 @@ import { fileDigest } from '../shared/engines.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
 import { packPlanDirectory } from './plan-directory.js';
+import { storePlanText } from './plan-text.js';
 import { exists, PRIVATE_FILE } from '../shared/durable-files.js';
 import { OperationRefused, throwIfRefusal } from './refused.js';
 import { retryUntilAnswered } from './retry.js';
@@ -62,7 +63,11 @@ export async function runPlanStep(
     return { end };
   }
   context.heartbeat.step = 'saving_plan';
-  const shown = await run(['show', '-json', paths.plan], { out: paths.planJson });
+  // Each `show` of a large plan takes seconds, so the two run side by side.
+  const [shown] = await Promise.all([
+    run(['show', '-json', paths.plan], { out: paths.planJson }),
+    end.code === CHANGES ? storePlanText(context, run) : undefined,
+  ]);
   if (shown.kind !== 'exited' || shown.code !== 0) {
     throw new OperationRefused({
       reason: 'UnknownPlanFormat',

@@ -11,6 +11,7 @@ export default defineConfig({
       'test/migration/{events,native}.test.ts',
       'test/placement/lifecycle.test.ts',
       'test/task-flow/kit.test.ts',
+      'test/terraform/inventory.test.ts',
     ],
     exclude: [],
   },

@@ -8,7 +8,9 @@ import { serveHealth } from '../../../runtime/health-server.js';
 import { serveProfiles } from '../../../runtime/profiles/profile-server.js';
 import type { ServerContext } from '../../../components/terraform/server/context.js';
 import type { Route } from '../../../components/terraform/server/http/route.js';
+import { inventoryRoutes } from '../../../components/terraform/server/inventory/routes.js';
 import { operationRoutes } from '../../../components/terraform/server/operations/routes.js';
+import { reviewRoutes } from '../../../components/terraform/server/review/routes.js';
 import { runRoutes } from '../../../components/terraform/server/runs/routes.js';
 import { stateRoutes } from '../../../components/terraform/server/state/routes.js';
 import { publicRoutes } from '../../../components/terraform/server/tasks/public-routes.js';
@@ -31,7 +33,8 @@ export async function listHttpRoutes(): Promise<string[]> {
 function listStateServerRoutes(): string[] {
   // Only the handlers use the context, and none is called.
   const context = { store: {} } as ServerContext;
-  const internal = [operationRoutes, runRoutes, taskRoutes, stateRoutes].flatMap((routes) => routes(context));
+  const groups = [operationRoutes, runRoutes, taskRoutes, stateRoutes, reviewRoutes, inventoryRoutes];
+  const internal = groups.flatMap((routes) => routes(context));
   return [
     ...internal.map((route) => `route server ${formatRoute(route)}`),
     ...publicRoutes(context).map((route) => `route server-public ${formatRoute(route)}`),
