@@ -35,7 +35,7 @@ export const REMOTE_DATA_FOLDER = '.drover-remote-data';
 
 const MAX_PATH = 1024;
 const MAX_LINKS = 40;
-const REMOVE_LINK = 'remove the link, or list it in .terraformignore';
+const REMOVE_LINK = 'remove the link or, in a git repository, list it in .terraformignore';
 
 /** Files and directories that engines generate. An archive may include them by mistake. */
 const ENGINE_GENERATED_NAMES = [

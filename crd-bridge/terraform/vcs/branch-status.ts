@@ -48,7 +48,7 @@ export const withVcsCondition = (
 
 /** How a check has ended. After a failure, its deliveries stay pending. */
 export type CheckOutcome =
-  | { kind: 'checked'; check: BranchCheck; removed: WorkspaceVcsStatus['removed'] }
+  | { kind: 'checked'; check: BranchCheck; removed: NonNullable<WorkspaceVcsStatus['removed']> }
   | ({ kind: 'refused' } & Refusal);
 
 export function withCheckOutcome(workspace: Workspace, outcome: CheckOutcome, now: string): WorkspaceStatus {
@@ -63,10 +63,9 @@ export function withCheckOutcome(workspace: Workspace, outcome: CheckOutcome, no
       now,
     );
   }
-  const { head, handled } = outcome.check;
-  const { pending: before = [], removed: wasRemoved = [], ...rest } = ended;
+  const { check: { head, handled }, removed } = outcome;
+  const { pending: before = [], removed: _, ...rest } = ended;
   const pending = before.filter((delivery) => !handled.some((each) => isSameDelivery(each, delivery)));
-  const removed = outcome.removed ?? wasRemoved;
   const vcs: WorkspaceVcsStatus = {
     ...rest,
     ...(head !== known.commit && { commit: head, commitSeenAt: now }),

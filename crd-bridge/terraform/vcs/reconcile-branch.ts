@@ -117,9 +117,8 @@ async function applyResult(deps: IacDeps, workspace: Workspace, result: VcsResul
     const refusal = await createRevisionRun(deps, workspace, revision);
     if (refusal !== undefined) return { ...refusal, kind: 'refused' };
   }
-  const { removed: commits } = result;
-  const removed =
-    commits && listWatchedRuns(deps, workspace).filter(({ commit }) => commits.includes(commit));
+  const commits = result.removed ?? (readBranchStatus(workspace).removed ?? []).map(({ commit }) => commit);
+  const removed = listWatchedRuns(deps, workspace).filter(({ commit }) => commits.includes(commit));
   return { kind: 'checked', check: result, removed };
 }
 

@@ -9,6 +9,6 @@ export function listRemovedCommitAcks(
 ): PendingPlan['acks'] {
   const removed = workspace?.status?.vcs?.removed?.find(({ run }) => run === pin?.runName);
   if (removed === undefined) return [];
-  const why = `a force-push has removed commit ${removed.commit.slice(0, 12)} from the branch; reject this plan to let the run of the new commit start`;
+  const why = `commit ${removed.commit.slice(0, 12)} is not on the branch, which happens after a force-push; reject this plan to let the run of the new commit start`;
   return [{ word: 'CommitRemoved', why }];
 }
