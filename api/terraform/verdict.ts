@@ -171,9 +171,13 @@ export function formatFirstDiagnosticError(diagnostics: readonly Diagnostic[]): 
   if (error === undefined) return undefined;
   const { summary, detail, file, line, address } = error;
   const location = file === undefined ? address : line === undefined ? file : `${file}:${line}`;
-  const text = detail === undefined ? summary : `${summary}: ${detail.split('\n')[0]}`;
+  const text = detail === undefined ? summary : `${summary}: ${summarizeDetail(detail)}`;
   return location === undefined ? text : `${location}: ${text}`;
 }
+
+/** Returns the first line, unless the engine quotes git, whose cause comes in the later lines (T23.2). */
+const summarizeDetail = (detail: string): string =>
+  /git exited with \d+/.test(detail) ? detail.trim().replaceAll(/\s+/g, ' ') : (detail.split('\n')[0] ?? '');
 
 /** Evaluates an apply from its record. Returns undefined if it is in progress or never started. */
 export function evaluateApplyRecord(record: OperationRecord): ApplyVerdict | undefined {
