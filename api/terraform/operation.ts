@@ -122,6 +122,12 @@ export interface OperationQuery {
   wait?: number;
 }
 
+/** Why a runner is waiting before the engine's main step (T19.8). */
+export interface RunnerWait {
+  reason: string;
+  message: string;
+}
+
 /** An operation as its watchers see it. */
 export interface OperationView {
   operation: Operation;
@@ -131,6 +137,7 @@ export interface OperationView {
   /** The time of the last `sync`. Absent before the first. */
   heartbeatAt?: string;
   step?: OperationStep;
+  waiting?: RunnerWait;
   /** The progress of the first 200 started actions, with one entry per address and action. */
   moves: ResourceMove[];
   control: Control;
@@ -176,6 +183,7 @@ export interface StreamPart {
 export interface SyncRequest {
   runner: RunnerIdentity;
   step: OperationStep;
+  waiting?: RunnerWait;
   log: Partial<Record<LogStream, StreamPart>>;
   /** Changes that the server has not confirmed yet, oldest first. */
   moves: ResourceMove[];

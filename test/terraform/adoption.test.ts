@@ -1,5 +1,6 @@
 /** A team moves a repository and its state to Drover: whole runs with real providers, in every execution mode (T19). */
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { jobName, operationId } from '../../api/terraform/operation-terms.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createAccount } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
+import { pollFor } from '../support/poll.js';
 import { servers } from '../support/servers.js';
 import { repairStack, restartDeadComponents, stop } from '../support/stack-processes.js';
 import { openStack, unique, type Stack } from '../support/stack.js';
@@ -103,7 +105,8 @@ it.each(ENGINE_NAMES)(
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'planned_and_finished' });
     const run = unique('run');
     await tf(0, 'run', name, '--name', run, '--var', 'zones=["a","b"]', '--yes');
-    expect(await iac.ended(run)).toMatchObject({ changesAdd: 0, outputs: { zones: '["a","b"]' } });
+    const { changesAdd, outputs } = await iac.ended(run);
+    expect([changesAdd, JSON.parse(outputs?.zones ?? '')]).toEqual([0, ['a', 'b']]);
   },
 );
 
@@ -122,6 +125,23 @@ it('an acknowledged first apply creates the resources, and invalid settings are 
   expect(await getRejectionMessage(iac.start(name, { refreshOnly: true, isDestroy: true }))).toContain(
     'refreshOnly cannot be used with',
   );
+});
+
+it('a run that waits for the path of its workspace reports that in status [T19.8]', async () => {
+  const [holding, go] = [join(folder, 'holding'), join(folder, 'go')];
+  const wait = `touch ${holding}; until test -e ${go}; do sleep 0.1; done; echo {}`;
+  const main = `data "external" "wait" { program = ["sh", "-c", "${wait}"] }\noutput "path" { value = path.cwd }`;
+  const name = await iac.workspace(main, { ...settingsOf('terraform'), autoApply: false });
+  onTestFinished(() => writeFile(go, ''));
+  await iac.start(name, { type: 'plan_only' });
+  await pollFor('the first plan', () => existsSync(holding));
+  const run = await iac.start(name);
+  expect(JSON.stringify(await iac.waitForProgressReason(run, 'WorkdirBusy'))).toContain(
+    'uses abspath() or path.cwd',
+  );
+  await writeFile(go, '');
+  await iac.waitForProgressReason(run, 'ApprovalRequired');
+  await tf(0, 'reject', run, '--yes');
 });
 
 /** Uses every provider. The ConfigMap is in the real API server, where the test can read and change it. */

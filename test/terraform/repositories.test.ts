@@ -302,9 +302,7 @@ describe('on either engine', () => {
 
     const waiting = await preparePlan({ files });
     await waiting.start();
-    await pollFor('the wait', async () =>
-      (await waiting.log()).includes('Waiting for the working directory'),
-    );
+    await pollFor('the wait', () => waiting.seen().syncs.find((sync) => sync.waiting !== undefined));
     signalIfAlive(pid, 'SIGKILL');
     await writeFile(join(env.scratch, 'go'), '');
     expect(await finish(await env.apply(waiting))).toEqual(APPLIED);

@@ -38,6 +38,7 @@ export interface RunnerHeartbeatOptions {
 export interface RunnerHeartbeat {
   /** Reported with the next heartbeat. */
   step: OperationStep;
+  waiting?: SyncRequest['waiting'];
   /** Reads the rest of the engine's output. Call it after the engine has exited. */
   readOutput(): Promise<void>;
   /**
@@ -97,7 +98,7 @@ export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHea
       log[stream] = part;
       remainingBytes -= Buffer.byteLength(part.text);
     }
-    const request: SyncRequest = { runner, step: heartbeat.step, log, moves };
+    const request: SyncRequest = { runner, step: heartbeat.step, waiting: heartbeat.waiting, log, moves };
     const interrupted = interruption.cause();
     if (interrupted !== undefined) request.interrupted = interrupted;
     const answer = await client.sync(request);

@@ -69,16 +69,20 @@ const tryClaim = (link: string, work: string): Promise<boolean> =>
 
 /** A plan-only run continues without the path, because the holder may be an apply that takes hours. */
 async function waitForPath(context: OperationContext, link: string): Promise<boolean> {
-  const { order, times, paths } = context;
+  const { order, times, paths, heartbeat } = context;
   const { kind, mayBeApplied, timeoutMs } = order.operation;
   const isRequired = kind === 'apply' || mayBeApplied === true;
   const cause = `the configuration uses abspath() or path.cwd, and another run of the workspace is using ${link}`;
-  await appendWarning(context, 'Waiting for the working directory', cause);
   const deadline = Date.now() + (isRequired ? timeoutMs : times.stablePath);
-  while (Date.now() < deadline) {
-    await sleep(POLL_MS);
-    throwIfInterrupted(context);
-    if (await tryClaim(link, paths.work)) return true;
+  heartbeat.waiting = { reason: 'WorkdirBusy', message: `waiting for the working directory: ${cause}` };
+  try {
+    while (Date.now() < deadline) {
+      await sleep(POLL_MS);
+      throwIfInterrupted(context);
+      if (await tryClaim(link, paths.work)) return true;
+    }
+  } finally {
+    heartbeat.waiting = undefined;
   }
   if (isRequired) {
     const message = `${cause}; wait for that run or cancel it, then create a new run`;
