@@ -69,7 +69,7 @@ const findWorkflowId = (workspace: string, status: string): Promise<string> =>
     return undefined;
   });
 
-describe.concurrent('deliveries', () => {
+describe('deliveries', () => {
   it.each(ENGINE_NAMES)(
     '%s: is signed, lists the changes and has no canary [T31.1] [T31.2] [T31.3] [T31.5]',
     async (engine) => {

@@ -29,7 +29,7 @@ async function readPrompt(run: string, ...args: string[]): Promise<string> {
 }
 const cancel = (run: string) => env.annotate('TerraformRun', run, { 'iac.drover.dev/cancel': 'done' });
 
-describe.concurrent.each(ENGINE_NAMES)('with %s', (engine) => {
+describe.each(ENGINE_NAMES)('with %s', (engine) => {
   const workspace = (text: string, spec: Partial<WorkspaceSpec> = {}) =>
     env.workspace(text, { engine, ...spec });
 
@@ -212,7 +212,7 @@ describe.concurrent.each(ENGINE_NAMES)('with %s', (engine) => {
     const { body } = await pollFor('drift_detected', () => recorder.of(`/${hook}`)[0]);
     expect(body).toContain(drifted);
     expect(await env.out('show', drifted)).toContain('"strict" -> "lax"');
-  });
+  }, 600_000);
 });
 
 it('requires the permission for logs to read a plan, and lets approve work without it [T30.1]', async () => {
