@@ -16,10 +16,14 @@ export interface WatchOptions {
   output?: OutputFormat;
   /** Whether to keep watching while the run waits for user action. */
   throughWaits?: boolean;
+  /** Whether the run has yet to process the answer that the user has just sent. */
+  isAnswerPending?: (run: TerraformRun) => boolean;
 }
 
 /** How long to keep watching a run that needs user action, in case it is about to continue on its own. */
 const USER_ACTION_GRACE_MS = 1500;
+/** An answer that is refused after admission never appears in status, so the wait for it must end. */
+const ANSWER_GRACE_MS = 60_000;
 
 /**
  * Prints a line for every change to a run until it finishes or needs user action. Ctrl-C does not affect the run.
@@ -30,7 +34,7 @@ export async function watchTfRun(
   context: CommandContext,
   kube: KubeClient,
   key: { namespace: string; name: string; uid?: string },
-  { output, throughWaits = false }: WatchOptions,
+  { output, throughWaits = false, isAnswerPending }: WatchOptions,
 ): Promise<number> {
   const { terminal } = context;
   const interrupt = onInterrupt();
@@ -55,7 +59,10 @@ export async function watchTfRun(
       if (hasTfRunEnded(last)) break;
       clearTimeout(timer);
       if (!throughWaits && findRequiredUserAction(last) !== undefined)
-        timer = setTimeout(() => stop.abort(), USER_ACTION_GRACE_MS);
+        timer = setTimeout(
+          () => stop.abort(),
+          isAnswerPending?.(last) === true ? ANSWER_GRACE_MS : USER_ACTION_GRACE_MS,
+        );
     }
   } finally {
     clearTimeout(timer);

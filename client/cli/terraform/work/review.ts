@@ -4,7 +4,7 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
-import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { hasTfRunEnded, findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { planTextLines } from '../render/plan-text.js';
 import {
   formatRunCommit,
@@ -95,10 +95,23 @@ export async function reviewTfPlan(
   );
   if (options.watch === true) {
     const { uid } = run.metadata;
-    return watchTfRun(context, kube, { namespace, name, ...(uid !== undefined && { uid }) }, {});
+    return watchTfRun(
+      context,
+      kube,
+      { namespace, name, ...(uid !== undefined && { uid }) },
+      {
+        isAnswerPending: (now) => now.status?.phase === 'apply_pending' && !hasDecidedOnAnswer(now, run),
+      },
+    );
   }
   context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
   return EXIT.ok;
+}
+
+/** Whether the run shows a new answer, and still needs others. With the last one, it is about to continue. */
+function hasDecidedOnAnswer(now: TerraformRun, before: TerraformRun): boolean {
+  const count = ({ status }: TerraformRun): number => status?.answers?.length ?? 0;
+  return count(now) > count(before) && findTfCondition(now, 'Approved')?.status !== 'True';
 }
 
 /** Returns the digest of the pending plan. @throws CliError if no plan is pending or its digest differs */
