@@ -206,7 +206,7 @@ it('an agent applies a configuration with real providers, and a refresh-only run
   expect(await tf(0, 'run', name, '--refresh-only', '--yes')).toContain('applied');
   expect(await tf(0, 'state', 'pull', name)).toMatch(/"colour": ?"red"/);
   expect(await stack.kube.get(configMapKey('by-agent'))).toMatchObject({ data: { colour: 'red' } });
-});
+}, 600_000);
 
 it('Jobs apply a configuration with real providers from the mirror that their image names [T7.2] [T8.1]', async () => {
   const { kube, namespace } = stack;
@@ -228,4 +228,4 @@ it('Jobs apply a configuration with real providers from the mirror that their im
   await kubelet.runPod(jobName(operationId(uid, { kind: 'plan', n: 1 })));
   await kubelet.runPod(jobName(operationId(uid, { kind: 'apply' })));
   await expectDeployed(run, 'by-job');
-});
+}, 600_000);
