@@ -27,7 +27,7 @@ async function readPrompt(run: string, ...args: string[]): Promise<string> {
   expect(code, err).toBe(4);
   return err;
 }
-const cancel = (run: string) => env.annotate('TerraformRun', run, { 'iac.drover.dev/cancel': 'done' });
+const cancel = (run: string) => env.annotate('TerraformRun', run, { 'iac.drover.dev/cancel': 'true' });
 
 describe.each(ENGINE_NAMES)('with %s', (engine) => {
   const workspace = (text: string, spec: Partial<WorkspaceSpec> = {}) =>
