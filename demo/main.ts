@@ -28,6 +28,7 @@ import { stopTrafficProcesses } from './traffic-process.js';
 import type { DataPaths } from '../local/paths.js';
 import { demoDrill } from './drill/demo.js';
 import { configureEnvironment } from './drill/surroundings.js';
+import { trustGitServer } from './terraform-monorepo.js';
 
 interface Demo {
   /** Obtains what the demo needs, before anything is started. */
@@ -53,7 +54,13 @@ const DEMOS: Record<DemoSystem, Demo> = {
     explore: 'describe plan/shop-failover -n shop',
   },
   postgres: { prepare: preparePostgres, up: [], run: demoPostgres, explore: 'get executions -n database' },
-  terraform: { prepare: () => prepareEngine(terminal), up: [], run: demoTerraform, explore: 'tf get -n iac' },
+  terraform: {
+    prepare: () => prepareEngine(terminal),
+    configure: trustGitServer,
+    up: [],
+    run: demoTerraform,
+    explore: 'tf get -n iac',
+  },
   placement: { up: ['--placement'], run: demoPlacement, explore: 'placement list -n retail' },
   migration: { up: ['--hubs', 'hub-a,hub-b'], run: demoMigration, explore: 'migration clusters move-six' },
   oceanbase: { up: ['--with', 'oceanbase'], run: demoOceanbase, explore: 'flow get -n shop' },

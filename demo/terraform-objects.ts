@@ -2,6 +2,7 @@
 import type { TerraformRun } from '../api/terraform/schema/run.js';
 import type { Workspace } from '../api/terraform/schema/workspace.js';
 import type { KubeClient } from '../kube/client.js';
+import type { DemoTools } from './tools.js';
 
 export const NAMESPACE = 'iac';
 const apiVersion = 'iac.drover.dev/v1alpha1';
@@ -30,3 +31,7 @@ export async function setVariables(
     { kind: 'merge', fieldManager: 'demo' },
   );
 }
+
+/** Runs `drover tf` in the example's namespace, and expects this exit code. */
+export const tf = ({ expectExit }: DemoTools, code: number, ...args: string[]): Promise<void> =>
+  expectExit(code, 'tf', ...args, '-n', NAMESPACE);

@@ -1,18 +1,21 @@
 /**
  * The lifecycle of Terraform runs: plan, approval, apply, a triggered run, a failed gate that is overridden, a drift
- * check, a worker that is killed during an apply, and the recovery from an apply with an unknown result. Each step is
- * verified.
+ * check, a worker that is killed during an apply, the recovery from an apply with an unknown result, and the adoption of
+ * an existing repository. Each step is verified.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { printProgress } from '../client/cli/core/local-progress.js';
 import type { Terminal } from '../client/cli/core/terminal.js';
 import type { KubeObject } from '../kube/object.js';
-import { ensureEngine } from '../local/engines.js';
+import { ensureEngine, withCachedEngines } from '../local/engines.js';
 import { waitForApplyDir, killApply, killWorker } from './terraform-crash.js';
-import { NAMESPACE, readRun, readWorkspace, setVariables } from './terraform-objects.js';
+import { NAMESPACE, readRun, readWorkspace, setVariables, tf } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
 import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
+import { chooseEngine, LATEST_RELEASE, type FoundEngine } from '../api/terraform/engine.js';
+import { findEngines } from '../components/terraform/shared/engines.js';
+import { adoptRepository } from './terraform-adoption.js';
 
 /** How many seconds an apply pauses, so that a fault can be injected. */
 const PAUSE_SECONDS = 12;
@@ -25,30 +28,42 @@ export async function prepareEngine(terminal: Terminal): Promise<void> {
 
 /** Runs the demo in the local environment. */
 export async function demoTerraform(tools: DemoTools): Promise<void> {
+  const engine = await findDemoEngine();
   const services = await startDemoServices();
   try {
-    await setUp(tools, services);
+    await setUp(tools, engine, services);
     await applyFirst(tools, services.hook);
     await overrideGate(tools);
     await checkForDrift(tools);
     await crashWorker(tools);
     await crashEngine(tools);
+    await adoptRepository(tools, engine, services.hook);
   } finally {
     services.stop();
   }
 }
 
-const tf = ({ expectExit }: DemoTools, code: number, ...args: string[]): Promise<void> =>
-  expectExit(code, 'tf', ...args, '-n', NAMESPACE);
+/** Prefers Terraform, which is the default of a workspace. */
+async function findDemoEngine(): Promise<FoundEngine> {
+  const { engines } = await findEngines(await withCachedEngines(process.env));
+  const name = engines.some((each) => each.name === 'terraform') ? 'terraform' : 'opentofu';
+  const chosen = chooseEngine(engines, name, LATEST_RELEASE);
+  if ('reason' in chosen) throw new Error(chosen.message);
+  return chosen.engine;
+}
 
 async function setUp(
   { kube, out, heading }: DemoTools,
+  engine: FoundEngine,
   { gate, hook }: { gate: DemoService; hook: DemoService },
 ): Promise<void> {
   heading('2. Two workspaces, a gate, a notification target and a trigger');
   for (const file of FILES)
     await applyExample({ kube, out }, `terraform/${file}`, (text) =>
-      text.replace('http://127.0.0.1:8480/', gate.url).replace('http://127.0.0.1:8490/', hook.url),
+      text
+        .replace('http://127.0.0.1:8480/', gate.url)
+        .replace('http://127.0.0.1:8490/', hook.url)
+        .replaceAll(/^kind: Workspace\n[^]*?^spec:\n/gm, `$&  engine: ${engine.name}\n`),
     );
   for (const name of ['network', 'app'])
     await pollUntil(

@@ -18,7 +18,7 @@ metadata:
 rules:
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: [few-destroyed, hook]
+    resourceNames: [few-destroyed, hook, git]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
