@@ -157,8 +157,18 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   { scenario: 'terraform', figure: 'cancel to engine gone', must: { atMost: 1500 } },
   { scenario: 'terraform', figure: '1 MiB stored', must: { atMost: 50 } },
   { scenario: 'terraform', figure: '1 MiB mirrored', must: { atMost: 300 } },
-  { scenario: 'terraform-idle', figure: 'at rest, more than without workspaces', must: { atMost: 2 }, sizes: { workspaces: 1000 } },
-  { scenario: 'terraform-large', figure: 'against the engine alone', must: { atMost: 1.25 }, sizes: { resources: 2000 } },
+  {
+    scenario: 'terraform-idle',
+    figure: 'at rest, more than without workspaces',
+    must: { atMost: 2 },
+    sizes: { workspaces: 1000 },
+  },
+  {
+    scenario: 'terraform-large',
+    figure: 'against the engine alone',
+    must: { atMost: 1.25 },
+    sizes: { resources: 2000 },
+  },
   {
     scenario: 'terraform',
     figure: 'callback p50',

@@ -9,8 +9,7 @@ import { measureLargeRun } from '../terraform/large.js';
 
 export const terraformScenario: Scenario = {
   name: 'terraform',
-  summary:
-    'Terraform runs: overhead over the engine, cancellation, state storage, run task results',
+  summary: 'Terraform runs: overhead over the engine, cancellation, state storage, run task results',
   sizes: {
     runs: { value: 10, meaning: 'sequential runs of each type' },
     callbacks: { value: 1000, meaning: 'run task results to send' },

@@ -20,7 +20,9 @@ export async function measureLargeRun(site: TerraformBench): Promise<Figure[]> {
   const { progress } = site.bench;
   const count = site.bench.size('resources');
   const text = `resource "terraform_data" "thing" {\n  count = ${count}\n  input = "thing-\${count.index}"\n}\n`;
-  const bare = await withProgressStep(progress, `${count} resources, engine alone`, () => timeBareEngine(text));
+  const bare = await withProgressStep(progress, `${count} resources, engine alone`, () =>
+    timeBareEngine(text),
+  );
   const ours = await withProgressStep(progress, `${count} resources, Drover`, () => timeRun(site, text));
   return [
     { name: 'engine alone', value: bare / 1000, unit: 's' },
@@ -45,7 +47,9 @@ async function timeBareEngine(text: string): Promise<number> {
     const begun = performance.now();
     for (const args of COMMANDS) {
       const env = { HOME: cwd, CHECKPOINT_DISABLE: '1' };
-      const [code] = (await once(spawn(chosen.engine.path, args, { cwd, env, stdio: 'ignore' }), 'exit')) as [number];
+      const [code] = (await once(spawn(chosen.engine.path, args, { cwd, env, stdio: 'ignore' }), 'exit')) as [
+        number,
+      ];
       if (code !== 0) throw new Error(`terraform ${args[0]} exited with ${code}`);
     }
     return performance.now() - begun;

@@ -1283,10 +1283,11 @@ spec:
                                     - environment
                                   type: string
                                 valueFormat:
-                                  description: string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.
+                                  description: string (default); hcl for an HCL expression; or auto, which like the engine's -var option reads HCL unless the variable's declared type is primitive. hcl and auto are valid only for terraform variables.
                                   enum:
                                     - string
                                     - hcl
+                                    - auto
                                   type: string
                                 sensitive:
                                   description: Whether to redact the value in logs (default false).

@@ -63,7 +63,10 @@ export function withCheckOutcome(workspace: Workspace, outcome: CheckOutcome, no
       now,
     );
   }
-  const { check: { head, handled }, removed } = outcome;
+  const {
+    check: { head, handled },
+    removed,
+  } = outcome;
   const { pending: before = [], removed: _, ...rest } = ended;
   const pending = before.filter((delivery) => !handled.some((each) => isSameDelivery(each, delivery)));
   const vcs: WorkspaceVcsStatus = {

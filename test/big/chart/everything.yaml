@@ -63,6 +63,7 @@ spec:
         - port: 9443
         - port: 8082
         - port: 8083
+        - port: 8084
 ---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
@@ -560,6 +561,12 @@ rules:
     resources: [workspaces/state]
     verbs: [get, update]
   - apiGroups: [iac.drover.dev]
+    resources: [workspaces/outputs]
+    verbs: [get]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/inventory]
+    verbs: [get]
+  - apiGroups: [iac.drover.dev]
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
@@ -601,6 +608,12 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, apply, destroy, approve, override, cancel, interrupt, kill, lock, unlock, trigger]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/outputs]
+    verbs: [get]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/inventory]
+    verbs: [get]
   # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
@@ -660,6 +673,12 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [plan, cancel]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/outputs]
+    verbs: [get]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/inventory]
+    verbs: [get]
   # patch: sets the annotations that carry manual requests for a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
@@ -691,6 +710,12 @@ rules:
   - apiGroups: [iac.drover.dev]
     resources: [workspaces]
     verbs: [approve, override]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/outputs]
+    verbs: [get]
+  - apiGroups: [iac.drover.dev]
+    resources: [workspaces/inventory]
+    verbs: [get]
   # patch: sets the annotations that approve or reject a run.
   - apiGroups: [iac.drover.dev]
     resources: [terraformruns]
@@ -1291,7 +1316,7 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-  # The bridge resolves valueFrom parameters before a run starts.
+  # The bridge resolves valueFrom parameters before a run starts, and reads the secrets of git webhooks.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
@@ -1397,6 +1422,10 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
+  # The bridge resolves valueFrom parameters before a run starts, and reads the secrets of git webhooks.
+  - kind: ServiceAccount
+    name: drover-bridge
+    namespace: drover-system
 
 ---
 # Source: drover/templates/server.yaml
@@ -1463,6 +1492,29 @@ spec:
     app.kubernetes.io/component: bridge
   ports:
     - { name: https, port: 443, targetPort: alarms }
+---
+# Source: drover/templates/bridge.yaml
+# Receives the webhooks of git hosts for Workspaces.
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-vcs
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: bridge
+    team: resilience
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: bridge
+  ports:
+    - { name: http, port: 80, targetPort: vcs }
 ---
 # Source: drover/templates/server.yaml
 apiVersion: v1
@@ -1631,6 +1683,8 @@ spec:
             - { name: DROVER_ALARM_PORT, value: '8083' }
             - { name: DROVER_ALARM_CERT, value: /etc/drover/alarms/tls.crt }
             - { name: DROVER_ALARM_KEY, value: /etc/drover/alarms/tls.key }
+            - { name: DROVER_VCS_WEBHOOK_HOST, value: '::' }
+            - { name: DROVER_VCS_WEBHOOK_PORT, value: '8084' }
             - { name: DROVER_AUTHORIZATION, value: "Warn" }
             - { name: DROVER_HISTORY_LIMIT, value: "10" }
             - { name: DROVER_PLAN_WAIT, value: "1m" }
@@ -1641,6 +1695,7 @@ spec:
             - { name: webhook, containerPort: 9443 }
             - { name: codec, containerPort: 8082 }
             - { name: alarms, containerPort: 8083 }
+            - { name: vcs, containerPort: 8084 }
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10

@@ -82,12 +82,18 @@ spec:
               x-kubernetes-validations:
                 - rule: self == oldSelf
                   message: the spec of a run cannot be changed; create a new run
+                - rule: "!has(self.vcs) || !has(self.configuration)"
+                  message: vcs and configuration are mutually exclusive
+                - rule: "!has(self.vcs) || !has(self.vcs.pullRequest) || (has(self.type) && self.type in ['plan_only', 'plan'])"
+                  message: "vcs.pullRequest is only for type plan_only: merge the pull request to apply it"
                 - rule: "!has(self.configuration) || (has(self.type) && self.type in ['plan_only', 'plan'])"
                   message: "configuration is only for type plan_only: an apply always uses the workspace's configuration"
                 - rule: "!has(self.isDestroy) || !self.isDestroy || !has(self.type) || self.type != 'drift_check'"
                   message: isDestroy cannot be used with type drift_check
                 - rule: "!has(self.reconcile) || !self.reconcile || ((!has(self.type) || self.type == 'plan_and_apply') && !has(self.targets))"
                   message: reconcile requires type plan_and_apply and no targets, because it must cover all resources
+                - rule: "!has(self.refreshOnly) || !self.refreshOnly || !(has(self.replace) || (has(self.isDestroy) && self.isDestroy) || (has(self.reconcile) && self.reconcile) || (has(self.type) && self.type == 'drift_check'))"
+                  message: refreshOnly cannot be used with replace, isDestroy, reconcile or type drift_check
                 - rule: "!has(self.autoApply) || !self.autoApply"
                   message: "autoApply can only be false here: only the workspace can enable automatic applies"
               type: object
@@ -131,6 +137,18 @@ spec:
                 isDestroy:
                   description: Whether to destroy all resources (default false).
                   type: boolean
+                refreshOnly:
+                  description: Whether to update only the state to match the real infrastructure, which accepts drift (default false).
+                  type: boolean
+                logLevel:
+                  description: Overrides the workspace's logLevel. Requires permission to update the workspace.
+                  enum:
+                    - error
+                    - warn
+                    - info
+                    - debug
+                    - trace
+                  type: string
                 variables:
                   description: Variables for this run. They override workspace variables with the same key and type.
                   maxItems: 500
@@ -144,6 +162,8 @@ spec:
                         message: valueFrom must set exactly one of secretKeyRef and configMapKeyRef
                       - rule: "!has(self.valueFormat) || self.valueFormat != 'hcl' || !has(self.variableType) || self.variableType == 'terraform'"
                         message: "valueFormat hcl is only for terraform variables: environment variables are plain text"
+                      - rule: "!has(self.valueFormat) || self.valueFormat != 'auto' || (has(self.value) && !(has(self.sensitive) && self.sensitive) && (!has(self.variableType) || self.variableType == 'terraform'))"
+                        message: valueFormat auto is only for terraform variables with a value that is not sensitive, because it appears in the engine's command line; use hcl or string
                     type: object
                     properties:
                       key:
@@ -200,10 +220,11 @@ spec:
                           - environment
                         type: string
                       valueFormat:
-                        description: string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.
+                        description: string (default); hcl for an HCL expression; or auto, which like the engine's -var option reads HCL unless the variable's declared type is primitive. hcl and auto are valid only for terraform variables.
                         enum:
                           - string
                           - hcl
+                          - auto
                         type: string
                       sensitive:
                         description: Whether to redact the value in logs (default false).
@@ -240,8 +261,8 @@ spec:
                       type: object
                       properties:
                         url:
-                          description: HTTPS URL of the repository.
-                          pattern: ^https:\/\/[^\s/@]+\/\S+$
+                          description: HTTPS or SSH URL of the repository.
+                          pattern: ^(https:\/\/[^\s/@]+\/|ssh:\/\/(\w[\w.+-]*@)?[A-Za-z0-9[][^\s/@]*\/|\w[\w.+-]*@[A-Za-z0-9][A-Za-z0-9.-]*:)\S+$
                           maxLength: 2048
                           type: string
                         ref:
@@ -250,7 +271,7 @@ spec:
                           maxLength: 255
                           type: string
                         credentialsSecretRef:
-                          description: A Secret with the keys username and password.
+                          description: A Secret with the keys username and password for HTTPS, or ssh-privatekey and known_hosts for SSH. Modules on the same host also use it.
                           type: object
                           properties:
                             name:
@@ -285,6 +306,40 @@ spec:
                 autoApply:
                   description: Set to false to require approval for this run even if the workspace applies automatically.
                   type: boolean
+                vcs:
+                  description: A commit of the workspace's repository, which is used instead of configuration.git.ref.
+                  type: object
+                  properties:
+                    commit:
+                      description: ID of the commit.
+                      pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                      maxLength: 64
+                      type: string
+                    branch:
+                      description: Branch or tag of the commit. For a pull request, its source branch.
+                      maxLength: 255
+                      type: string
+                    pullRequest:
+                      description: The pull request, or merge request, that proposes the commit.
+                      type: object
+                      properties:
+                        number:
+                          description: Number of the pull request.
+                          type: integer
+                          format: int64
+                          minimum: 1
+                        url:
+                          description: Web page of the pull request.
+                          pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
+                          maxLength: 2048
+                          type: string
+                        isFork:
+                          description: Whether the commit comes from another repository.
+                          type: boolean
+                      required:
+                        - number
+                  required:
+                    - commit
                 description:
                   description: Purpose of the run.
                   maxLength: 1000
@@ -362,6 +417,72 @@ spec:
                   type: integer
                   format: int64
                   minimum: 0
+                changesImport:
+                  description: Resources to import. Absent if there are none.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                changesMove:
+                  description: Resources that get a new address. Absent if there are none.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                changesForget:
+                  description: Resources to remove from the state without destroying them. Absent if there are none.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                changesOutput:
+                  description: Outputs that change. Absent if there are none.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                stateChanges:
+                  description: Resources that the plan forgets, imports or moves, at most 100.
+                  maxItems: 100
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      address:
+                        description: Address of the resource.
+                        maxLength: 4096
+                        type: string
+                      action:
+                        description: What happens to its entry in the state.
+                        enum:
+                          - forget
+                          - import
+                          - move
+                        type: string
+                      from:
+                        description: Previous address of a moved resource.
+                        maxLength: 4096
+                        type: string
+                    required:
+                      - address
+                      - action
+                withheldOutputs:
+                  description: Outputs that are missing from outputs, at most 200.
+                  maxItems: 200
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the output.
+                        maxLength: 1024
+                        type: string
+                      reason:
+                        description: Why the value is not shown. "drover tf output" prints a value that is TooLarge.
+                        enum:
+                          - Sensitive
+                          - ContainsSecret
+                          - TooLarge
+                        type: string
+                    required:
+                      - name
+                      - reason
                 planDigest:
                   description: Digest of the plan and all of its inputs. An approval must specify it.
                   maxLength: 64
@@ -417,7 +538,7 @@ spec:
                   type: string
                   format: date-time
                 resources:
-                  description: Resources that the plan changes, at most 200.
+                  description: Resources that the plan changes, at most 200, with destroys and replacements first.
                   maxItems: 200
                   type: array
                   items:
@@ -646,6 +767,85 @@ spec:
                   description: Version of the engine that created the plan.
                   maxLength: 64
                   type: string
+                vcs:
+                  description: The commit that the run uses, if its configuration comes from git.
+                  type: object
+                  properties:
+                    commit:
+                      description: ID of the commit.
+                      pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                      maxLength: 64
+                      type: string
+                    branch:
+                      description: Branch or tag of the commit. For a pull request, its source branch.
+                      maxLength: 255
+                      type: string
+                    pullRequest:
+                      description: The pull request, or merge request, that proposes the commit.
+                      type: object
+                      properties:
+                        number:
+                          description: Number of the pull request.
+                          type: integer
+                          format: int64
+                          minimum: 1
+                        url:
+                          description: Web page of the pull request.
+                          pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
+                          maxLength: 2048
+                          type: string
+                        isFork:
+                          description: Whether the commit comes from another repository.
+                          type: boolean
+                      required:
+                        - number
+                    message:
+                      description: Subject of the commit message.
+                      maxLength: 200
+                      type: string
+                    commitUrl:
+                      description: Web page of the commit, if the provider is known.
+                      maxLength: 4096
+                      type: string
+                  required:
+                    - commit
+                commitStatus:
+                  description: The latest commit status of a run that a push or a pull request started.
+                  type: object
+                  properties:
+                    state:
+                      description: State of the commit status.
+                      enum:
+                        - pending
+                        - success
+                        - failure
+                        - cancelled
+                      type: string
+                    description:
+                      description: Text of the commit status.
+                      maxLength: 140
+                      type: string
+                    sequence:
+                      description: Counts the statuses of this run.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                    delivery:
+                      description: Whether the provider has accepted the status.
+                      enum:
+                        - sending
+                        - sent
+                        - failed
+                      type: string
+                    errorMessage:
+                      description: Why the delivery failed or is being retried.
+                      maxLength: 1000
+                      type: string
+                  required:
+                    - state
+                    - description
+                    - sequence
+                    - delivery
                 requester:
                   description: User who requested the run.
                   maxLength: 512

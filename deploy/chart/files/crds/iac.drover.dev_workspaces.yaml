@@ -79,6 +79,8 @@ spec:
                   message: agentPool is required for executionMode agent, and not allowed otherwise
                 - rule: has(self.job) == (has(self.executionMode) && self.executionMode == 'k8s')
                   message: job is required for executionMode k8s, and not allowed otherwise
+                - rule: "!has(self.vcs) || has(self.configuration.git)"
+                  message: vcs requires configuration.git
                 - rule: "!has(self.outputsAllowed) || (has(self.outputsSharing) && self.outputsSharing == 'specific')"
                   message: outputsAllowed requires outputsSharing specific
                 - rule: "!(has(self.autoApply) && self.autoApply && has(self.planOnly) && self.planOnly)"
@@ -95,7 +97,7 @@ spec:
                     - opentofu
                   type: string
                 terraformVersion:
-                  description: Exact version of the engine, or latest (default) for the newest version on the host.
+                  description: Exact version of the engine, or latest (default) for the newest version that required_version and the version file allow.
                   pattern: ^(latest|[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?)$
                   maxLength: 64
                   type: string
@@ -129,8 +131,8 @@ spec:
                       type: object
                       properties:
                         url:
-                          description: HTTPS URL of the repository.
-                          pattern: ^https:\/\/[^\s/@]+\/\S+$
+                          description: HTTPS or SSH URL of the repository.
+                          pattern: ^(https:\/\/[^\s/@]+\/|ssh:\/\/(\w[\w.+-]*@)?[A-Za-z0-9[][^\s/@]*\/|\w[\w.+-]*@[A-Za-z0-9][A-Za-z0-9.-]*:)\S+$
                           maxLength: 2048
                           type: string
                         ref:
@@ -139,7 +141,7 @@ spec:
                           maxLength: 255
                           type: string
                         credentialsSecretRef:
-                          description: A Secret with the keys username and password.
+                          description: A Secret with the keys username and password for HTTPS, or ssh-privatekey and known_hosts for SSH. Modules on the same host also use it.
                           type: object
                           properties:
                             name:
@@ -168,9 +170,88 @@ spec:
                       required:
                         - url
                         - sha256
+                vcs:
+                  description: Starts runs for pushes to the branch in configuration.git, and for pull requests into it.
+                  x-kubernetes-validations:
+                    - rule: has(self.pollInterval) || has(self.webhookSecretRef)
+                      message: at least one of pollInterval and webhookSecretRef must be set
+                    - rule: has(self.provider) || !(has(self.webhookSecretRef) || has(self.statusTokenSecretRef))
+                      message: provider is required for webhookSecretRef and statusTokenSecretRef
+                  type: object
+                  properties:
+                    provider:
+                      description: github, gitlab or gitea, which includes Forgejo. Required for webhooks and commit statuses.
+                      enum:
+                        - github
+                        - gitlab
+                        - gitea
+                      type: string
+                    pollInterval:
+                      description: "How often the branch is checked for new commits (default: never; at least 5s)."
+                      pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: duration(self) >= duration('5s') && duration(self) <= duration('24h')
+                          message: must be between 5s and 24h
+                      type: string
+                    webhookSecretRef:
+                      description: The secret of the repository's webhook. Without it, the workspace accepts no webhooks.
+                      type: object
+                      properties:
+                        name:
+                          description: Name of the object, in the same namespace.
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          maxLength: 253
+                          type: string
+                        key:
+                          description: Key within the object.
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                      required:
+                        - name
+                        - key
+                    paths:
+                      description: "Glob patterns, relative to the root of the repository. A commit starts a run only if it changes a matching file; a leading ! excludes files. Default: the workdir, the var-files, and the local modules and files that the configuration refers to."
+                      minItems: 1
+                      maxItems: 100
+                      type: array
+                      items:
+                        minLength: 1
+                        maxLength: 255
+                        type: string
+                    pullRequests:
+                      description: "Which pull requests start a plan-only run: SameRepository (default), IncludeForks or None. A plan runs the pull request's code with the workspace's credentials."
+                      enum:
+                        - SameRepository
+                        - IncludeForks
+                        - None
+                      type: string
+                    statusTokenSecretRef:
+                      description: An API token that may set commit statuses. Without it, no statuses are set.
+                      type: object
+                      properties:
+                        name:
+                          description: Name of the object, in the same namespace.
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          maxLength: 253
+                          type: string
+                        key:
+                          description: Key within the object.
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                      required:
+                        - name
+                        - key
+                    apiUrl:
+                      description: "Base URL of the provider's API (default: derived from the repository's URL)."
+                      pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
+                      maxLength: 2048
+                      type: string
                 workdir:
                   description: "Directory within the configuration in which the engine runs (default: the root)."
-                  pattern: ^([^/\\.][^/\\]*)(\/[^/\\.][^/\\]*)*$
+                  pattern: ^(\.|\.?[^/\\.][^/\\]*|\.\.[^/\\]+)(\/(\.|\.?[^/\\.][^/\\]*|\.\.[^/\\]+))*\/?$
                   maxLength: 255
                   type: string
                 variables:
@@ -186,6 +267,8 @@ spec:
                         message: valueFrom must set exactly one of secretKeyRef and configMapKeyRef
                       - rule: "!has(self.valueFormat) || self.valueFormat != 'hcl' || !has(self.variableType) || self.variableType == 'terraform'"
                         message: "valueFormat hcl is only for terraform variables: environment variables are plain text"
+                      - rule: "!has(self.valueFormat) || self.valueFormat != 'auto' || (has(self.value) && !(has(self.sensitive) && self.sensitive) && (!has(self.variableType) || self.variableType == 'terraform'))"
+                        message: valueFormat auto is only for terraform variables with a value that is not sensitive, because it appears in the engine's command line; use hcl or string
                     type: object
                     properties:
                       key:
@@ -242,10 +325,11 @@ spec:
                           - environment
                         type: string
                       valueFormat:
-                        description: string (default), or hcl for an HCL expression. hcl is valid only for terraform variables.
+                        description: string (default); hcl for an HCL expression; or auto, which like the engine's -var option reads HCL unless the variable's declared type is primitive. hcl and auto are valid only for terraform variables.
                         enum:
                           - string
                           - hcl
+                          - auto
                         type: string
                       sensitive:
                         description: Whether to redact the value in logs (default false).
@@ -256,6 +340,37 @@ spec:
                   description: Service account that reads the configuration, variables and remote outputs. In k8s mode, it also runs the engine.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                   maxLength: 253
+                  type: string
+                overrideBackend:
+                  description: Whether to ignore the configuration's backend or cloud block and keep the state in Drover (default false). An apply on an empty state must then be acknowledged.
+                  type: boolean
+                varFiles:
+                  description: Variable files in the configuration, relative to workdir. Later files override earlier ones, and variables override all files.
+                  maxItems: 50
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 1024
+                    type: string
+                terraformWorkspace:
+                  description: "The value of terraform.workspace (default: default). It does not select another state."
+                  pattern: ^[A-Za-z0-9_][A-Za-z0-9_.-]*$
+                  maxLength: 128
+                  type: string
+                parallelism:
+                  description: Maximum number of concurrent resource operations in a plan or apply (default 10).
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 256
+                logLevel:
+                  description: "Level of the engine's diagnostic log, as in TF_LOG (default: off). Providers may write credentials to this log."
+                  enum:
+                    - error
+                    - warn
+                    - info
+                    - debug
+                    - trace
                   type: string
                 executionMode:
                   description: "Where the engine runs: local (default, on the worker's host), agent (on a host of an agent pool) or k8s (in a Job)."
@@ -298,6 +413,53 @@ spec:
                       format: int32
                       minimum: 60
                       maximum: 86400
+                    labels:
+                      description: Labels of the Job and its pod.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    annotations:
+                      description: Annotations of the Job and its pod.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    nodeSelector:
+                      description: Labels that the node must have.
+                      type: object
+                      additionalProperties:
+                        type: string
+                    tolerations:
+                      description: Taints that the pod tolerates.
+                      maxItems: 100
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          key:
+                            description: Key of the taint. If omitted, operator must be Exists.
+                            maxLength: 317
+                            type: string
+                          operator:
+                            description: How the value is compared (default Equal).
+                            enum:
+                              - Equal
+                              - Exists
+                            type: string
+                          value:
+                            description: Value of the taint.
+                            maxLength: 63
+                            type: string
+                          effect:
+                            description: "Effect of the taint (default: every effect)."
+                            enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                            type: string
+                          tolerationSeconds:
+                            description: How long the pod stays on a node with a NoExecute taint.
+                            type: integer
+                            format: int64
                   required:
                     - image
                 autoApply:
@@ -481,6 +643,23 @@ spec:
                         type: boolean
                     required:
                       - name
+                inventory:
+                  description: What the resource inventory contains, and where it is delivered.
+                  type: object
+                  properties:
+                    target:
+                      description: NotificationTarget that receives the inventory after each apply. It must be a webhook with a secretRef.
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      maxLength: 253
+                      type: string
+                    attributes:
+                      description: Attributes to include for every resource that has them, such as arn or tags.Name. Sensitive values are withheld.
+                      maxItems: 50
+                      type: array
+                      items:
+                        pattern: ^[A-Za-z_][A-Za-z0-9_-]*(\.[^.]+)*$
+                        maxLength: 253
+                        type: string
                 driftCheckEnabled:
                   description: Whether the real infrastructure is periodically compared with the state (default true).
                   type: boolean
@@ -590,11 +769,123 @@ spec:
                   description: The run that currently holds the workspace and may change its state.
                   maxLength: 253
                   type: string
+                vcs:
+                  description: What Drover knows about the branch.
+                  type: object
+                  properties:
+                    source:
+                      description: Digest of the repository URL and the branch.
+                      maxLength: 64
+                      type: string
+                    commit:
+                      description: The newest commit of the branch at the last check.
+                      pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                      maxLength: 64
+                      type: string
+                    commitSeenAt:
+                      description: When that commit was first seen.
+                      type: string
+                      format: date-time
+                    lastCheckAt:
+                      description: When the last check ended.
+                      type: string
+                      format: date-time
+                    checkedGeneration:
+                      description: Generation of the spec at the last check.
+                      type: integer
+                      format: int64
+                    checks:
+                      description: Number of checks that have ended.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    failures:
+                      description: Number of consecutive checks that have failed.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                    pending:
+                      description: Webhook deliveries that wait for the next check.
+                      maxItems: 50
+                      type: array
+                      items:
+                        description: A pushed commit or a pull request.
+                        type: object
+                        properties:
+                          commit:
+                            description: ID of the commit.
+                            pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                            maxLength: 64
+                            type: string
+                          branch:
+                            description: Branch or tag of the commit. For a pull request, its source branch.
+                            maxLength: 255
+                            type: string
+                          pullRequest:
+                            description: The pull request, or merge request, that proposes the commit.
+                            type: object
+                            properties:
+                              number:
+                                description: Number of the pull request.
+                                type: integer
+                                format: int64
+                                minimum: 1
+                              url:
+                                description: Web page of the pull request.
+                                pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
+                                maxLength: 2048
+                                type: string
+                              isFork:
+                                description: Whether the commit comes from another repository.
+                                type: boolean
+                            required:
+                              - number
+                        required:
+                          - commit
+                    removed:
+                      description: Unfinished runs whose commit a force-push has removed from the branch.
+                      maxItems: 200
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          run:
+                            description: Name of the run.
+                            maxLength: 253
+                            type: string
+                          commit:
+                            description: ID of its commit.
+                            pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                            maxLength: 64
+                            type: string
+                        required:
+                          - run
+                          - commit
                 waitingRuns:
                   description: Number of queued runs.
                   type: integer
                   format: int64
                   minimum: 0
+                inventory:
+                  description: Progress of inventory deliveries. The InventorySynced condition explains a delay.
+                  type: object
+                  properties:
+                    pending:
+                      description: Number of inventories that are waiting to be delivered.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                    deliveredSequence:
+                      description: Sequence number of the last delivered inventory.
+                      type: integer
+                      format: int64
+                      minimum: 1
+                    deliveredAt:
+                      description: When the last inventory was delivered.
+                      type: string
+                      format: date-time
+                  required:
+                    - pending
                 drift:
                   description: Result of the last drift check.
                   type: object
