@@ -1,9 +1,6 @@
 /** The settings of a workspace and a run that change how the engine is invoked (T19). */
+import type { EngineLogLevel } from './log-levels.js';
 import type { PinnedSpecs } from './pinned-specs.js';
-
-/** The values of `TF_LOG`, in lower case. */
-export const ENGINE_LOG_LEVELS = ['error', 'warn', 'info', 'debug', 'trace'] as const;
-export type EngineLogLevel = (typeof ENGINE_LOG_LEVELS)[number];
 
 /** A setting that has its default value is absent. */
 export interface EngineOptions {

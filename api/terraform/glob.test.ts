@@ -24,8 +24,8 @@ it.each([
 
 it.each([
   ['*.log', 'a/b/x.log', true],
-  ['/docs', 'docs/a.md', true],
-  ['/docs', 'envs/docs/a.md', false],
+  ['/notes', 'notes/a.md', true],
+  ['/notes', 'envs/notes/a.md', false],
   ['build/', 'envs/build/x', true],
   ['build/', 'envs/build', false],
   ['a/b', 'x/a/b', false],

@@ -3,7 +3,7 @@ import { withProgressStep } from '../lib/progress.js';
 import { measureCallbacks } from '../terraform/callbacks.js';
 import { measureIdleWorkspaces } from '../terraform/idle.js';
 import { measureTerraformCancel, measureTerraformRuns } from '../terraform/runs.js';
-import { openTerraformBench } from '../terraform/terraform-bench.js';
+import { withTerraformBench } from '../terraform/terraform-bench.js';
 import { measureStates } from '../terraform/states.js';
 import { measureLargeRun } from '../terraform/large.js';
 
@@ -18,19 +18,14 @@ export const terraformScenario: Scenario = {
   needs: 'embedded',
   fresh: true,
   once: true,
-  async run(bench) {
+  run(bench) {
     const { progress } = bench;
-    const site = await openTerraformBench(bench);
-    try {
-      return [
-        ...(await withProgressStep(progress, 'planning and applying', () => measureTerraformRuns(site))),
-        ...(await withProgressStep(progress, 'cancelling plans', () => measureTerraformCancel(site))),
-        ...(await withProgressStep(progress, 'storing states', () => measureStates(site))),
-        ...(await measureCallbacks(bench)),
-      ];
-    } finally {
-      await site.close();
-    }
+    return withTerraformBench(bench, async (site) => [
+      ...(await withProgressStep(progress, 'planning and applying', () => measureTerraformRuns(site))),
+      ...(await withProgressStep(progress, 'cancelling plans', () => measureTerraformCancel(site))),
+      ...(await withProgressStep(progress, 'storing states', () => measureStates(site))),
+      ...(await measureCallbacks(bench)),
+    ]);
   },
 };
 
@@ -41,10 +36,7 @@ export const terraformLargeScenario: Scenario = {
   needs: 'embedded',
   fresh: true,
   once: true,
-  async run(bench) {
-    const site = await openTerraformBench(bench);
-    return measureLargeRun(site).finally(() => site.close());
-  },
+  run: (bench) => withTerraformBench(bench, measureLargeRun),
 };
 
 export const terraformIdleScenario: Scenario = {
@@ -57,9 +49,8 @@ export const terraformIdleScenario: Scenario = {
   needs: 'embedded',
   fresh: true,
   once: true,
-  async run(bench) {
-    const site = await openTerraformBench(bench);
-    const measure = (): ReturnType<typeof measureIdleWorkspaces> => measureIdleWorkspaces(site);
-    return withProgressStep(bench.progress, 'measuring idle workspaces', measure).finally(() => site.close());
-  },
+  run: (bench) =>
+    withProgressStep(bench.progress, 'measuring idle workspaces', () =>
+      withTerraformBench(bench, measureIdleWorkspaces),
+    ),
 };

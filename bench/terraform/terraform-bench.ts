@@ -26,7 +26,19 @@ export interface TerraformBench {
   close(): Promise<unknown>;
 }
 
-export async function openTerraformBench(bench: Bench): Promise<TerraformBench> {
+export async function withTerraformBench<T>(
+  bench: Bench,
+  measure: (site: TerraformBench) => Promise<T>,
+): Promise<T> {
+  const site = await openTerraformBench(bench);
+  try {
+    return await measure(site);
+  } finally {
+    await site.close();
+  }
+}
+
+async function openTerraformBench(bench: Bench): Promise<TerraformBench> {
   const { kube } = bench.system;
   const namespace = await bench.namespace();
   const { bridge = 0, worker = 0, server = 0 } = await bench.system.pids();

@@ -72,7 +72,7 @@ it('finds each pushed commit that touches the workspace, oldest first, whatever 
 it('does not mistake a long push for a force-push, and compares a pull request with where it branches off [T24.3]', async () => {
   const previous = await change('README.md');
   await git.git('checkout', '--quiet', '-b', 'proposal');
-  const [unrelated, related] = [await change('docs/a.md'), await change('modules/a/x.tf')];
+  const [unrelated, related] = [await change('notes/a.md'), await change('modules/a/x.tf')];
   await git.git('checkout', '--quiet', 'main');
   await addUnrelatedCommits(60);
   expect(await check({ previous, watched: [previous] })).toMatchObject({ pushes: [], removed: [] });

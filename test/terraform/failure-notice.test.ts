@@ -1,8 +1,9 @@
 /** What a notification target receives when a real engine fails. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { startRecorder, type Recorder } from '../support/recorder.js';
-import { openStack, poll, type Stack } from '../support/stack.js';
+import { openStack, type Stack } from '../support/stack.js';
 import { iacObjects } from './support/iac-objects.js';
+import { pollFor } from '../support/poll.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -24,7 +25,7 @@ it("task_failed has the run's reason, the engine's error and the engine's versio
     configuration: { files: { 'main.tf': 'output "o" { value = var.undeclared }' } },
   });
   await iac.create('TerraformRun', 'first', { workspaceRef: { name: 'broken' } });
-  const { body } = await poll(() => recorder.of('/hook')[0]);
+  const { body } = await pollFor('the notification', () => recorder.of('/hook')[0]);
   expect(JSON.parse(body)).toMatchObject({
     task: {
       reason: 'PlanFailed',
