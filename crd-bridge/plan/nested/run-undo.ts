@@ -37,8 +37,10 @@ export async function pollTerraformActionUndo(
   const own = await objects.find(run.namespace, { name, key }, run);
   if (own.run !== undefined)
     return evaluateDestroy(objects, await followTerraformRun(objects, run, own.run, stop), own.run);
-  if (request.knownRun?.uid !== undefined)
-    return handleDeletedTerraformRun(objects, run, { ...request.knownRun, uid: request.knownRun.uid });
+  // The run that the last poll waited for may be a forward run, which has finished since.
+  const { knownRun } = request;
+  if (knownRun?.uid !== undefined && !forwardRuns.runs.some(({ metadata }) => metadata.uid === knownRun.uid))
+    return handleDeletedTerraformRun(objects, run, { ...knownRun, uid: knownRun.uid });
   const changed = forwardRuns.runs.filter(mayHaveChangedResources);
   const [newest] = changed;
   if (newest === undefined) {

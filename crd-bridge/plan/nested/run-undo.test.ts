@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
+import { pollTerraformActionUndo } from './run-undo.js';
+
+const at = { stage: 0, workflow: 0, action: 0 };
+const run = { namespace: 'ns', name: 'run', uid: 'run-uid', operation: 'Execute' };
+const task = { run, at, name: 'network', direction: 'undo', round: 0, forward: { round: 0 } };
+const name = nestedExecutionName({
+  executionName: run.name,
+  actionName: task.name,
+  key: idempotencyKey({ uid: run.uid, at, direction: 'forward', round: 0 }),
+});
+
+/** Polls the undo while the forward run is still running, and again after it has reached a phase or was deleted. */
+async function pollTwice(phase: string | undefined, undo = 'None') {
+  const spec = { workspaceRef: { name: 'net' }, type: 'plan_and_apply' };
+  let forward: object | undefined = { metadata: { name, uid: 'tf-uid' }, spec, status: { phase: 'running' } };
+  const objects: any = {
+    find: async (_namespace: string, wanted: { name: string }) => ({
+      run: wanted.name === name ? forward : undefined,
+      taken: false,
+    }),
+    create: async (_task: unknown, request: any) => ({ metadata: { name: 'destroy' }, spec: request.spec }),
+    cancel: async () => {},
+    isOpen: async () => false,
+  };
+  const action: any = { terraform: { undo } };
+  const first: any = await pollTerraformActionUndo(objects, { task } as any, action);
+  expect(first).toMatchObject({ kind: 'waiting', run: { name } });
+  forward = phase === undefined ? undefined : { ...forward, status: { phase } };
+  return pollTerraformActionUndo(objects, { task, knownRun: first.run } as any, action);
+}
+
+it('has nothing to undo if the run that it waited for ends without changes [T14.3]', async () => {
+  expect(await pollTwice('cancelled')).toMatchObject({
+    outcome: { phase: 'Skipped', reason: 'NothingToUndo' },
+  });
+});
+
+it('destroys what the run that it waited for has applied [T14.3]', async () => {
+  expect(await pollTwice('applied', 'Destroy')).toMatchObject({ kind: 'waiting', run: { name: 'destroy' } });
+});
+
+it('fails if the run that it waited for is deleted [T14.3]', async () => {
+  expect(await pollTwice(undefined)).toMatchObject({ outcome: { phase: 'Failed', reason: 'RunDeleted' } });
+});
