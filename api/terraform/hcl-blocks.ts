@@ -28,8 +28,16 @@ export function findRequiredVersions(text: string): string[] {
   return scanner.requiredVersions;
 }
 
+/** Returns the name of each `variable` block. */
+export function findVariableNames(text: string): string[] {
+  const scanner = new BlockScanner(text);
+  scanner.find();
+  return scanner.variableNames;
+}
+
 class BlockScanner {
   readonly requiredVersions: string[] = [];
+  readonly variableNames: string[] = [];
   readonly #text: string;
   #at: number;
   readonly #identifier = /[\p{ID_Start}_][\p{ID_Continue}-]*/uy;
@@ -63,6 +71,7 @@ class BlockScanner {
   #body(inside: string | undefined): void {
     let header: string[] = [];
     let start = 0;
+    let quoted = '';
     while (this.#at < this.#text.length) {
       const character = this.#text[this.#at]!;
       if (character === ' ' || character === '\t' || character === '\r') {
@@ -76,8 +85,9 @@ class BlockScanner {
       } else if (character === '"') {
         const opening = this.#at;
         this.#quoted();
+        quoted = this.#text.slice(opening + 1, this.#at - 1);
         if (inside === 'terraform' && header.join('') === 'required_version=')
-          this.requiredVersions.push(this.#text.slice(opening + 1, this.#at - 1));
+          this.requiredVersions.push(quoted);
         header.push('"');
       } else if (character === '<' && this.#heredoc()) {
         header = [];
@@ -85,6 +95,8 @@ class BlockScanner {
         this.#at += 1;
         const type = character === '{' && isHeader(header) ? header[0] : undefined;
         if (type !== undefined && inside === 'terraform') this.#found.push({ type, line: this.#line(start) });
+        const [, label = ''] = header;
+        if (type === 'variable' && this.#depth === 0) this.variableNames.push(label === '"' ? quoted : label);
         this.#inner(this.#depth === 0 ? type : undefined);
         header = [];
       } else if (character === '}' || character === ']' || character === ')') {

@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { Variable } from './operation-terms.js';
-import { toHclString, validateVariableName, collectSecretValues, renderVariableFiles } from './variables.js';
+import {
+  passUndeclaredAsText,
+  toHclString,
+  validateVariableName,
+  collectSecretValues,
+  renderVariableFiles,
+} from './variables.js';
 
 const variable = (over: Partial<Variable>): Variable => ({
   key: 'x',
@@ -83,5 +89,24 @@ it('treats sensitive values, their lines and the strings in their expressions as
     '-----BEGIN-----\nabcdefgh\n}',
     '-----BEGIN-----',
     'abcdefgh',
+  ]);
+});
+
+it('passes an auto value as text unless the root module declares its variable [T19.7]', () => {
+  const root = [
+    {
+      name: 'a.tf',
+      text: 'variable "quoted" {}\nvariable bare {}\n# variable "comment" {}\noutput "out" {}',
+    },
+    { name: 'b.tf.json', text: '{"variable": [{"json": {}}]}' },
+  ];
+  const keys = ['quoted', 'bare', 'json', 'comment', 'out'];
+  const given = keys.map((key) => variable({ key, valueFormat: 'auto' }));
+  expect(passUndeclaredAsText(given, root).map(({ valueFormat }) => valueFormat)).toEqual([
+    'auto',
+    'auto',
+    'auto',
+    'string',
+    'string',
   ]);
 });

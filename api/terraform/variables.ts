@@ -1,6 +1,9 @@
 /** Validates variable names, and prepares variable values for the engine (T5.4). */
 import type { Refusal } from '../core/refusal.js';
 import type { Variable } from './operation-terms.js';
+import type { ConfigFile } from './config-scan.js';
+import { findVariableNames } from './hcl-blocks.js';
+import { findJsonBlocks } from './json-blocks.js';
 
 /** Environment variables that Drover sets for the engine. Workspace variables may not override them. */
 export const ENGINE_MANAGED_ENV_VARS = [
@@ -88,6 +91,28 @@ function validateTerraformName(key: string): string | undefined {
   return RESERVED_NAMES.has(key)
     ? `variable ${key} has a name that the engines reserve: ${[...RESERVED_NAMES].join(', ')}`
     : undefined;
+}
+
+/**
+ * Gives the format `string` to each `auto` variable that the root module does not declare. The engine only warns about
+ * such a variable in a file, but fails if it is in a `-var` argument.
+ */
+export function passUndeclaredAsText(
+  variables: readonly Variable[],
+  root: readonly ConfigFile[],
+): Variable[] {
+  const declared = new Set(
+    root.flatMap(({ name, text }) =>
+      name.endsWith('.json')
+        ? findJsonBlocks(text, 'variable').flatMap((block) => Object.keys(block))
+        : findVariableNames(text),
+    ),
+  );
+  return variables.map((variable) =>
+    variable.valueFormat === 'auto' && !declared.has(variable.key)
+      ? { ...variable, valueFormat: 'string' }
+      : variable,
+  );
 }
 
 /**

@@ -1,11 +1,11 @@
 /** Derives the engine versions that a run accepts from its workspace and its configuration (T2.4). */
-import { isObject } from '../core/json.js';
 import type { Refusal } from '../core/refusal.js';
 import { isConfigFile, type ConfigFile } from './config-scan.js';
 import { compareEngineVersions, EXACT_VERSION, LATEST_RELEASE, requestExactVersion } from './engine.js';
 import type { EngineName, VersionRequest } from './engine.js';
 import { findRequiredVersions } from './hcl-blocks.js';
 import { parseVersionConstraint, type VersionTest } from './version-constraint.js';
+import { findJsonBlocks } from './json-blocks.js';
 
 /** The files that tfenv, tofuenv and tenv read. */
 export const VERSION_FILES: Record<EngineName, string> = {
@@ -100,15 +100,7 @@ function listConstraints(engine: EngineName, files: readonly ConfigFile[]): Cons
   return all.filter(({ file }) => override === undefined || file === override);
 }
 
-function findJsonConstraints(text: string): string[] {
-  // At every level, JSON syntax allows an object or a list of objects.
-  const read = (value: unknown, key: string): unknown[] =>
-    [value].flat().flatMap((each: unknown) => (isObject(each) ? [each[key]] : []));
-  try {
-    return read(JSON.parse(text.replace(/^\uFEFF/, '')), 'terraform')
-      .flatMap((block) => read(block, 'required_version'))
-      .filter((value) => typeof value === 'string');
-  } catch {
-    return [];
-  }
-}
+const findJsonConstraints = (text: string): string[] =>
+  findJsonBlocks(text, 'terraform')
+    .map((block) => block.required_version)
+    .filter((value) => typeof value === 'string');

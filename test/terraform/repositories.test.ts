@@ -152,6 +152,7 @@ output "all" { value = [var.tier, var.region, var.owner, var.zones, var.policy] 
       variables: [
         { key: 'owner', value: 'workspace' },
         { key: 'zones', value: '["a", "b"]', valueFormat: 'auto' },
+        { key: 'undeclared', value: '["a"]', valueFormat: 'auto' },
         { key: 'policy', value: '{"allow": "${all}"}', valueFormat: 'auto' },
       ],
       pin: { workdir: 'app', options: { varFiles: ['../shared.tfvars', 'envs/my prod.tfvars.json'] } },

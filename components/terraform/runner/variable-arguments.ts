@@ -2,10 +2,11 @@
 import { realpath, stat, writeFile } from 'node:fs/promises';
 import { join, posix, relative } from 'node:path';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
-import { renderVariableFiles } from '../../../api/terraform/variables.js';
+import { passUndeclaredAsText, renderVariableFiles } from '../../../api/terraform/variables.js';
 import { PRIVATE_FILE } from '../shared/durable-files.js';
 import type { OperationContext } from './context.js';
 import { OperationRefused } from './refused.js';
+import { readConfigFiles } from './work-folder.js';
 
 /**
  * Returns the arguments for the workspace's var-files, followed by those for the variables, which it writes to files.
@@ -16,7 +17,7 @@ import { OperationRefused } from './refused.js';
 export async function prepareVariableArguments(
   context: OperationContext,
   folder: string,
-  variables: readonly Variable[],
+  given: readonly Variable[],
 ): Promise<string[]> {
   const { varFiles = [] } = context.order.operation.options ?? {};
   for (const [index, file] of varFiles.entries()) {
@@ -25,6 +26,9 @@ export async function prepareVariableArguments(
     const message = `spec.varFiles[${index}] is ${JSON.stringify(file)}, ${problem}`;
     throw new OperationRefused({ reason: 'InvalidVarFile', message });
   }
+  const variables = given.some(({ valueFormat }) => valueFormat === 'auto')
+    ? passUndeclaredAsText(given, await readConfigFiles(folder))
+    : given;
   const written = await Promise.all(
     renderVariableFiles(variables).map(async (text, index) => {
       const file = join(context.paths.root, `variables-${index + 1}.tfvars`);
