@@ -151,8 +151,12 @@ afterAll(async () => {
 
 async function startDrill(actions: Action[], plan: object): Promise<DRPlanExecution> {
   const workflow = { failurePolicy: 'Continue' as const, parameters: productionParams(world) };
-  const name = unique('plan');
-  await stack.simplePlan(name, actions, { workflow, plan });
+  // Only the plan is created again, because a repeated execution would be a drill that no test awaits.
+  const name = await retryUnderFaults(async () => {
+    const attempt = unique('plan');
+    await stack.simplePlan(attempt, actions, { workflow, plan });
+    return attempt;
+  });
   return stack.execute(name, { runMode: 'Drill' });
 }
 
@@ -187,8 +191,7 @@ it(
       await forEachConcurrently(
         indexes,
         6,
-        async (index) =>
-          void drills.push(await retryUnderFaults(() => startDrill(generatePlan(index), { drill: fence() }))),
+        async (index) => void drills.push(await startDrill(generatePlan(index), { drill: fence() })),
       );
       await kill((first / PLANS_PER_BATCH) % 2 === 0 ? 'worker' : 'bridge');
       await restartDeadComponents();

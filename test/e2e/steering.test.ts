@@ -241,6 +241,12 @@ describe('a retry with changed parameters', () => {
 });
 
 describe('a skip', () => {
+  it('of a failed action needs no reason on the command line, as in earlier releases', async () => {
+    const run = await failing([call('k1', 'status=400')]);
+    expect(await cli('skip', run.metadata.name, '--yes')).toMatchObject({ code: 0 });
+    expect(JSON.stringify((await stack.ended(run)).status.interventions)).toContain('no reason given');
+  });
+
   it('applies to a running Wait, a pending action and an action of a later stage, but not to an approval [O2.4] [O1.7]', async () => {
     const sleep = { name: 'sleep', type: 'Wait', wait: { duration: '1h' } };
     const watch = {

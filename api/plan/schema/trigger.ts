@@ -20,7 +20,6 @@ const scheduleSchema = z
       .describe('IANA time zone of cron, such as Europe/Berlin or UTC. Required.'),
     catchUp: duration('How late a firing may be before it is skipped (default 10m, 1m to 24h).').optional(),
   })
-
   .describe('Creates an execution at each occurrence. Not with alarm.');
 export type TriggerSchedule = z.infer<typeof scheduleSchema>;
 
