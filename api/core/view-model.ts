@@ -21,6 +21,12 @@ export interface ViewModel {
   clock?: ViewClock | undefined;
   facts: ViewFact[];
   links: ViewLink[];
+  /** Pages outside the cluster, such as a commit. A renderer must link only http and https URLs. */
+  urls?: ViewUrl[] | undefined;
+  /** The IDs of the steps that determined the duration, in time order. */
+  criticalPath?: string[] | undefined;
+  tables?: ViewTable[] | undefined;
+  durations?: ViewDurations | undefined;
 }
 
 export interface ViewStep {
@@ -66,17 +72,57 @@ export interface ViewProblem {
 
 /** Something that a user can do now. */
 export interface ViewOperation {
+  /** With `step`, it is unique in a view. */
   id: string;
   label: string;
+  /** One sentence about the consequence, for the confirmation. */
+  description?: string | undefined;
   /** The ID of the step that it applies to. */
   step?: string | undefined;
-  /** Any one of these RBAC verbs permits it. */
-  verbs: string[];
-  inputs: { name: string; isRequired: boolean }[];
+  /** The user needs all of them. */
+  permissions: ViewPermission[];
+  inputs: ViewInput[];
   isDangerous: boolean;
-  /** What to write, before the inputs are added. */
-  write: { kind: 'annotation'; name: string; value: string } | { kind: 'object'; object: object };
+  /** What to write if the user enters nothing. It changes if the operation would have another effect. */
+  write: ViewWrite;
+  /** Returns what to write for the user's inputs. Absent if the inputs do not change `write`. */
+  addInputs?: ((inputs: ViewInputs) => ViewWrite) | undefined;
 }
+
+/** An RBAC permission in the namespace of the object. */
+export interface ViewPermission {
+  group: string;
+  resource: string;
+  /** Absent for the verb `create`. */
+  name?: string | undefined;
+  /** Any one of them is enough. */
+  verbs: string[];
+}
+
+export type ViewInput = { name: string; isRequired: boolean } & (
+  | { type: 'text' }
+  /** Pairs of a name and a value. `names` are suggestions. */
+  | { type: 'params'; names: string[] }
+  | { type: 'choice'; choices: ViewChoice[] }
+  /** If the input is required, the user must accept every choice. */
+  | { type: 'acknowledgements'; choices: ViewChoice[] }
+  /** The user must type `expected`. */
+  | { type: 'confirmation'; expected: string }
+);
+
+export interface ViewChoice {
+  value: string;
+  description: string;
+}
+
+/** By input name. `params` is a record, `acknowledgements` is a list, and the others are text. Empty ones are absent. */
+export type ViewInputs = Readonly<Record<string, string | string[] | Record<string, string> | undefined>>;
+
+export type ViewWrite =
+  /** Sets annotations on the object itself, in one patch. */
+  | { kind: 'annotations'; annotations: Record<string, string> }
+  /** Creates an object in the same namespace. The writer appends a random suffix to `namePrefix`. */
+  | { kind: 'object'; namePrefix: string; object: { apiVersion: string; kind: string; spec: object } };
 
 /** One thing that a user did. */
 export interface AuditEntry {
@@ -114,6 +160,30 @@ export interface ViewLink {
   label: string;
   kind: string;
   name: string;
+}
+
+export interface ViewUrl {
+  label: string;
+  url: string;
+}
+
+/** Rows that belong to one kind, such as the checks of a plan or the changes of a Terraform run. */
+export interface ViewTable {
+  /** A lowercase word, which is unique in a view and part of the table's URL. */
+  id: string;
+  title: string;
+  columns: string[];
+  /** `tone`, `link` and `url` apply to the first cell. */
+  rows: { cells: string[]; tone?: Tone | undefined; link?: ViewLink | undefined; url?: string | undefined }[];
+  /** For example, how many rows are left out. */
+  note?: string | undefined;
+}
+
+/** The recovery times of earlier runs against a target. Durations are in Go's format. */
+export interface ViewDurations {
+  target?: string | undefined;
+  /** Newest first. `measured` is absent if the run did not recover. */
+  runs: { link: ViewLink; time?: string | undefined; measured?: string | undefined; tone: Tone }[];
 }
 
 /** Builds facts from labels and values, and leaves out those without a value. */
