@@ -1,6 +1,7 @@
 /** Descriptors of Ramen's hub CRDs (P1.1, P1.2). */
 import { ANNOTATIONS } from '../core/group.js';
 import type { Access, KindDescriptor, PrinterColumn } from '../core/kind-descriptor.js';
+import { PLACEMENT_KIND_NAMES } from './kind-names.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_GROUP, RECORDED_ANNOTATIONS } from './names.js';
 import { drClusterSpecSchema, drClusterStatusSchema } from './schema/cluster.js';
 import { maintenanceModeSpecSchema, maintenanceModeStatusSchema } from './schema/maintenance-mode.js';
@@ -36,12 +37,7 @@ const SHARED = { group: RAMEN_GROUP, version: 'v1alpha1', foreign: { system: 'pl
 export const PLACEMENT_KINDS = [
   {
     ...SHARED,
-    kind: 'DRPlacementControl',
-    plural: 'drplacementcontrols',
-    shortName: 'drpc',
-    word: 'placement',
-    words: 'placements',
-    scope: 'Namespaced',
+    ...PLACEMENT_KIND_NAMES.DRPlacementControl,
     description: 'Protects an application and its volumes, and moves them between two clusters.',
     spec: drpcSpecSchema,
     status: drpcStatusSchema,
@@ -73,11 +69,7 @@ export const PLACEMENT_KINDS = [
   },
   {
     ...SHARED,
-    kind: 'DRPolicy',
-    plural: 'drpolicies',
-    word: 'placement-policy',
-    words: 'placement-policies',
-    scope: 'Cluster',
+    ...PLACEMENT_KIND_NAMES.DRPolicy,
     description: 'A pair of clusters between which applications move.',
     spec: ramenPolicySpecSchema,
     status: ramenPolicyStatusSchema,
@@ -87,11 +79,7 @@ export const PLACEMENT_KINDS = [
   },
   {
     ...SHARED,
-    kind: 'DRCluster',
-    plural: 'drclusters',
-    word: 'drcluster',
-    words: 'drclusters',
-    scope: 'Cluster',
+    ...PLACEMENT_KIND_NAMES.DRCluster,
     description: 'A managed cluster that takes part in disaster recovery.',
     spec: drClusterSpecSchema,
     status: drClusterStatusSchema,

@@ -1,27 +1,32 @@
-/** The view models of DR plans (O10.7). These pure functions load no schema, and need neither Node.js nor a browser. */
+/** The view models of DR plans (O10.7). These pure functions load no schema. */
 import { ANNOTATIONS } from '../core/group.js';
 import { toFacts, toLinks } from '../core/view-model.js';
-import type { Tone, ViewClock, ViewModel, ViewProblem } from '../core/view-model.js';
+import type { Tone, ViewClock, ViewFact, ViewModel, ViewProblem } from '../core/view-model.js';
+import type { ViewerOptions } from '../core/view-parts.js';
 import { readNesting } from './order/nesting.js';
 import { TRIGGER_LABEL } from './triggers/names.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from './types.js';
-import { listAuditEntries, type ViewOptions } from './view/audit.js';
+import { listAuditEntries } from './view/audit.js';
+import { listCriticalSteps } from './view/critical-path.js';
 import {
   describeCleanUp,
   describeDrillCoverage,
+  describeOpenRequests,
   describePreflight,
   describeRecoveryPoint,
 } from './view/facts.js';
-import { listRunOperations } from './view/operations.js';
+import { listRunOperations, readRunAccount } from './view/operations.js';
+import { buildRunParameterTable } from './view/parameters.js';
 import { listRunProblems } from './view/problems.js';
 import { listRunSteps, toneOfPhase } from './view/steps.js';
 import { listRunWaits } from './view/waits.js';
 import { progressText } from './view/progress.js';
 
 export { buildPlanView } from './view/plan.js';
+export { buildReportView } from './view/report.js';
 export { buildTriggerView } from './view/trigger.js';
 
-export function buildExecutionView(execution: DRPlanExecution, options: ViewOptions = {}): ViewModel {
+export function buildExecutionView(execution: DRPlanExecution, options: ViewerOptions = {}): ViewModel {
   const { metadata, spec, status = {} } = execution;
   const { phase = 'Pending', reason, message } = status;
   const steps = listRunSteps(status);
@@ -35,17 +40,10 @@ export function buildExecutionView(execution: DRPlanExecution, options: ViewOpti
     steps,
     waits,
     problems,
-    operations: listRunOperations(execution, waits),
+    operations: listRunOperations(execution, waits, options),
     audit: listAuditEntries(execution, options),
     clock: readClock(status),
-    facts: toFacts({
-      'Run mode': spec.runMode,
-      Progress: progressText(status) || undefined,
-      RPO: describeRecoveryPoint(status),
-      'Drill coverage': describeDrillCoverage(status),
-      'Clean-up': describeCleanUp(status),
-      Preflight: describePreflight(status),
-    }),
+    facts: listRunFacts(execution),
     links: [
       ...toLinks('Plan', 'DRPlan', spec.planRef),
       ...toLinks('Trigger', 'DRTrigger', metadata.labels?.[TRIGGER_LABEL]),
@@ -57,7 +55,29 @@ export function buildExecutionView(execution: DRPlanExecution, options: ViewOpti
       ...toLinks('Reverts', 'DRPlanExecution', spec.revertExecutionRef),
       ...toLinks('Reverted by', 'DRPlanExecution', status.revertedBy?.name),
     ],
+    criticalPath: listCriticalSteps(status),
+    tables: [buildRunParameterTable(execution)],
   };
+}
+
+function listRunFacts(execution: DRPlanExecution): ViewFact[] {
+  const { metadata, spec, status = {} } = execution;
+  return toFacts({
+    'Run mode': spec.runMode,
+    Mode: spec.mode,
+    Progress: progressText(status),
+    RPO: describeRecoveryPoint(status),
+    'Drill coverage': describeDrillCoverage(status),
+    'Clean-up': describeCleanUp(status),
+    Preflight: describePreflight(status),
+    'Requested by': metadata.annotations?.[ANNOTATIONS.requestedBy],
+    Reason: spec.reason,
+    'Runs as': readRunAccount(execution),
+    Started: status.startTime,
+    Ended: status.completionTime,
+    'Open requests': describeOpenRequests(execution),
+    Omitted: status.omitted,
+  });
 }
 
 function toneOfRun(phase: string, problems: readonly ViewProblem[]): Tone {

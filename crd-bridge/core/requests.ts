@@ -4,8 +4,8 @@
  * record is sealed for its object, so a record that bypassed admission is ignored.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { isObject, parseJson } from '../../api/core/json.js';
 import type { Refusal } from '../../api/core/refusal.js';
+import { parseRequestRecords, UNVERIFIED_USER, type RequestRecord } from '../../api/core/request-records.js';
 import type { Sealer } from '../../api/core/seal.js';
 import type { Workflows } from '../../client/runs/workflows.js';
 import { subjectOf } from './access.js';
@@ -14,17 +14,7 @@ import type { Delivery } from './kind.js';
 import { forbiddenResponse } from './review.js';
 import type { ReviewedObject, ReviewRequest, ReviewResponse } from './review.js';
 
-/** A recorded request. */
-export interface RequestRecord {
-  id: string;
-  verb: string;
-  /** The annotation's original value. */
-  text: string;
-  user: string;
-  groups: string[];
-  /** When the request was admitted. */
-  at: string;
-}
+export { UNVERIFIED_USER, type RequestRecord };
 
 /** The requests that a kind supports. */
 export interface RequestRules {
@@ -86,7 +76,7 @@ export async function stampRequests(
   }
   const subject = subjectOf(request);
   const stamps: Record<string, string | undefined> = {};
-  const list = readList(before[records]);
+  const list = parseRequestRecords(before[records]);
   for (const { verb, text } of requested) {
     const refusal =
       text.length > MAX_TEXT
@@ -139,26 +129,12 @@ export function withRequest(
   { rules, sealer }: { rules: RequestRules; sealer: Pick<Sealer, 'seal'> },
 ): Record<string, string> | undefined {
   const records = recordsAnnotation(rules);
-  const list = readList(annotations[records]);
+  const list = parseRequestRecords(annotations[records]);
   if (list.some(({ id }) => id === requested.id)) return undefined;
   const record: RequestRecord = { ...requested, groups: [] };
   list.push({ ...record, seal: sealer.seal('request', sealed(uid ?? '', record)) });
   return { ...annotations, [records]: JSON.stringify(list.slice(-MAX_RECORDS)) };
 }
-
-interface SealedRecord extends RequestRecord {
-  seal?: unknown;
-}
-
-function readList(text: string | undefined): SealedRecord[] {
-  const list = parseJson(text ?? '');
-  return (Array.isArray(list) ? (list as unknown[]) : []).filter(isRecord);
-}
-
-const isRecord = (value: unknown): value is SealedRecord =>
-  isObject(value) &&
-  ['id', 'verb', 'text', 'user', 'at'].every((field) => typeof value[field] === 'string') &&
-  Array.isArray(value.groups);
 
 const sealed = (uid: string, { id, verb, text, user, groups, at }: RequestRecord): object => ({
   uid,
@@ -173,9 +149,6 @@ export interface FoundRequests {
   unverified: RequestedAction[];
 }
 
-/** The user name recorded for an unverified request. */
-export const UNVERIFIED_USER = '(not verified)';
-
 /**
  * Reads the requests of an object.
  *
@@ -187,7 +160,7 @@ export async function readRequests(
 ): Promise<FoundRequests> {
   const { rules, sealer, allowUnverified } = options;
   const requests: RequestRecord[] = [];
-  for (const { seal, ...record } of readList(annotations[recordsAnnotation(rules)])) {
+  for (const { seal, ...record } of parseRequestRecords(annotations[recordsAnnotation(rules)])) {
     const checked = await sealer.verify('request', sealed(uid ?? '', record), seal);
     if (checked.kind === 'sealed') requests.push(record);
   }
@@ -207,7 +180,7 @@ export function requestIds(
   options: { rules: RequestRules; allowUnverified: boolean },
 ): { id: string; verb: string; user: string }[] {
   const { rules, allowUnverified } = options;
-  const recorded = readList(annotations[recordsAnnotation(rules)]);
+  const recorded = parseRequestRecords(annotations[recordsAnnotation(rules)]);
   return [...recorded, ...(allowUnverified ? deriveUnverifiedRequests({ uid, annotations }, rules) : [])];
 }
 
@@ -219,7 +192,7 @@ function deriveUnverifiedRequests(
   { uid, annotations }: { uid: string | undefined; annotations: Record<string, string> },
   rules: RequestRules,
 ): Pick<RequestRecord, 'id' | 'verb' | 'text' | 'user'>[] {
-  const kept = readList(annotations[recordsAnnotation(rules)]);
+  const kept = parseRequestRecords(annotations[recordsAnnotation(rules)]);
   return findNewRequests(rules, annotations, {}).map(({ verb, text }) => {
     const before = kept.filter(
       (one) => one.user === UNVERIFIED_USER && one.verb === verb && one.text === text,

@@ -1,7 +1,7 @@
 /** Applies users' requests in a run's parent workflow, or forwards them to its stages (O1.7, O2.5). */
 import type { CancellationScope } from '@temporalio/workflow';
 import type { Refusal } from '../../api/core/refusal.js';
-import { buildIntervention, parsePosition, stateChanged } from '../../api/plan/steering/request.js';
+import { buildIntervention, parsePosition, stateChanged, UNCHANGED_MESSAGES } from '../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../api/plan/steering/request.js';
 import { findSteerTarget, NOT_WHILE_UNDOING } from '../../api/plan/steering/targets.js';
 import type { Intervention, StageStatus } from '../../api/plan/types.js';
@@ -130,11 +130,11 @@ function switchPause(state: SteeringState, { verb, time }: SteerRequest): SteerR
   state.pausedAt = verb === 'pause' ? (pausedAt ?? time) : undefined;
   state.listener.setPaused(verb === 'pause');
   if (verb === 'pause') {
-    const message = pausedAt === undefined ? 'no further action starts' : 'the run was already paused';
+    const message = pausedAt === undefined ? 'no further action starts' : UNCHANGED_MESSAGES.pause;
     return { result: 'Applied', message };
   }
   return pausedAt === undefined
-    ? { result: 'Applied', message: 'the run was not paused' }
+    ? { result: 'Applied', message: UNCHANGED_MESSAGES.resume }
     : { result: 'Applied', message: 'the run continues', waitingSince: pausedAt };
 }
 

@@ -135,6 +135,12 @@ function findMissingField(verb: SteerVerb, args: SteerArguments): string | undef
   return `reason is missing; ${verb === 'skip' ? 'a skip' : 'changing a parameter'} needs a reason for the audit trail, as in ${example}`;
 }
 
+/** The messages of requests that are applied but change nothing. Audit trails store them, so they must not be reworded. */
+export const UNCHANGED_MESSAGES = {
+  pause: 'the run was already paused',
+  resume: 'the run was not paused',
+} as const;
+
 /** What a run did with a request. */
 export type SteerResult = { result: 'Applied'; message: string; waitingSince?: string } | Refusal;
 

@@ -2,29 +2,25 @@
 import { ANNOTATIONS } from '../../core/group.js';
 import { REDACTED } from '../../core/redact.js';
 import type { AuditEntry } from '../../core/view-model.js';
+import { oldestFirst, type ViewerOptions } from '../../core/view-parts.js';
 import type { ApprovalState } from '../actions/approval-answers.js';
+import { UNCHANGED_MESSAGES } from '../steering/request.js';
 import { SECRET_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Intervention, StageStatus } from '../types.js';
 
-export interface ViewOptions {
-  /**
-   * Whether admission guards the execution's annotations, so that the users that they name are verified. Only the bridge
-   * can know that (default false).
-   */
-  trustsStamps?: boolean;
-}
-
-export function listAuditEntries(execution: DRPlanExecution, options: ViewOptions = {}): AuditEntry[] {
+export function listAuditEntries(execution: DRPlanExecution, options: ViewerOptions = {}): AuditEntry[] {
   const { approval, stageStatuses = [], interventions = [] } = execution.status ?? {};
-  const entries = [
+  return oldestFirst([
     ...listAnswers(approval, undefined),
     ...listActionAnswers(stageStatuses),
     ...interventions.map(fromIntervention),
     ...listCancel(execution, options),
-  ];
-  const timeOf = ({ time }: AuditEntry): number => Date.parse(time ?? '') || Number.MAX_SAFE_INTEGER;
-  return entries.sort((a, b) => timeOf(a) - timeOf(b));
+  ]);
 }
+
+/** Whether a request changed the course of the run. A refused request did not, and neither did a second pause. */
+export const isDecision = ({ result, message }: AuditEntry): boolean =>
+  result === 'Applied' && !Object.values(UNCHANGED_MESSAGES).some((unchanged) => unchanged === message);
 
 function fromIntervention(intervention: Intervention): AuditEntry {
   const { time, verb, user, verified, at, reason, params, result, refusal, message } = intervention;
@@ -71,7 +67,7 @@ const listActionAnswers = (stages: readonly StageStatus[]): AuditEntry[] =>
 
 function listCancel(
   { metadata, status }: DRPlanExecution,
-  { trustsStamps = false }: ViewOptions,
+  { trustsStamps = false }: ViewerOptions,
 ): AuditEntry[] {
   if (status?.cancelRequest === undefined) return [];
   const { time, requestedBy, reason, via } = status.cancelRequest;

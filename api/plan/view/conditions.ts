@@ -1,5 +1,4 @@
 import type { Condition } from '../../core/schema.js';
-import type { ViewProblem } from '../../core/view-model.js';
 
 /** Conditions that are healthy when True. Any other condition needs attention when True. */
 const GOOD_WHEN_TRUE = new Set([
@@ -35,8 +34,3 @@ export function findConditionsNeedingAttention(
     return GOOD_WHEN_TRUE.has(type) ? status === 'False' || WARNING_REASONS.has(reason) : status === 'True';
   });
 }
-
-export const conditionProblem = (
-  { type, status, reason, message, lastTransitionTime }: Condition,
-  tone: ViewProblem['tone'] = 'warning',
-): ViewProblem => ({ subject: `${type}=${status}`, tone, reason, message, since: lastTransitionTime });

@@ -1,5 +1,7 @@
 /** One-line descriptions of a run's measurements. Each is undefined if the run has no such measurement. */
-import type { DRPlanExecutionStatus } from '../types.js';
+import { parseRequestRecords } from '../../core/request-records.js';
+import { REQUESTS_ANNOTATION } from '../steering/request.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 
 export function describeRecoveryPoint({ objectives }: DRPlanExecutionStatus): string | undefined {
   if (objectives?.rpo === undefined) return undefined;
@@ -21,3 +23,12 @@ export function describeCleanUp({ conditions, holdUntil }: DRPlanExecutionStatus
 export const describePreflight = ({ preflight }: DRPlanExecutionStatus): string | undefined =>
   preflight &&
   `${preflight.accepted} accepted, ${preflight.warnings} with warnings, ${preflight.problems} would fail, ${preflight.untried} not tried`;
+
+/** Names the requests that admission has accepted and the run has not answered, so that they are not made twice (O1.5). */
+export function describeOpenRequests({ metadata, status }: DRPlanExecution): string {
+  const answered = new Set(status?.interventions?.map(({ id }) => id));
+  return parseRequestRecords(metadata.annotations?.[REQUESTS_ANNOTATION])
+    .filter(({ id }) => !answered.has(id))
+    .map(({ verb, user }) => `${verb} by ${user}`)
+    .join(', ');
+}

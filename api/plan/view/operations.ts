@@ -1,113 +1,122 @@
-import { ANNOTATIONS, API_VERSION } from '../../core/group.js';
+import { ANNOTATIONS } from '../../core/group.js';
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewOperation } from '../../core/view-model.js';
-import { verbsForExecution } from '../plan-verbs.js';
-import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';
-import { failureRoundOf, listWaitingWorkflows } from '../steering/targets.js';
+import { findViewedCondition, optionalText, readTextInput, toAnnotationWrites } from '../../core/view-parts.js';
+import type { ViewerOptions } from '../../core/view-parts.js';
+import { listWaitingWorkflows } from '../steering/targets.js';
 import type { DRPlanExecution } from '../types.js';
 import { hasEffects } from '../undo/effects.js';
+import { describeNewExecution } from './new-execution.js';
+import {
+  buildSteerOperation,
+  isFencedDrill,
+  listFailureAnswers,
+  listRequestPermissions,
+  listWaitSkips,
+} from './steering.js';
 import type { RunWait } from './waits.js';
 
-/** `id` is also the name of the CLI command. */
-export type RunOperation = ViewOperation & { id: SteerVerb | 'approve' | 'reject' | 'cancel' | 'revert' };
-
-const optional = (name: string) => ({ name, isRequired: false });
-
-const STEERING: Record<SteerVerb, Pick<ViewOperation, 'label' | 'verbs' | 'inputs' | 'isDangerous'>> = {
-  pause: { label: 'Pause', verbs: ['steer'], inputs: [optional('reason')], isDangerous: false },
-  resume: { label: 'Resume', verbs: ['steer'], inputs: [optional('reason')], isDangerous: false },
-  retry: {
-    label: 'Retry',
-    verbs: ['steer'],
-    inputs: [optional('reason'), optional('params')],
-    isDangerous: false,
-  },
-  skip: {
-    label: 'Skip',
-    verbs: ['override'],
-    inputs: [{ name: 'reason', isRequired: true }],
-    isDangerous: true,
-  },
-  abort: { label: 'Abort', verbs: ['steer'], inputs: [optional('reason')], isDangerous: true },
-  'clean-up': { label: 'Clean up now', verbs: ['steer'], inputs: [optional('reason')], isDangerous: false },
-};
-
-/** Lists what a user can do with a run. The answers to its waits come first, in the order of the waits. */
-export function listRunOperations(execution: DRPlanExecution, waits: readonly RunWait[]): RunOperation[] {
-  const { status = {} } = execution;
+/**
+ * Lists what a user can do with a run. The answers to its waits come first, in the order of the waits. Each ID is also the
+ * name of a CLI command, except `retry-with-params`.
+ */
+export function listRunOperations(
+  execution: DRPlanExecution,
+  waits: readonly RunWait[],
+  { user }: ViewerOptions,
+): ViewOperation[] {
+  const { metadata, spec, status = {} } = execution;
   if (isTerminalExecution(status.phase)) return listRevert(execution);
-  const steer = (verb: SteerVerb, args: SteerArguments = {}): RunOperation => ({
-    ...STEERING[verb],
-    id: verb,
-    step: args.at,
-    verbs: [...STEERING[verb].verbs, ...(isFencedDrill(execution) ? ['drill'] : [])],
-    write: { kind: 'annotation', name: steerAnnotation(verb), value: JSON.stringify(args) },
-  });
-  const failures = new Map(
-    listWaitingWorkflows(status.stageStatuses ?? []).map(({ at, failed }) => [at, failed]),
-  );
-  const answers = waits.flatMap(({ kind, step = '' }) => {
-    if (kind === 'Pause') return [steer('resume')];
-    if (kind === 'Hold') return [steer('clean-up')];
-    if (kind !== 'Failure') return [answer('approve', step), answer('reject', step)];
-    // The round keeps a late request from answering a newer failure (O1.5).
-    const args = { at: step, round: failureRoundOf(failures.get(step) ?? []) };
-    return [steer('retry', args), steer('skip', args), steer('abort', args)];
+  // The deletion has cancelled the run, and admission accepts no further request.
+  if (metadata.deletionTimestamp !== undefined) return [];
+  const failures = new Map(listWaitingWorkflows(status.stageStatuses ?? []).map((one) => [one.at, one]));
+  const answers = waits.flatMap(({ kind, step }) => {
+    if (kind === 'Pause') return [buildSteerOperation(execution, 'resume')];
+    if (kind === 'Hold') return [buildSteerOperation(execution, 'clean-up')];
+    if (kind !== 'Failure') return [answer(execution, 'approve', step), answer(execution, 'reject', step)];
+    const failure = failures.get(step ?? '');
+    return failure === undefined ? [] : listFailureAnswers(execution, failure);
   });
   if (status.cancelRequest !== undefined) return answers;
-  const canPause =
-    status.phase === 'Running' && !waits.some(({ kind }) => kind === 'Pause' || kind === 'Hold');
-  return [...answers, ...(canPause ? [steer('pause')] : []), CANCEL];
+  const isSteerable = status.phase === 'Running' && spec.runMode !== 'Preview';
+  const canPause = isSteerable && !waits.some(({ kind }) => kind === 'Pause' || kind === 'Hold');
+  return [
+    ...answers,
+    ...(canPause ? [buildSteerOperation(execution, 'pause')] : []),
+    cancel(execution, user),
+    ...(isSteerable && spec.operationType === 'Execute' ? listWaitSkips(execution) : []),
+  ];
 }
 
-export const isFencedDrill = ({ status }: DRPlanExecution): boolean => status?.drillCoverage !== undefined;
+const ANSWERS = {
+  approve: {
+    label: 'Approve',
+    proposal: 'The run starts as soon as it has all approvals.',
+    action: 'The run continues as soon as this action has all approvals.',
+  },
+  reject: {
+    label: 'Reject',
+    proposal: 'The run never starts. One rejection is final.',
+    action: 'This action fails. One rejection is final.',
+  },
+} as const;
 
-const answer = (id: 'approve' | 'reject', position: string): RunOperation => ({
+/** @param position absent for a proposal */
+const answer = (
+  execution: DRPlanExecution,
+  id: keyof typeof ANSWERS,
+  position: string | undefined,
+): ViewOperation => ({
   id,
-  label: id === 'approve' ? 'Approve' : 'Reject',
-  step: position === '' ? undefined : position,
-  verbs: ['approve'],
-  inputs: [optional('comment')],
+  label: ANSWERS[id].label,
+  description: ANSWERS[id][position === undefined ? 'proposal' : 'action'],
+  step: position,
+  permissions: listRequestPermissions(execution, 'approve'),
+  inputs: [optionalText('comment')],
   isDangerous: true,
-  write: { kind: 'annotation', name: ANNOTATIONS[id], value: position === '' ? 'true' : position },
+  ...toAnnotationWrites(ANNOTATIONS[id], (inputs) =>
+    `${position ?? 'true'} ${readTextInput(inputs, 'comment') ?? ''}`.trim(),
+  ),
 });
 
-const CANCEL: RunOperation = {
-  id: 'cancel',
-  label: 'Cancel',
-  verbs: ['cancel'],
-  inputs: [],
-  isDangerous: true,
-  write: { kind: 'annotation', name: ANNOTATIONS.cancel, value: 'true' },
-};
+function cancel(execution: DRPlanExecution, user: string | undefined): ViewOperation {
+  const isRequester = user !== undefined && user === execution.metadata.annotations?.[ANNOTATIONS.requestedBy];
+  return {
+    id: 'cancel',
+    label: 'Cancel',
+    description: isFencedDrill(execution)
+      ? 'The drill stops and undoes its changes.'
+      : 'The run stops. Completed actions are not undone until the run is reverted.',
+    permissions: isRequester ? listRequestPermissions(execution) : listRequestPermissions(execution, 'cancel'),
+    inputs: [],
+    isDangerous: true,
+    ...toAnnotationWrites(ANNOTATIONS.cancel, 'true'),
+  };
+}
 
-function listRevert(execution: DRPlanExecution): RunOperation[] {
+function listRevert(execution: DRPlanExecution): ViewOperation[] {
   const { metadata, spec, status = {} } = execution;
   // A fenced drill can be reverted only if it has leftovers (O4.8).
   const hasChanges = isFencedDrill(execution)
-    ? status.conditions?.some(({ type, status: is }) => type === 'CleanedUp' && is === 'False') === true
+    ? findViewedCondition(status, 'CleanedUp')?.status === 'False'
     : hasEffects(status.stageStatuses, status.undone);
   if (spec.operationType !== 'Execute' || status.revertedBy !== undefined || !hasChanges) return [];
-  const revert = {
-    planRef: spec.planRef,
-    operationType: 'Revert',
-    revertExecutionRef: metadata.name,
-  } as const;
-  const object = {
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    metadata: { namespace: metadata.namespace },
-    spec: revert,
-  };
-  const verbs = verbsForExecution(revert, spec.runMode);
   return [
     {
       id: 'revert',
       label: 'Revert',
-      verbs,
-      inputs: [optional('reason')],
+      description: 'A new execution undoes the actions of this run, in reverse order.',
+      inputs: [optionalText('reason')],
       isDangerous: true,
-      write: { kind: 'object', object },
+      ...describeNewExecution({
+        spec: { planRef: spec.planRef, operationType: 'Revert', revertExecutionRef: metadata.name },
+        account: readRunAccount(execution),
+        targetRunMode: spec.runMode,
+      }),
     },
   ];
 }
+
+/** The ServiceAccount that a run acted as, which its revert uses too. */
+export const readRunAccount = ({ metadata }: DRPlanExecution): string | undefined =>
+  /^system:serviceaccount:[^:]+:(.+)$/.exec(metadata.annotations?.[ANNOTATIONS.authorizedAs] ?? '')?.[1];

@@ -1,11 +1,17 @@
 import { toFacts, toLinks } from '../../core/view-model.js';
 import type { ViewModel, ViewProblem } from '../../core/view-model.js';
+import { conditionProblem, failuresFirst } from '../../core/view-parts.js';
 import type { DRPlan, DRPlanStatus } from '../types.js';
-import { conditionProblem, findConditionsNeedingAttention } from './conditions.js';
+import { findConditionsNeedingAttention } from './conditions.js';
+import { toParameterTables } from './parameters.js';
+import { buildChecksTable, readDrillDurations, toHistoryTables } from './plan-history.js';
+import { listPlanOperations } from './plan-operations.js';
 import { findingProblem } from './problems.js';
+import { listPlanSteps } from './steps.js';
 
 /** Builds the view of a plan: whether it is valid, locked and ready for a recovery. */
-export function buildPlanView({ status = {} }: DRPlan): ViewModel {
+export function buildPlanView(plan: DRPlan): ViewModel {
+  const { spec, status = {} } = plan;
   const {
     phase = 'Pending',
     conditions = [],
@@ -25,12 +31,16 @@ export function buildPlanView({ status = {} }: DRPlan): ViewModel {
     tone: problems[0]?.tone ?? (isLocked ? 'running' : ready === undefined ? 'idle' : 'success'),
     reason: phase === 'Executed' ? 'PlanExecuted' : (failsChecks ? recovery : ready)?.reason,
     message: phase === 'Executed' ? undefined : ready?.message,
-    steps: [],
+    steps: listPlanSteps(spec),
     waits: [],
     problems,
-    operations: [],
+    operations: listPlanOperations(plan),
     audit: [],
     facts: toFacts({
+      Description: spec.description,
+      RTO: spec.objectives?.rto,
+      RPO: spec.objectives?.rpo,
+      'Runs as': spec.serviceAccountName,
       Readiness: recovery && `${recovery.status} (${recovery.reason})`,
       'Last check': readiness?.evaluatedAt,
     }),
@@ -39,6 +49,8 @@ export function buildPlanView({ status = {} }: DRPlan): ViewModel {
       ...toLinks('Running drill', 'DRPlanExecution', currentDrill?.name),
       ...toLinks('Executed by', 'DRPlanExecution', executedBy?.name),
     ],
+    tables: [buildChecksTable(plan), ...toHistoryTables(status), ...toParameterTables(spec.globalParams)],
+    durations: readDrillDurations(plan),
   };
 }
 
@@ -53,7 +65,7 @@ function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): 
   // The condition repeats the first failed check, and the check of the actions repeats the first finding.
   const failed = checks.filter(({ status }) => status === 'False');
   const hasProblem = findings.some(({ level }) => level === 'Problem');
-  const all = [
+  return failuresFirst([
     ...notReady.map((condition) => conditionProblem(condition, 'failure')),
     ...findings.map(findingProblem),
     ...failed
@@ -66,6 +78,5 @@ function listPlanProblems({ phase, conditions = [], readiness }: DRPlanStatus): 
     ...recovery
       .filter(({ status }) => status !== 'False' || failed.length === 0)
       .map((condition) => conditionProblem(condition, condition.status === 'False' ? 'failure' : 'warning')),
-  ];
-  return [...all.filter(({ tone }) => tone === 'failure'), ...all.filter(({ tone }) => tone === 'warning')];
+  ]);
 }

@@ -1,8 +1,9 @@
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewProblem, ViewStep } from '../../core/view-model.js';
+import { conditionProblem, failuresFirst } from '../../core/view-parts.js';
 import type { ActionFinding } from '../schema/preflight.js';
 import type { DRPlanExecutionStatus } from '../types.js';
-import { conditionProblem, findConditionsNeedingAttention } from './conditions.js';
+import { findConditionsNeedingAttention } from './conditions.js';
 
 /** Reasons of `Progressing=False` that a wait already describes. */
 const WAIT_REASONS = new Set(['Paused', 'PausedByUser', 'AwaitingApproval', 'Holding']);
@@ -25,8 +26,7 @@ export function listRunProblems(
         reason !== status.reason && !(isWaiting && type === 'Progressing' && WAIT_REASONS.has(reason)),
     )
     .map((condition) => conditionProblem(condition));
-  const all = [...causes, ...(status.preflight?.findings ?? []).map(findingProblem), ...conditions];
-  return [...all.filter(({ tone }) => tone === 'failure'), ...all.filter(({ tone }) => tone === 'warning')];
+  return failuresFirst([...causes, ...(status.preflight?.findings ?? []).map(findingProblem), ...conditions]);
 }
 
 const stepProblem = ({ id, level, name, tone, reason, message = '', end }: ViewStep): ViewProblem => ({

@@ -1,8 +1,8 @@
-import { isGraph, resolveDependencies } from '../../core/graph.js';
+import { isGraph, resolveDependencies, type GraphNode } from '../../core/graph.js';
 import type { Tone, ViewStep } from '../../core/view-model.js';
 import { workflowLabel } from '../progress.js';
 import { isWaitingAfterFailure } from '../steering/targets.js';
-import type { ActionStatus, DRPlanExecutionStatus, WorkflowExecutionStatus } from '../types.js';
+import type { ActionStatus, DRPlanExecutionStatus, DRPlanSpec, WorkflowExecutionStatus } from '../types.js';
 
 const PHASE_TONES = new Map<string, Tone>([
   ['Running', 'running'],
@@ -42,23 +42,46 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
   };
 }
 
+/** Without any dependsOn, stages run in list order. */
+const listStageDependencies = (stages: readonly GraphNode[]): string[][] =>
+  isGraph(stages)
+    ? resolveDependencies(stages).map((indexes) => indexes.map(String))
+    : stages.map((_, index) => (index === 0 ? [] : [String(index - 1)]));
+
+/** Lists the stages of a plan and their workflows. Nothing runs, so they have no phase. */
+export function listPlanSteps({ stages }: DRPlanSpec): ViewStep[] {
+  const dependencies = listStageDependencies(stages);
+  const idle = { phase: '', tone: 'idle', retries: 0 } as const;
+  return stages.flatMap(({ name, description, workflows }, index): ViewStep[] => [
+    { ...idle, id: String(index), level: 'stage', name, message: description, dependsOn: dependencies[index] ?? [] },
+    ...workflows.map(({ workflowRef, forEach }, at) => ({
+      ...idle,
+      id: `${index}/${at}`,
+      parent: String(index),
+      level: 'workflow',
+      name: workflowRef.name,
+      message: forEach && `runs once for each ${forEach.param}`,
+      dependsOn: [],
+    })),
+  ]);
+}
+
 /** Lists the stages, workflows, actions and clusters of a run. The ID of a step is its position, such as `1/0/2`. */
 export function listRunSteps({ stageStatuses = [], undone = [] }: DRPlanExecutionStatus): ViewStep[] {
   const undonePositions = new Set(undone);
-  // Without any dependsOn, stages run in list order.
-  const dependencies = isGraph(stageStatuses)
-    ? resolveDependencies(stageStatuses)
-    : stageStatuses.map((_, index) => (index === 0 ? [] : [index - 1]));
-  return stageStatuses.flatMap((stage, index) => [
-    {
-      ...toStep(stage, { id: String(index), level: 'stage', name: stage.name }),
-      dependsOn: (dependencies[index] ?? []).map(String),
-    },
-    ...(stage.workflowExecutions ?? []).flatMap((workflow, at) =>
+  const dependencies = listStageDependencies(stageStatuses);
+  return stageStatuses.flatMap((stage, index): ViewStep[] => {
+    const children = (stage.workflowExecutions ?? []).flatMap((workflow, at) =>
       listWorkflowSteps(workflow, { id: `${index}/${at}`, parent: String(index) }, undonePositions),
-    ),
-  ]);
+    );
+    const own = toStep(stage, { id: String(index), level: 'stage', name: stage.name });
+    return [{ ...withWaitOf(children, own), dependsOn: dependencies[index] ?? [] }, ...children];
+  });
 }
+
+/** A collapsed stage or workflow must show that something in it waits for a user. */
+const withWaitOf = (children: readonly ViewStep[], step: ViewStep): ViewStep =>
+  step.tone === 'running' && children.some(({ tone }) => tone === 'waiting') ? { ...step, tone: 'waiting' } : step;
 
 function listWorkflowSteps(
   workflow: WorkflowExecutionStatus,
@@ -81,5 +104,5 @@ function listWorkflowSteps(
       ),
     ];
   });
-  return [isWaitingAfterFailure(workflow) ? { ...own, tone: 'waiting' } : own, ...actions];
+  return [isWaitingAfterFailure(workflow) ? { ...own, tone: 'waiting' } : withWaitOf(actions, own), ...actions];
 }

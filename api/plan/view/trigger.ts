@@ -1,6 +1,8 @@
 import { toFacts, toLinks } from '../../core/view-model.js';
 import type { ViewModel, ViewProblem } from '../../core/view-model.js';
+import { formatApprovers } from '../actions/approval-answers.js';
 import type { DRTrigger } from '../schema/trigger.js';
+import { toParameterTables } from './parameters.js';
 
 /** Builds the view of a trigger: whether it is active, and what it fires on. */
 export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
@@ -35,6 +37,7 @@ export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
       'Alert labels': Object.entries(spec.alarm?.matchLabels ?? {})
         .map(([name, value]) => `${name}=${value}`)
         .join(', '),
+      Approvers: spec.approval && formatApprovers(spec.approval.approvers),
       'Next firing': nextTime,
       'Last firing': lastFiring?.time,
     }),
@@ -42,5 +45,6 @@ export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
       ...toLinks('Plan', 'DRPlan', spec.planRef),
       ...toLinks('Last execution', 'DRPlanExecution', lastFiring?.execution),
     ],
+    tables: toParameterTables(spec.params),
   };
 }

@@ -1,6 +1,6 @@
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewWait } from '../../core/view-model.js';
-import { pendingApprovals, type ApprovalState } from '../actions/approval-answers.js';
+import { formatApprovers, pendingApprovals, type ApprovalState } from '../actions/approval-answers.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
 import { findActivePause } from '../steering/waiting.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
@@ -62,9 +62,7 @@ function listProposalWait(
 }
 
 function describeMissingApprovals({ approvers, quorum, answers, message }: ApprovalState): string {
-  const { users = [], groups = [] } = approvers;
-  const who = [...users, ...groups.map((group) => `group ${group}`)].join(', ');
   const missing = quorum - answers.length;
   const count = `${missing}${answers.length > 0 ? ' more' : ''} approval${missing === 1 ? '' : 's'}`;
-  return `needs ${count} from ${who}${message === '' ? '' : `: ${message}`}`;
+  return `needs ${count} from ${formatApprovers(approvers)}${message === '' ? '' : `: ${message}`}`;
 }

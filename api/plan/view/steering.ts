@@ -1,0 +1,155 @@
+/** The operations that steer a running execution (O1.2, O1.3). */
+import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view-model.js';
+import {
+  optionalText,
+  readListInput,
+  readPairsInput,
+  readTextInput,
+  requiredText,
+  toAnnotationWrites,
+  toPermission,
+} from '../../core/view-parts.js';
+import { DR_KIND_NAMES } from '../kind-names.js';
+import type { PlanVerb } from '../plan-verbs.js';
+import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';
+import { failureRoundOf, type WaitingWorkflow } from '../steering/targets.js';
+import { SECRET_NAME } from '../template/secret-names.js';
+import type { DRPlanExecution } from '../types.js';
+
+const TEXTS: Record<SteerVerb, Pick<ViewOperation, 'label' | 'description' | 'isDangerous'>> = {
+  pause: {
+    label: 'Pause',
+    description: 'Running actions finish, and no further action starts until the run is resumed.',
+    isDangerous: false,
+  },
+  resume: { label: 'Resume', description: 'The run continues with its next actions.', isDangerous: false },
+  retry: { label: 'Retry', description: 'The failed actions run again.', isDangerous: false },
+  skip: {
+    label: 'Skip',
+    description: 'The run continues without the failed actions, and what they changed is not undone.',
+    isDangerous: true,
+  },
+  abort: {
+    label: 'Abort',
+    description: 'The failure becomes final and can no longer be retried. Completed actions are not undone.',
+    isDangerous: true,
+  },
+  'clean-up': {
+    label: 'Clean up now',
+    description: 'The drill undoes its changes now, without waiting for the end of the hold.',
+    isDangerous: false,
+  },
+};
+
+export const isFencedDrill = ({ status }: DRPlanExecution): boolean => status?.drillCoverage !== undefined;
+
+/** The permissions to set a request's annotation. Without a verb, admission asks for none. */
+export const listRequestPermissions = (
+  { metadata, spec }: DRPlanExecution,
+  ...verbs: PlanVerb[]
+): ViewOperation['permissions'] => [
+  toPermission(DR_KIND_NAMES.DRPlanExecution, metadata.name, 'patch'),
+  ...(verbs.length === 0 ? [] : [toPermission(DR_KIND_NAMES.DRPlan, spec.planRef, ...verbs)]),
+];
+
+/** A user who may start a fenced drill may also steer it. */
+const listSteerPermissions = (execution: DRPlanExecution, verb: PlanVerb): ViewOperation['permissions'] =>
+  isFencedDrill(execution)
+    ? listRequestPermissions(execution, verb, 'drill')
+    : listRequestPermissions(execution, verb);
+
+type Target = Pick<SteerArguments, 'at' | 'round'>;
+
+export const buildSteerOperation = (
+  execution: DRPlanExecution,
+  verb: SteerVerb,
+  target: Target = {},
+): ViewOperation => ({
+  ...TEXTS[verb],
+  id: verb,
+  step: target.at,
+  permissions: listSteerPermissions(execution, verb === 'skip' ? 'override' : 'steer'),
+  inputs: [verb === 'skip' ? requiredText('reason') : optionalText('reason')],
+  ...toAnnotationWrites(steerAnnotation(verb), (inputs) =>
+    JSON.stringify({ ...target, reason: readTextInput(inputs, 'reason') }),
+  ),
+});
+
+export function listFailureAnswers(execution: DRPlanExecution, waiting: WaitingWorkflow): ViewOperation[] {
+  // The round keeps a late request from answering a newer failure (O1.5).
+  const target = { at: waiting.at, round: failureRoundOf(waiting.failed) };
+  return [
+    buildSteerOperation(execution, 'retry', target),
+    buildRetryWithParams(execution, waiting, target),
+    buildSteerOperation(execution, 'skip', target),
+    buildSteerOperation(execution, 'abort', target),
+  ];
+}
+
+/** It is an operation of its own, because it needs another verb than a plain retry, and a reason. */
+function buildRetryWithParams(
+  execution: DRPlanExecution,
+  { failed }: WaitingWorkflow,
+  target: Target,
+): ViewOperation {
+  const inDoubt = failed.find(({ effect = 'None' }) => effect !== 'None');
+  const force = (name: string): ViewInput => ({
+    name: 'acknowledgements',
+    type: 'acknowledgements',
+    isRequired: true,
+    choices: [
+      {
+        value: 'force',
+        description: `Action "${name}" may have taken effect with the old parameters, and an undo covers only the last attempt.`,
+      },
+    ],
+  });
+  return {
+    id: 'retry-with-params',
+    label: 'Retry with other parameters',
+    description:
+      'The failed actions run again with new values. The plan lists the parameters that may change in steering.changeableParams.',
+    step: target.at,
+    permissions: listSteerPermissions(execution, 'override'),
+    inputs: [
+      { name: 'params', type: 'params', isRequired: true, names: suggestParams(execution) },
+      requiredText('reason'),
+      ...(inDoubt === undefined ? [] : [force(inDoubt.name)]),
+    ],
+    isDangerous: true,
+    ...toAnnotationWrites(steerAnnotation('retry'), (inputs) =>
+      JSON.stringify({ ...target, ...readParamChanges(inputs) }),
+    ),
+  };
+}
+
+/** Admission rejects empty `params`, so missing input never turns into a plain retry. */
+const readParamChanges = (inputs: ViewInputs): SteerArguments => ({
+  reason: readTextInput(inputs, 'reason'),
+  params: Object.fromEntries(readPairsInput(inputs, 'params')),
+  ...(readListInput(inputs, 'acknowledgements').includes('force') && { force: true }),
+});
+
+/** The list of changeable parameters is in the run's snapshot, which users cannot read. */
+function suggestParams({ spec, status }: DRPlanExecution): string[] {
+  const changed = (status?.interventions ?? []).flatMap(({ params = {}, result }) =>
+    result === 'Applied' ? Object.keys(params) : [],
+  );
+  const names = new Set([...changed, ...(spec.params ?? []).map(({ name }) => name)]);
+  return [...names].filter((name) => !SECRET_NAME.test(name));
+}
+
+/** Offers to skip each running Wait. Any pending action can be skipped too, but a button for each would bury the others. */
+export const listWaitSkips = (execution: DRPlanExecution): ViewOperation[] =>
+  (execution.status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }, stage) =>
+    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
+      actionStatuses.flatMap(({ name, type, phase }, action) =>
+        type === 'Wait' && phase === 'Running'
+          ? {
+              ...buildSteerOperation(execution, 'skip', { at: `${stage}/${workflow}/${action}` }),
+              description: `The run continues although "${name}" has not finished waiting.`,
+            }
+          : [],
+      ),
+    ),
+  );
