@@ -75,6 +75,8 @@ export const ALLOWED_IMPORTS = {
     'activities/plan/preflight',
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
+    'components/console/server/local.ts',
+    'components/console/server/sign-in-link.ts',
     'components/report',
     'components/task-flow/kit/generate',
     TERRAFORM_SHARED,
@@ -82,6 +84,17 @@ export const ALLOWED_IMPORTS = {
   ],
 
   'components/report': ['api'],
+  // The console has no access to Temporal, and reads only plans and logs from the state server (O10.4).
+  'components/console': [...BASE, 'components/report', `${TERRAFORM_SHARED}/server-requests.ts`],
+  'components/console/web': [
+    'api/core',
+    'components/console/inputs.ts',
+    'components/console/permissions.ts',
+    'components/console/protocol.ts',
+    'components/report/format.ts',
+    'components/report/graph-layout.ts',
+    'components/report/ticks.ts',
+  ],
 
   [TERRAFORM_SHARED]: ['runtime'],
   // The runner wraps one engine process. It must not be able to reach Kubernetes or Temporal.
@@ -107,7 +120,7 @@ export const ALLOWED_IMPORTS = {
   // Like any third-party operator, it imports only `drover/operator`.
   'components/task-flow/oceanbase': [],
 
-  local: ['api/core', 'kube', 'runtime', TERRAFORM_SHARED, MIGRATION_SHARED],
+  local: ['api/core', 'kube', 'runtime', 'components/console/server/sign-in-link.ts', TERRAFORM_SHARED, MIGRATION_SHARED],
   'local/clusternet': SIMULATOR,
   'local/placement': SIMULATOR,
   'local/oceanbase': ['kube', 'local/fake-node', 'runtime'],
@@ -150,6 +163,13 @@ export const SPECIFIER_RULES = [
     imports: /^(?!.*\/api\/(core\/schema|migration\/(schema|signed-token))\.js$)/,
     types: false,
     message: 'Workflow code may import only the types of this file.',
+  },
+  {
+    files: /^components\/console\//,
+    except: [],
+    imports: /^(?!@temporalio\/)/,
+    types: true,
+    message: 'The console has no access to Temporal.',
   },
   {
     // Every CLI invocation loads these files, so each command loads its implementation lazily.

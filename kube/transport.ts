@@ -26,6 +26,8 @@ export interface RawRequest {
   maxBytes?: number;
   /** The clock of the responding server, if the request is proxied to another server. */
   clock?: ServerClock;
+  /** Never sends the request again, not even after a 401 or a 403 that may be temporary. */
+  once?: true;
 }
 
 /** Sends requests with the credentials of a kubeconfig. */
@@ -223,6 +225,7 @@ async function send(
   state: { renewed?: true; confirmed?: true } = {},
 ): Promise<Dispatcher.ResponseData> {
   const response = await sendOnce(connection, raw, state.renewed === true);
+  if (raw.once && response.statusCode >= 300) throw await toError(response, raw);
   if (response.statusCode === 401 && state.renewed === undefined) {
     await response.body.dump();
     return send(connection, raw, { ...state, renewed: true });

@@ -17,7 +17,7 @@ export const EVENT_LOOP_TICK_MS = 50;
 /** A core component of Drover. */
 export type CoreComponentName = 'bridge' | 'worker' | 'server';
 /** Operators built with the task-flow kit export the same metrics. */
-type ComponentLabel = CoreComponentName | RemoteComponentName | 'operator';
+type ComponentLabel = CoreComponentName | RemoteComponentName | 'operator' | 'console';
 /** A remote component that serves one system and runs outside the core installation. */
 export type RemoteComponentName = 'hub-agent' | 'gateway';
 

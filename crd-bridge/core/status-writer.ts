@@ -1,8 +1,8 @@
 import { KubeError, isConflict, isNotFound } from '../../kube/error.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
-import { diffFields } from './json-diff.js';
-import type { PatchOperation } from './json-diff.js';
+import { diffFields } from '../../api/core/json-diff.js';
+import type { PatchOperation } from '../../api/core/json-diff.js';
 import type { ObjectRef } from './object-ref.js';
 
 /** Computes an object's status. Must be pure, because it is called again after a conflict. */

@@ -21,6 +21,7 @@ export const PROGRAM_ENTRIES = {
   'workflow-thread': WORKFLOW_THREAD_ENTRY,
   runner: 'components/terraform/runner/main.js',
   'drover-server': 'components/terraform/server/main.js',
+  console: 'components/console/server/main.js',
   'hub-agent': 'components/migration/hub-agent/main.js',
   gateway: 'components/migration/gateway/main.js',
   hubs: 'local/hubs/simulator/main.js',

@@ -8,6 +8,7 @@ import { SERVER } from '../../components/terraform/server/config.js';
 import { WORKER } from '../../worker/config.js';
 import { buildCliDefinition } from './commands.js';
 import { formatHelpText, inlineCode, renderTable, type TableRow } from './markdown.js';
+import { CONSOLE } from '../../components/console/server/options.js';
 
 /** Renders the settings of all components and the options of the CLI as Markdown. */
 export function renderSettingsPage(): string {
@@ -42,7 +43,7 @@ export function renderSettingsPage(): string {
     '- Components ignore the `KUBECONFIG` variable.',
     '',
     'Sections: [bridge and worker](#bridge-and-worker), [bridge](#bridge), [worker](#worker), [server](#server),',
-    `[hub agent](#${HUB_AGENT.name}), [gateway](#${GATEWAY.name}), [deprecated settings](#deprecated-settings), [CLI](#drover).`,
+    `[console](#${CONSOLE.name}), [hub agent](#${HUB_AGENT.name}), [gateway](#${GATEWAY.name}), [deprecated settings](#deprecated-settings), [CLI](#drover).`,
     '',
     '## Bridge and worker',
     '',
@@ -58,12 +59,12 @@ export function renderSettingsPage(): string {
     '`drover-server` stores Terraform state. See [Operate drover-server](../terraform/server.md).',
     '',
     ...renderOptionGroups(listDocumentedOptions(SERVER.options)),
-    ...[HUB_AGENT, GATEWAY].flatMap(({ name, summary, options }) => [
+    ...[CONSOLE, HUB_AGENT, GATEWAY].flatMap(({ name, summary, options, prefix }) => [
       `## ${name}`,
       '',
       formatHelpText(summary),
       '',
-      ...renderOptionGroups(listDocumentedOptions(options)),
+      ...renderOptionGroups(listDocumentedOptions(options), prefix),
     ]),
     '## Deprecated settings',
     '',
@@ -86,24 +87,24 @@ export function renderSettingsPage(): string {
 }
 
 /** Renders one table per option group. */
-function renderOptionGroups(options: readonly [string, Option<unknown>][]): string[] {
+function renderOptionGroups(options: readonly [string, Option<unknown>][], prefix?: string): string[] {
   const groups = [...new Set(options.map(([, { group }]) => group))];
   return groups.flatMap((group) => [
     `### ${group}`,
     '',
     ...renderTable(
       ['Flag', 'Variable', 'Default', 'Description'],
-      options.filter(([, option]) => option.group === group).map(([name, option]) => optionRow(name, option)),
+      options.filter(([, option]) => option.group === group).map(([name, option]) => optionRow(name, option, prefix)),
     ),
   ]);
 }
 
-function optionRow(name: string, option: Option<unknown>): TableRow {
+function optionRow(name: string, option: Option<unknown>, prefix?: string): TableRow {
   const { type, absentText = '', description, see } = option;
   const value = type.isSwitch === true ? '' : ` ${type.placeholder}`;
   return [
     inlineCode(`--${name}${value}`),
-    environmentVariablesFor(name, option).map(inlineCode).join(', '),
+    environmentVariablesFor(name, option, prefix).map(inlineCode).join(', '),
     formatHelpText(absentText),
     formatHelpText(description) + (see === undefined ? '' : `; see [${see.replace(/#.*/, '')}](../${see})`),
   ];

@@ -37,6 +37,8 @@ export interface ServerAddress {
   url: string;
   /** A file of CA certificates to trust. Defaults to the system's CAs. */
   caFile?: string;
+  /** The certificates themselves, in place of `caFile`. */
+  ca?: string | undefined;
 }
 
 /** A token, or a file that holds a token that is rotated periodically. */
@@ -89,7 +91,7 @@ export async function openServerRequests(options: {
   if (!isConfidentialUrl(base)) {
     throw new Error(`${server.url} is not a valid server URL; use https, or http on loopback`);
   }
-  const ca = server.caFile === undefined ? undefined : await readFile(server.caFile);
+  const ca = server.caFile === undefined ? server.ca : await readFile(server.caFile);
   const agent = isTls ? new HttpsAgent({ keepAlive: true, ca }) : new HttpAgent({ keepAlive: true });
   const start = isTls ? httpsRequest : httpRequest;
 

@@ -1,0 +1,150 @@
+/** What the console's server and its pages exchange (O10.6). */
+import type { ObjectAddress } from '../../api/core/console-path.js';
+import type { PatchOperation } from '../../api/core/json-diff.js';
+import type { ViewInputs, ViewModel, ViewOperation } from '../../api/core/view-model.js';
+
+/** A write must have this header, which a form on another site cannot set (O10.11). */
+export const WRITE_HEADER = 'x-drover';
+
+export const SIGN_IN_METHODS = ['oidc', 'token', 'link'] as const;
+export type SignInMethod = (typeof SIGN_IN_METHODS)[number];
+
+/** The body of every error response. */
+export interface Problem {
+  reason: string;
+  message: string;
+}
+
+export interface ConsoleKind {
+  group: string;
+  version: string;
+  kind: string;
+  plural: string;
+  isNamespaced: boolean;
+  isTaskFlow: boolean;
+}
+
+export interface SessionInfo {
+  user: string;
+  groups: string[];
+  method: SignInMethod;
+  /** The latest time at which the session ends. */
+  expires: string;
+  /** The name or address of the cluster. */
+  cluster: string;
+  /** The namespace of the user's context, for a user who may not list across namespaces. */
+  defaultNamespace?: string | undefined;
+  kinds: ConsoleKind[];
+}
+
+/** The result of a SelfSubjectRulesReview. */
+export interface AccessRules {
+  rules: { verbs: string[]; apiGroups?: string[]; resources?: string[]; resourceNames?: string[] }[];
+  /** The cluster has an authorizer that cannot list its rules. */
+  isIncomplete: boolean;
+}
+
+export interface ListRow {
+  name: string;
+  namespace?: string | undefined;
+  created?: string | undefined;
+  /** By the name of the printer column. Empty cells are absent. */
+  cells: Record<string, string>;
+}
+
+export interface ListState {
+  columns: { name: string; isWide: boolean }[];
+  /** By UID. */
+  rows: Record<string, ListRow>;
+}
+
+export type OfferedOperation = Omit<ViewOperation, 'addInputs'>;
+
+export interface ObjectState extends Omit<ViewModel, 'operations'> {
+  operations: OfferedOperation[];
+  uid: string;
+  created?: string | undefined;
+  isDeleting: boolean;
+  temporalUrl?: string | undefined;
+}
+
+export interface EventRow {
+  /** The UID of the object that the Event is about. */
+  regarding?: string | undefined;
+  type: string;
+  reason: string;
+  message: string;
+  count: number;
+  time?: string | undefined;
+}
+
+export interface EventsState {
+  /** By UID. */
+  rows: Record<string, EventRow>;
+}
+
+export interface PlanTextState {
+  /** Absent until the run has a plan. */
+  plan?: { digest: string; text: string } | undefined;
+  /** Whose token the state server received, if not the user's. */
+  identity?: string | undefined;
+}
+
+export interface LogLine {
+  operation: string;
+  level: 'info' | 'warning' | 'error';
+  text: string;
+}
+
+export interface LogState {
+  lines: LogLine[];
+  identity?: string | undefined;
+}
+
+/** The state of each type of topic. */
+export interface TopicStates {
+  list: ListState;
+  object: ObjectState;
+  events: EventsState;
+  plan: PlanTextState;
+  log: LogState;
+}
+
+export type TopicType = keyof TopicStates;
+
+/** The name of a list is empty. */
+export interface Topic<T extends TopicType = TopicType> extends ObjectAddress {
+  type: T;
+}
+
+export const formatTopic = ({ type, group, plural, namespace = '', name }: Topic): string =>
+  [type, group, plural, namespace, name].join('/');
+
+export type TopicMessage<State = unknown> =
+  | { type: 'snapshot'; state: State }
+  | { type: 'patch'; operations: PatchOperation[] }
+  | { type: 'gone' }
+  /** The source is unavailable. A snapshot follows when it is back. */
+  | { type: 'stale'; message: string }
+  /** The topic has ended, for example because the user lacks a permission. */
+  | { type: 'refused'; problem: Problem };
+
+export type StreamMessage =
+  | (TopicMessage & { topic: string })
+  /** `now` is the API server's time in Unix milliseconds. */
+  | { type: 'ping'; now: number };
+
+export const PING_MS = 15_000;
+
+export interface OperationRequest {
+  object: ObjectAddress & { uid: string };
+  /** The operation as the user saw it. */
+  operation: Pick<OfferedOperation, 'id' | 'step' | 'write'>;
+  inputs: ViewInputs;
+  /** Chosen when the dialog opens, so that a repeated request cannot create a second object. */
+  nameSuffix: string;
+}
+
+export interface OperationResult {
+  created?: ObjectAddress | undefined;
+}

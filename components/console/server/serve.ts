@@ -1,0 +1,81 @@
+/** Assembles the console's server and starts it. */
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import type { KubeConfig } from '../../../kube/client-node.js';
+import type { KubeRequestObserver } from '../../../kube/exchange.js';
+import { listen } from '../../../runtime/listen.js';
+import { packageRoot } from '../../../runtime/package-root.js';
+import type { SignInMethod } from '../protocol.js';
+import { loadAssets } from './assets.js';
+import { createCipher } from './auth/cipher.js';
+import { createOidcFlow, type OidcSettings } from './auth/oidc.js';
+import { createSessions } from './auth/sessions.js';
+import { createConnector } from './cluster/connect.js';
+import { createKindCatalog } from './cluster/kinds.js';
+import type { ConsoleContext, ConsoleLog } from './context.js';
+import { createRouter } from './routes.js';
+import { createCodeRedeemer } from './sign-in-link.js';
+import type { StateServerResolver } from './terraform/access.js';
+
+export interface ConsoleSettings {
+  host: string;
+  port: number;
+  /** Default: the address of the listener. */
+  url?: string | undefined;
+  kubeConfig: KubeConfig;
+  clusterName?: string | undefined;
+  namespace?: string | undefined;
+  key: string;
+  methods: readonly SignInMethod[];
+  oidc?: OidcSettings | undefined;
+  flowGroups: readonly string[];
+  temporalUiUrl?: string | undefined;
+  stateServer?: StateServerResolver | undefined;
+  onExchange?: KubeRequestObserver;
+  log: ConsoleLog;
+  now?: () => number;
+}
+
+export interface RunningConsole {
+  /** The address that users open, without a trailing slash. */
+  url: string;
+  close(): Promise<void>;
+}
+
+/** @throws Error if the key is too short, the pages are not built or the port cannot be bound */
+export async function serveConsole(settings: ConsoleSettings): Promise<RunningConsole> {
+  const { host, kubeConfig, flowGroups, oidc, now = Date.now } = settings;
+  const cipher = createCipher(settings.key);
+  const assets = await loadAssets(join(packageRoot(), 'dist', 'console'));
+  const connect = createConnector(kubeConfig, settings.onExchange);
+  const server = createServer({ headersTimeout: 10_000, requestTimeout: 30_000 });
+  await listen(server, { host, port: settings.port, setting: '--port' });
+  const { port } = server.address() as AddressInfo;
+  const url = new URL(settings.url ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`);
+  const context: ConsoleContext = {
+    url,
+    clusterName: settings.clusterName ?? url.hostname,
+    defaultNamespace: settings.namespace,
+    methods: settings.methods,
+    sessions: createSessions({ url, cipher, now }),
+    redeemCode: createCodeRedeemer(cipher, now),
+    connect,
+    kinds: createKindCatalog(flowGroups, now),
+    flowGroups,
+    temporalUiUrl: settings.temporalUiUrl,
+    stateServer: settings.stateServer,
+    log: settings.log,
+    now,
+  };
+  server.on('request', createRouter(context, assets, oidc && createOidcFlow(context, { settings: oidc, cipher })));
+  return {
+    url: url.origin,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        // Streams never end by themselves. Their pages reconnect.
+        server.closeAllConnections();
+      }),
+  };
+}

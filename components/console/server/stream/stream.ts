@@ -1,0 +1,89 @@
+/** One server-sent event stream for each tab, which carries all topics of its page (O10.6). */
+import { once } from 'node:events';
+import type { ServerResponse } from 'node:http';
+import { PING_MS } from '../../protocol.js';
+import type { StreamMessage, Topic, TopicMessage, TopicType } from '../../protocol.js';
+import type { Location } from '../cluster/kinds.js';
+import type { UserContext } from '../context.js';
+import { HttpError, toHttpError, type Exchange } from '../http.js';
+import { streamLog, streamPlanText } from '../terraform/topics.js';
+import { streamEvents } from './events.js';
+import { streamList } from './list.js';
+import { streamObject } from './object.js';
+import type { TopicSource } from './source.js';
+
+const SOURCES: Readonly<Record<TopicType, TopicSource>> = {
+  list: streamList,
+  object: streamObject,
+  events: streamEvents,
+  plan: streamPlanText,
+  log: streamLog,
+};
+
+const MAX_TOPICS = 16;
+/** Hidden tabs close their streams, so a session reaches this only by mistake. */
+const MAX_STREAMS_PER_SESSION = 20;
+
+export function createStreamHandler(): (user: UserContext, exchange: Exchange) => Promise<void> {
+  const open = new Map<ServerResponse, string>();
+  return async (user, { response, query }) => {
+    const names = [...new Set(query.getAll('topic'))];
+    if (names.length > MAX_TOPICS)
+      throw new HttpError(400, 'BadRequest', `A stream has at most ${MAX_TOPICS} topics, not ${names.length}.`);
+    if ([...open.values()].filter((id) => id === user.session.id).length >= MAX_STREAMS_PER_SESSION) {
+      const message = `You have ${MAX_STREAMS_PER_SESSION} live pages open. Close one, and this page loads by itself.`;
+      throw new HttpError(429, 'TooManyPages', message);
+    }
+    const stop = new AbortController();
+    open.set(response, user.session.id);
+    response.once('close', () => stop.abort());
+    const forgetSession = user.sessions.onEnd(user.session, () => stop.abort());
+    // The second header keeps nginx from buffering.
+    response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' });
+    const ping = (): void => void response.write(formatMessage({ type: 'ping', now: user.api.now() }));
+    const timer = setInterval(ping, PING_MS);
+    ping();
+    await Promise.all([once(stop.signal, 'abort'), ...names.map((name) => pump(user, name, { response, stop, ping }))]);
+    clearInterval(timer);
+    forgetSession();
+    open.delete(response);
+    response.end();
+  };
+}
+
+const formatMessage = (message: StreamMessage): string => `data: ${JSON.stringify(message)}\n\n`;
+
+interface Connection {
+  response: ServerResponse;
+  stop: AbortController;
+  ping: () => void;
+}
+
+/** Sends the messages of one topic until it or the stream ends. Never rejects. */
+async function pump(user: UserContext, name: string, { response, stop, ping }: Connection): Promise<void> {
+  const { signal } = stop;
+  const write = (message: TopicMessage): boolean => response.write(formatMessage({ ...message, topic: name }));
+  try {
+    const topic = parseTopic(name);
+    const location: Location = await user.kinds.locate(user.api, topic);
+    for await (const message of SOURCES[topic.type]({ user, topic, location, signal })) {
+      // The API server's time is known once it has responded.
+      if (message.type === 'snapshot') ping();
+      if (!write(message)) await once(response, 'drain', { signal });
+    }
+  } catch (error) {
+    if (signal.aborted) return;
+    const { status, reason, message } = toHttpError(error);
+    if (status === 500) user.log.warn({ err: error, topic: name }, 'a topic failed');
+    write(status === 503 ? { type: 'stale', message } : { type: 'refused', problem: { reason, message } });
+    // The page reconnects, which repeats the topic or leads to the sign-in.
+    if (status === 503 || status === 401) stop.abort();
+  }
+}
+
+function parseTopic(text: string): Topic {
+  const [type = '', group = '', plural = '', namespace = '', name = '', ...rest] = text.split('/');
+  if (!Object.hasOwn(SOURCES, type) || rest.length > 0 || (name === '') !== (type === 'list'))
+    throw new HttpError(404, 'NotFound', `${JSON.stringify(text)} is not a topic. Correct the address.`);
+  return { type: type as TopicType, group, plural, namespace: namespace === '' ? undefined : namespace, name };
+}
