@@ -56,6 +56,9 @@ export const TASK_STATUSES = [
   'cancelled',
 ] as const;
 
+/** A run has 14 stages, and a plan that is retried repeats three of them. */
+export const MAX_STAGE_HISTORY = 50;
+
 /** The maximum size of the outputs in a status, including their names. */
 export const MAX_OUTPUT_BYTES = 1024;
 
@@ -227,6 +230,18 @@ export const runStatusSchema = z
   .object({
     phase: z.enum(RUN_PHASES).optional().describe('Phase of the run.'),
     stage: z.enum(RUN_STAGES).optional().describe('Current stage of the run.'),
+    stageHistory: z
+      .array(
+        z.object({
+          stage: z.enum(RUN_STAGES).describe('The stage that the run entered.'),
+          startTime: z.iso.datetime({ offset: true }).describe('When the status first showed it.'),
+        }),
+      )
+      .max(MAX_STAGE_HISTORY)
+      .optional()
+      .describe(
+        `The last ${MAX_STAGE_HISTORY} changes of stage, oldest first. A stage that ends between two status updates is missing.`,
+      ),
     reason: z.string().max(128).optional().describe('Machine-readable reason for the final phase.'),
     message: z.string().max(4096).optional().describe('Human-readable status message.'),
     partial: z

@@ -1,7 +1,7 @@
 /** Merges workflow updates into a run's status (T4.1, T4.2). Pure. */
 import type { Condition } from '../../../api/core/schema.js';
 import type { RunPhase, RunStage, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
-import { MAX_OUTPUT_BYTES, RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
+import { MAX_OUTPUT_BYTES, MAX_STAGE_HISTORY, RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
 import { setCondition } from '../../core/conditions.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
@@ -34,6 +34,7 @@ export function mergeTfRunStatus(
     ...status,
     ...(update.vcs !== undefined && { vcs: update.vcs }),
     ...progressFieldsOf(update),
+    ...extendStageHistory(status, update, at.now),
     ...(update.plan !== undefined && update.plan),
     ...listFieldsOf(update),
     ...(update.outputs !== undefined && { outputs: limitOutputs(update.outputs) }),
@@ -57,6 +58,17 @@ function progressFieldsOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus
     ...(host !== undefined && { host }),
     ...(engineVersion !== undefined && { engineVersion }),
   };
+}
+
+/** Every run begins in `pending` when it is created, so that stage has no entry. */
+function extendStageHistory(
+  { stage: before = 'pending', stageHistory = [] }: TerraformRunStatus = {},
+  { progress }: TfRunUpdate,
+  now: string,
+): Partial<TerraformRunStatus> {
+  const stage = progress?.stage ?? before;
+  if (stage === before || !isStage(stage)) return {};
+  return { stageHistory: [...stageHistory, { stage, startTime: now }].slice(-MAX_STAGE_HISTORY) };
 }
 
 const isPhase = (text: string): text is RunPhase => RUN_PHASES.some((phase) => phase === text);
