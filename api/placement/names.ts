@@ -47,6 +47,8 @@ export const VRG_COPIED_ANNOTATIONS = [
 export const PLACEMENT_ANNOTATIONS = {
   /** On the DRPlacementControl: the recorded plan, JSON (P4.1). */
   plan: `${GROUP}/plan`,
+  /** On the DRPlacementControl: when the steps of that plan started, JSON (P4.5). */
+  steps: `${GROUP}/steps`,
   /** On VRGs and PlacementDecisions: `<fence>.<plan>.<write>` (P3.2). */
   token: `${GROUP}/token`,
   /** Manual requests from users. */
@@ -65,6 +67,7 @@ export const PLACEMENT_ANNOTATIONS = {
 /** Annotations of a DRPlacementControl that only its workflow writes (P1.5). */
 export const RECORDED_ANNOTATIONS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.plan,
+  PLACEMENT_ANNOTATIONS.steps,
   RAMEN_ANNOTATIONS.lastAction,
   RAMEN_ANNOTATIONS.lastCluster,
   RAMEN_ANNOTATIONS.appNamespace,

@@ -24,7 +24,8 @@ import type {
 } from './contract-activities.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
-import { vrgWorkName } from '../../api/placement/names.js';
+import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
+import { formatRecordedSteps } from '../../api/placement/steps.js';
 import { compareFencingTokens, formatFencingToken, parseFencingToken } from '../../api/placement/token.js';
 import { knownDecision, stepNameOf, stepSummaryOf } from './plan.js';
 import type { PlacementState } from './state.js';
@@ -212,7 +213,13 @@ export async function recordPlacementAnnotations(
   placement: PlacementContext,
   annotations: Record<string, string | null>,
 ): Promise<void> {
-  await placement.effects.record(annotations, takeUpdate(placement).update);
+  await placement.effects.record({ ...annotations, ...buildStepsAnnotation(placement.state) }, takeUpdate(placement).update);
+}
+
+/** The times of the steps are added to writes that happen anyway, so they cost no request of their own (P4.5). */
+function buildStepsAnnotation({ running, past }: PlacementState): Record<string, string> {
+  const plan = running === undefined ? past[0] : { ...running.record, steps: running.steps };
+  return plan === undefined ? {} : { [PLACEMENT_ANNOTATIONS.steps]: formatRecordedSteps(plan) };
 }
 
 /**

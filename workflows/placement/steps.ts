@@ -3,10 +3,14 @@
  * generated from it, and tests iterate over it. Steps run in sequence, and each runs its gate, writes, proof and
  * follow-up writes (P4.2).
  */
+import { PLACEMENT_OUTLINE, PLACEMENT_SEQUENCES } from '../../api/placement/steps.js';
+import type { PlacementStepName, PlacementStepOutline } from '../../api/placement/steps.js';
 import type { GateName, ProofName } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import type { VrgWant } from './contract-activities.js';
 import type { PlanClusterRole, PlacementSequenceName, StuckReason } from './terms.js';
+
+export { PLACEMENT_SEQUENCES, type PlacementStepName };
 
 export type StepWrite =
   /**
@@ -48,12 +52,7 @@ export interface StepStatusChange {
   metro?: string;
 }
 
-export interface PlacementStep {
-  /**
-   * The text for summaries such as `F5 promote west`. `{target}`, `{home}` and `{old}` stand for clusters. Stored in
-   * carried state: see `upgrade-messages.ts`.
-   */
-  title: string;
+export interface PlacementStep extends PlacementStepOutline {
   shows: readonly StepStatusChange[];
   gate?: GateName;
   writes: readonly StepWrite[];
@@ -66,8 +65,6 @@ export interface PlacementStep {
   stuck: StuckReason;
   /** The PeerReady reason from the start of the step (P10.2). If absent, the condition is unchanged. */
   peer?: 'NotStarted' | 'Cleaning' | 'Progressing';
-  /** The user may skip this step (P11.3). */
-  skippable?: true;
 }
 
 /** The key of a time limit in `PlacementTimes`. */
@@ -83,7 +80,7 @@ const SECONDARY: VrgWant = { ...PRIMARY, replicationState: 'secondary' };
 
 const FAILED_OVER_TAIL = {
   F8: {
-    title: 'demote {old}',
+    ...PLACEMENT_OUTLINE.F8,
     shows: [{ at: 'enter', progression: 'Cleaning Up' }],
     writes: [{ kind: 'vrg', on: 'old', want: { ...SECONDARY, action: 'Failover' } }],
     proof: 'oldShowsSecondary',
@@ -92,7 +89,7 @@ const FAILED_OVER_TAIL = {
     peer: 'Cleaning',
   },
   F9: {
-    title: 'release {old}',
+    ...PLACEMENT_OUTLINE.F9,
     shows: [{ at: 'enter', progression: 'Cleaning Up', discovered: 'WaitOnUserToCleanUp' }],
     gate: 'targetStillReady',
     writes: [{ kind: 'decision', to: 'dropRetained' }],
@@ -102,7 +99,7 @@ const FAILED_OVER_TAIL = {
     peer: 'Cleaning',
   },
   F10: {
-    title: 'protect {target}',
+    ...PLACEMENT_OUTLINE.F10,
     shows: [
       { at: 'enter', progression: 'EnsuringVolSyncSetup' },
       { at: 'written', progression: 'SettingUpVolSyncDest' },
@@ -119,7 +116,7 @@ const FAILED_OVER_TAIL = {
 
 export const PLACEMENT_STEPS = {
   D1: {
-    title: 'begin',
+    ...PLACEMENT_OUTLINE.D1,
     shows: [{ at: 'enter', phase: 'Initiating' }],
     writes: [{ kind: 'record' }],
     proof: 'nothing',
@@ -128,7 +125,7 @@ export const PLACEMENT_STEPS = {
     peer: 'Progressing',
   },
   D2: {
-    title: 'create on {target}',
+    ...PLACEMENT_OUTLINE.D2,
     shows: [{ at: 'enter', phase: 'Deploying', progression: 'CreatingMW' }],
     writes: [
       { kind: 'placement' },
@@ -138,10 +135,9 @@ export const PLACEMENT_STEPS = {
     proof: 'targetRestored',
     bound: 'restore',
     stuck: 'RestorePending',
-    skippable: true,
   },
   D3: {
-    title: 'place on {target}',
+    ...PLACEMENT_OUTLINE.D3,
     shows: [
       { at: 'enter', progression: 'UpdatingPlRule' },
       { at: 'proven', phase: 'Deployed' },
@@ -153,7 +149,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'WorkConflict',
   },
   D4: {
-    title: 'set up {old}',
+    ...PLACEMENT_OUTLINE.D4,
     shows: [
       { at: 'enter', progression: 'EnsuringVolSyncSetup' },
       { at: 'written', progression: 'SettingUpVolSyncDest' },
@@ -171,7 +167,7 @@ export const PLACEMENT_STEPS = {
   },
 
   F2: {
-    title: 'begin the failover to {target}',
+    ...PLACEMENT_OUTLINE.F2,
     shows: [
       { at: 'enter', phase: 'Initiating', progression: 'CheckingFailoverPrerequisites' },
       { at: 'written', phase: 'FailingOver' },
@@ -183,17 +179,16 @@ export const PLACEMENT_STEPS = {
     peer: 'NotStarted',
   },
   F3: {
-    title: 'check prerequisites for leaving {home}',
+    ...PLACEMENT_OUTLINE.F3,
     shows: [{ at: 'enter', progression: 'WaitForStorageMaintenanceActivation', metro: 'WaitForFencing' }],
     gate: 'identifiersKnown',
     writes: [{ kind: 'claims', on: 'target' }],
     proof: 'fencedOrActivated',
     bound: 'gate',
     stuck: 'MaintenanceModePending',
-    skippable: true,
   },
   F4: {
-    title: 'retain the decision on {home}',
+    ...PLACEMENT_OUTLINE.F4,
     shows: [{ at: 'enter', progression: 'FailingOverToCluster' }],
     writes: [{ kind: 'decision', to: 'retain' }],
     proof: 'decided',
@@ -201,7 +196,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'WorkConflict',
   },
   F5: {
-    title: 'promote {target}',
+    ...PLACEMENT_OUTLINE.F5,
     shows: [{ at: 'written', progression: 'WaitingForResourceRestore' }],
     writes: [
       { kind: 'namespace', on: 'target' },
@@ -212,7 +207,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'WorkNotApplied',
   },
   F6: {
-    title: 'restore on {target}',
+    ...PLACEMENT_OUTLINE.F6,
     shows: [{ at: 'enter', phase: 'FailedOver', progression: 'WaitForReadiness' }],
     writes: [],
     proof: 'targetIsReady',
@@ -221,7 +216,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'RestorePending',
   },
   F7: {
-    title: 'place on {target}',
+    ...PLACEMENT_OUTLINE.F7,
     shows: [{ at: 'enter', progression: 'UpdatedPlacement' }],
     gate: 'stillFenced',
     writes: [{ kind: 'decision', to: 'target' }],
@@ -233,7 +228,7 @@ export const PLACEMENT_STEPS = {
   ...FAILED_OVER_TAIL,
 
   FH: {
-    title: 'stay on {target}',
+    ...PLACEMENT_OUTLINE.FH,
     shows: [
       { at: 'enter', phase: 'Initiating', progression: 'CheckingFailoverPrerequisites' },
       { at: 'written', phase: 'FailingOver' },
@@ -246,7 +241,7 @@ export const PLACEMENT_STEPS = {
   },
 
   R2: {
-    title: 'prepare the final sync on {home}',
+    ...PLACEMENT_OUTLINE.R2,
     shows: [{ at: 'enter', phase: 'Initiating', progression: 'PreparingFinalSync' }],
     writes: [
       { kind: 'record' },
@@ -257,7 +252,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'FinalSyncPending',
   },
   R3: {
-    title: 'remove the decision for {home}',
+    ...PLACEMENT_OUTLINE.R3,
     shows: [
       {
         at: 'enter',
@@ -274,7 +269,7 @@ export const PLACEMENT_STEPS = {
     peer: 'NotStarted',
   },
   R4: {
-    title: 'run the final sync on {home}',
+    ...PLACEMENT_OUTLINE.R4,
     shows: [
       { at: 'enter', progression: 'RunningFinalSync' },
       { at: 'proven', progression: 'FinalSyncComplete' },
@@ -283,10 +278,9 @@ export const PLACEMENT_STEPS = {
     proof: 'homeIsSynced',
     bound: 'finalSync',
     stuck: 'FinalSyncPending',
-    skippable: true,
   },
   R5: {
-    title: 'demote {home}',
+    ...PLACEMENT_OUTLINE.R5,
     shows: [{ at: 'enter', phase: 'Relocating', progression: 'EnsuringVolumesAreSecondary' }],
     writes: [{ kind: 'vrg', on: 'home', want: { ...SECONDARY, action: 'Relocate' } }],
     proof: 'homeIsSecondary',
@@ -295,7 +289,7 @@ export const PLACEMENT_STEPS = {
     peer: 'NotStarted',
   },
   R6: {
-    title: 'promote {target}',
+    ...PLACEMENT_OUTLINE.R6,
     shows: [
       { at: 'enter', phase: 'Relocating', progression: 'WaitingForResourceRestore' },
       { at: 'seen', progression: 'WaitForReadiness' },
@@ -311,7 +305,7 @@ export const PLACEMENT_STEPS = {
     peer: 'NotStarted',
   },
   R7: {
-    title: 'place on {target}',
+    ...PLACEMENT_OUTLINE.R7,
     shows: [{ at: 'enter', phase: 'Relocated', progression: 'UpdatedPlacement' }],
     writes: [{ kind: 'decision', to: 'target' }],
     proof: 'decided',
@@ -320,7 +314,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'WorkConflict',
   },
   R8: {
-    title: 'protect {target}',
+    ...PLACEMENT_OUTLINE.R8,
     shows: [
       { at: 'enter', progression: 'Cleaning Up' },
       { at: 'written', progression: 'EnsuringVolSyncSetup' },
@@ -336,7 +330,7 @@ export const PLACEMENT_STEPS = {
   },
 
   RH: {
-    title: 'stay on {target}',
+    ...PLACEMENT_OUTLINE.RH,
     shows: [{ at: 'enter', phase: 'Initiating', progression: 'PreparingFinalSync' }],
     gate: 'onePrimary',
     writes: [{ kind: 'record' }],
@@ -346,7 +340,7 @@ export const PLACEMENT_STEPS = {
   },
 
   T1: {
-    title: 'test on {target}',
+    ...PLACEMENT_OUTLINE.T1,
     shows: [{ at: 'enter', phase: 'FailedOver', progression: 'TestingFailover' }],
     writes: [],
     proof: 'never',
@@ -354,7 +348,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'WorkNotApplied',
   },
   P1: {
-    title: 'keep {target}',
+    ...PLACEMENT_OUTLINE.P1,
     shows: [{ at: 'enter', phase: 'FailingOver', progression: 'FailingOverToCluster' }],
     writes: [
       { kind: 'record', test: 'off' },
@@ -366,7 +360,7 @@ export const PLACEMENT_STEPS = {
     peer: 'NotStarted',
   },
   V1: {
-    title: 'demote {target}',
+    ...PLACEMENT_OUTLINE.V1,
     shows: [{ at: 'enter', progression: 'Cleaning Up' }],
     writes: [
       { kind: 'record' },
@@ -378,7 +372,7 @@ export const PLACEMENT_STEPS = {
     peer: 'Cleaning',
   },
   V2: {
-    title: 'keep only the decision for {home}',
+    ...PLACEMENT_OUTLINE.V2,
     shows: [],
     writes: [{ kind: 'release' }, { kind: 'decision', to: 'home' }],
     proof: 'decided',
@@ -387,7 +381,7 @@ export const PLACEMENT_STEPS = {
     peer: 'Cleaning',
   },
   V3: {
-    title: 'resync {target}',
+    ...PLACEMENT_OUTLINE.V3,
     shows: [],
     writes: [],
     proof: 'targetIsSecondary',
@@ -396,7 +390,7 @@ export const PLACEMENT_STEPS = {
     peer: 'Cleaning',
   },
   V4: {
-    title: 'end the test',
+    ...PLACEMENT_OUTLINE.V4,
     shows: [{ at: 'proven', progression: 'Completed' }],
     writes: [
       { kind: 'vrg', on: 'target', want: { ...SECONDARY, action: 'Failover', test: 'false' } },
@@ -408,23 +402,7 @@ export const PLACEMENT_STEPS = {
     stuck: 'WorkNotApplied',
     peer: 'Progressing',
   },
-} as const satisfies Record<string, PlacementStep>;
-
-export type PlacementStepName = keyof typeof PLACEMENT_STEPS;
-
-/**
- * The steps of each kind of plan. F1 and R1 are gates that a request passes before its plan begins: see `requests.ts`.
- */
-export const PLACEMENT_SEQUENCES = {
-  deploy: ['D1', 'D2', 'D3', 'D4'],
-  failover: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'F8', 'F9', 'F10'],
-  failoverHome: ['FH', 'F6', 'F7', 'F8', 'F9', 'F10'],
-  relocate: ['R2', 'R3', 'R4', 'R5', 'R6', 'R7', 'R8'],
-  relocateHome: ['RH', 'R6', 'R7', 'R8'],
-  test: ['F2', 'F3', 'F4', 'F5', 'F6', 'F7', 'T1'],
-  promote: ['P1', 'F6', 'F7', 'F8', 'F9', 'F10'],
-  revert: ['V1', 'V2', 'V3', 'V4'],
-} as const satisfies Record<PlacementSequenceName, readonly PlacementStepName[]>;
+} as const satisfies Record<PlacementStepName, PlacementStep>;
 
 /** The step at an index, or undefined past the end. */
 export const stepAt = (sequence: PlacementSequenceName, index: number): PlacementStepName | undefined =>

@@ -1,0 +1,112 @@
+/** The manual requests on a DRPlacementControl (P11.3, P12.3, P13.2). */
+import type { ViewInputs, ViewOperation } from '../../core/view-model.js';
+import { readTextInput, toAnnotationWrites, toPermission } from '../../core/view-parts.js';
+import { findRamenCondition } from '../control.js';
+import { PLACEMENT_KIND_NAMES } from '../kind-names.js';
+import { PLACEMENT_ANNOTATIONS } from '../names.js';
+import { recordedPlanOf } from '../recorded-plan.js';
+import { PLACEMENT_OUTLINE } from '../steps.js';
+import type { DRPlacementControl } from '../types.js';
+import { findPlanPosition, oldClusterOf } from './steps.js';
+
+interface PlacementRequest extends Pick<ViewOperation, 'id' | 'label' | 'description' | 'step' | 'isDangerous'> {
+  /** The name of the annotation, and the RBAC verb. */
+  verb: 'resolve' | 'abandon';
+  value: string | ((inputs: ViewInputs) => string);
+  inputs?: ViewOperation['inputs'];
+}
+
+export const listPlacementOperations = (control: DRPlacementControl): ViewOperation[] =>
+  [...listResolutions(control), ...listAbandonments(control)].map(({ verb, value, inputs = [], ...shown }) => ({
+    ...shown,
+    permissions: ['patch', verb].map((one) =>
+      toPermission(PLACEMENT_KIND_NAMES.DRPlacementControl, control.metadata.name, one),
+    ),
+    inputs,
+    ...toAnnotationWrites(PLACEMENT_ANNOTATIONS[verb], value),
+  }));
+
+const ADOPT: PlacementRequest = {
+  id: 'adopt',
+  label: 'Adopt',
+  description: 'A new workflow takes over, and the one in the other Temporal service can no longer write.',
+  isDangerous: true,
+  verb: 'resolve',
+  value: 'adopt',
+};
+
+function listResolutions(control: DRPlacementControl): PlacementRequest[] {
+  const progressing = findRamenCondition(control, 'Progressing');
+  if (progressing?.reason === 'TemporalMismatch') return [ADOPT];
+  const condition = findRamenCondition(control, 'Stuck');
+  const stuck = condition?.status === 'True' ? condition : undefined;
+  // A pause and the gate of a request belong to no recorded plan, so only the advice has their number.
+  const advised = (pattern: RegExp): string | undefined =>
+    pattern.exec(`${stuck?.message ?? ''} ${progressing?.message ?? ''}`)?.[1];
+  if (progressing?.reason === 'Paused') {
+    const value = advised(/ (\d+\/pause\/retry) /);
+    const description =
+      'Adoption is tried again. If the spec requests a Failover, it starts now, and writes since the last sync are lost.';
+    return value === undefined ? [] : [{ ...retry(value), description, isDangerous: true }];
+  }
+  if (stuck === undefined) return [];
+  const { plan, step } = findPlanPosition(control) ?? {};
+  const requests = step === undefined ? [] : [retry(`${plan?.plan}/${step}/retry`)];
+  const unprotected = stuck.reason === 'NoClaimsProtected' ? advised(/ (\d+\/\w+\/skip) /) : undefined;
+  if (unprotected !== undefined)
+    requests.push(skip(unprotected, 'The plan continues and deletes the volumes that are not protected.'));
+  else if (step !== undefined && 'skippable' in PLACEMENT_OUTLINE[step])
+    requests.push(skip(`${plan?.plan}/${step}/skip`, `The plan continues without what ${step} is waiting for.`));
+  return requests.map((request) => ({ ...request, step }));
+}
+
+const retry = (value: string): PlacementRequest => ({
+  id: 'retry',
+  label: 'Retry',
+  description: 'The step repeats its writes and waits again.',
+  isDangerous: false,
+  verb: 'resolve',
+  value,
+});
+
+const skip = (value: string, description: string): PlacementRequest => ({
+  id: 'skip',
+  label: 'Skip',
+  description,
+  isDangerous: true,
+  verb: 'resolve',
+  value,
+});
+
+const describeAbandonment = (cluster: string): string =>
+  `If ${cluster} returns, the application may run there until it is cleaned up. After a failover, its volumes there are then deleted.`;
+
+function listAbandonments(control: DRPlacementControl): PlacementRequest[] {
+  const plan = recordedPlanOf(control);
+  if (plan === undefined) return [];
+  const abandon = { id: 'abandon', isDangerous: true, verb: 'abandon' } as const;
+  if (control.metadata.deletionTimestamp !== undefined) {
+    const choices = plan.clusters.map((value) => ({ value, description: describeAbandonment(value) }));
+    if (plan.done === undefined)
+      choices.push({
+        value: 'plan',
+        description: 'The plan ends in its current state. The application may run on neither cluster, or on both.',
+      });
+    return [
+      {
+        ...abandon,
+        label: 'Abandon',
+        description: 'The deletion stops waiting for a cluster that is permanently lost, or for the running plan.',
+        inputs: [{ name: 'target', type: 'choice', isRequired: true, choices }],
+        value: (inputs) => readTextInput(inputs, 'target') ?? '',
+      },
+    ];
+  }
+  const step = findPlanPosition(control)?.step;
+  const isStuck = findRamenCondition(control, 'Stuck')?.status === 'True';
+  const isBlocked = isStuck || findRamenCondition(control, 'Progressing')?.reason === 'WaitingForOldHome';
+  if ((step !== 'F8' && step !== 'F9') || !isBlocked) return [];
+  const old = oldClusterOf(plan);
+  const description = `Only for a cluster that is permanently lost: the plan ends without cleaning up ${old}. ${describeAbandonment(old)}`;
+  return [{ ...abandon, label: 'Abandon', description, step: isStuck ? step : undefined, value: old }];
+}
