@@ -1,17 +1,26 @@
 /** Builds the view of any object (O10.7). */
 import { buildConditionsView, type ViewedObject } from './core/conditions-view.js';
 import { errorMessage } from './core/errors.js';
+import { isObject } from './core/json.js';
 import type { KindName } from './core/kind-descriptor.js';
 import type { ViewModel } from './core/view-model.js';
 import type { ViewerOptions } from './core/view-parts.js';
+import { MIGRATION_NAME } from './migration/names.js';
+import { buildMigrationView, type MigrationViewOptions } from './migration/view-model.js';
+import { PLACEMENT_KIND_NAMES } from './placement/kind-names.js';
+import { buildPlacementView } from './placement/view-model.js';
 import { DR_KIND_NAMES } from './plan/kind-names.js';
 import { REPORT_KIND_NAME } from './plan/report/names.js';
 import { TRIGGER_KIND_NAME } from './plan/triggers/names.js';
 import { buildExecutionView, buildPlanView, buildReportView, buildTriggerView } from './plan/view-model.js';
+import { buildFlowView, buildRescueView, type FlowViewOptions } from './task-flow/view-model.js';
+import { TERRAFORM_KIND_NAMES } from './terraform/kind-names.js';
+import { buildTerraformRunView, buildWorkspaceView } from './terraform/view-model.js';
 
 export type { ViewedObject } from './core/conditions-view.js';
+export { isRescueKind, type DiscoveredFlowKind } from './task-flow/view-model.js';
 
-export interface ViewOptions extends ViewerOptions {
+export interface ViewOptions extends ViewerOptions, MigrationViewOptions, FlowViewOptions {
   /** The API groups whose kinds are task flows. */
   flowGroups?: readonly string[] | undefined;
 }
@@ -24,20 +33,40 @@ const BUILDERS: readonly (readonly [KindName, ViewBuilder])[] = [
   [DR_KIND_NAMES.DRPlan, buildPlanView],
   [TRIGGER_KIND_NAME, buildTriggerView],
   [REPORT_KIND_NAME, buildReportView],
+  [TERRAFORM_KIND_NAMES.TerraformRun, buildTerraformRunView],
+  [TERRAFORM_KIND_NAMES.Workspace, buildWorkspaceView],
+  [PLACEMENT_KIND_NAMES.DRPlacementControl, buildPlacementView],
+  [MIGRATION_NAME, buildMigrationView],
 ];
 
 /** The object needs its `apiVersion` and `kind`. An object that its view model cannot read is shown by its conditions. */
 export function buildView(object: ViewedObject, options: ViewOptions = {}): ViewModel {
   try {
-    return (findBuilder(object) ?? buildConditionsView)(object as never, options);
+    return (findBuilder(object, options) ?? buildConditionsView)(object as never, options);
   } catch (error) {
     return buildFallbackView(object, error);
   }
 }
 
-function findBuilder({ apiVersion = '', kind }: ViewedObject): ViewBuilder | undefined {
-  const [group = ''] = apiVersion.split('/');
-  return BUILDERS.find(([name]) => name.group === group && name.kind === kind)?.[1];
+/** Returns the name of the ConfigMap, in the object's namespace, whose data belongs in `options.results`. */
+export const findResultConfigMapName = (object: ViewedObject): string | undefined =>
+  isOfKind(object, MIGRATION_NAME) ? object.metadata.name : undefined;
+
+const groupOf = ({ apiVersion = '' }: ViewedObject): string => apiVersion.split('/')[0] ?? '';
+
+const isOfKind = (object: ViewedObject, { group, kind }: Pick<KindName, 'group' | 'kind'>): boolean =>
+  groupOf(object) === group && object.kind === kind;
+
+function findBuilder(object: ViewedObject, { flowGroups = [], flowKinds = [] }: ViewOptions): ViewBuilder | undefined {
+  const [, builder] = BUILDERS.find(([name]) => isOfKind(object, name)) ?? [];
+  if (builder !== undefined) return builder;
+  const { spec, status } = object;
+  const hasFlows =
+    flowGroups.includes(groupOf(object)) ||
+    flowKinds.some((name) => isOfKind(object, name)) ||
+    (isObject(status) && isObject(status.operationContext));
+  if (!hasFlows) return undefined;
+  return isObject(spec) && typeof spec.targetResName === 'string' ? buildRescueView : buildFlowView;
 }
 
 function buildFallbackView(object: ViewedObject, error: unknown): ViewModel {

@@ -1,7 +1,8 @@
 /** Merges a workflow's view into the status of its object. */
 import { canonicalJson } from '../../api/core/json.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
-import type { FlowView } from '../../workflows/task-flow/contract.js';
+import type { FlowStatus } from '../../api/task-flow/status.js';
+import type { ContextView, FlowView } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';
 
 /** A digest of the status fields that a user might edit in an attempt to control a flow. */
@@ -12,6 +13,20 @@ export function flowStatusDigest({ status }: FlowObject): string {
 
 /** A status with only the fields that the kind's schema requires. */
 export const blankFlowStatus = (kind: Kind): object => ({ ...kind.status?.parse({}), status: '' });
+
+/** The workflow reports only the start of the current task, so the earlier ones come from the previous status (F5.6). */
+function withTaskStartTimes(context: ContextView, present: FlowStatus | undefined): object {
+  const { name, flowRun, idx = 0, taskStartTimes = [] } = present?.operationContext ?? {};
+  // A flow that restarts goes back to its first task.
+  const isSamePass = name === context.name && flowRun === context.flowRun && idx <= context.idx;
+  const earlier = isSamePass ? taskStartTimes : [];
+  return {
+    ...context,
+    taskStartTimes: Array.from({ length: context.idx }, (_, index) =>
+      index === context.idx - 1 ? context.since : (earlier[index] ?? ''),
+    ),
+  };
+}
 
 /** Returns the status with a view applied. The author's fields that the view omits are kept. */
 export function applyFlowView(kind: Kind, object: FlowObject, view: FlowView, now: Date): object {
@@ -28,7 +43,7 @@ export function applyFlowView(kind: Kind, object: FlowObject, view: FlowView, no
     ...present,
     ...view.shown,
     status: view.status,
-    operationContext: view.keepsContext === true ? present?.operationContext : view.operationContext,
+    operationContext: view.keepsContext === true ? present?.operationContext : view.operationContext && withTaskStartTimes(view.operationContext, present),
     observedGeneration: view.observedGeneration ?? present?.observedGeneration,
     conditions,
   };

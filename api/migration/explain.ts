@@ -1,0 +1,73 @@
+/** Troubleshooting advice for each condition reason in M1.4. */
+import type { Migration } from './schema.js';
+import { isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
+
+/** One problem and the next step to take. */
+export interface MigrationExplanation {
+  condition: string;
+  reason: string;
+  message: string;
+  next: string;
+}
+
+const CREATE_NEW = 'Then create a new migration.';
+const UNCHANGED = 'Nothing was changed.';
+
+/**
+ * Looked up by `<condition> <reason>`, then by reason, then by condition. NAME is replaced with the migration's name.
+ */
+const ADVICE: Record<string, string> = {
+  'MigrationStarted Waiting':
+    'The migration is queued and starts automatically. To cancel it: drover migration cancel NAME',
+  Waiting:
+    'No action is needed yet: the stage continues until its deadline. To watch it: drover migration watch NAME',
+  Cancelled:
+    'The migration was cancelled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
+  ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${CREATE_NEW}`,
+  HubClusterInvalid: `${UNCHANGED} Fix the hub or its agent as described in the message; "drover migration agents" lists the hubs. ${CREATE_NEW}`,
+  ClusterNotFound: `${UNCHANGED} Compare the cluster names, or the Placement's decisions, with the ManagedClusters on the source. ${CREATE_NEW}`,
+  ClusterConflict: `${UNCHANGED} Exclude the cluster, or delete the object from the target if it is a leftover. ${CREATE_NEW}`,
+  ClusterValidateFailed: `${UNCHANGED} "drover migration clusters NAME" shows the reason for each cluster; fix or exclude those clusters. ${CREATE_NEW}`,
+  ResourceValidated: `${UNCHANGED} Check that both agents are running and can reach their hubs and Temporal. ${CREATE_NEW}`,
+  ResourceInitialized: `No cluster has left the source. Check the target's managed-serviceaccount add-on and the agents' permissions. ${CREATE_NEW}`,
+  ResourceDeployed: `No cluster has left the source. Check the target's agent and any requests that its API server rejects. ${CREATE_NEW}`,
+  ClusterRegistered: `Clusters that reached the target stay there. Check that the others can reach the target's URL, and read their klusterlet logs. ${CREATE_NEW}`,
+  ResourceRolledBack:
+    'Some clusters may not be connected to any hub. Restore the hubs, agents and klusterlets, then run: drover migration rollback NAME',
+  ResourceCleaned:
+    'Clusters that reached the target stay there, but the cleanup is incomplete. Fix the cause, then run: drover migration clean NAME',
+  AgentUnreachable:
+    "Start the agent or fix its connection to Temporal. The migration resumes automatically if that happens before the stage's deadline.",
+  NoWorker: 'Start the component named in the message. The migration resumes automatically.',
+  TemporalUnreachable:
+    'Restore Temporal. The migration resumes automatically, and the outage does not count toward its timeouts.',
+  TemporalMismatch:
+    'Connect the bridge to the Temporal cluster that has the run. If that cluster is lost, set the annotation named in the message and request a rollback.',
+  ActivityFailing: "Fix the cause in the message. The step is retried until the stage's deadline.",
+  WorkflowTaskFailing:
+    'Roll the worker back to the release that started the run: see "Upgrading" in the Drover manual.',
+  Progressing: 'The bridge retries automatically; see its log for details.',
+};
+
+/** Explains each stage condition that is False, and Progressing if the migration has not ended. */
+export function explainMigration({ metadata, status }: Migration): MigrationExplanation[] {
+  const hasEnded = isMigrationEndPhase(status?.phase);
+  const types: string[] = [
+    ...Object.values(MIGRATION_STAGES).map(({ type }) => type),
+    ...(hasEnded ? [] : ['Progressing']),
+  ];
+  return (status?.conditions ?? [])
+    .filter(
+      (condition) =>
+        condition.status === 'False' &&
+        types.includes(condition.type) &&
+        !(hasEnded && condition.reason === 'Waiting'),
+    )
+    .map(({ type, reason, message }) => {
+      const wasInterrupted = /^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message);
+      const advice = wasInterrupted
+        ? 'Nothing was rolled back automatically. Follow the instructions in the message.'
+        : (ADVICE[`${type} ${reason}`] ?? ADVICE[reason] ?? ADVICE[type] ?? '');
+      return { condition: type, reason, message, next: advice.replaceAll('NAME', metadata.name) };
+    });
+}
