@@ -6,6 +6,7 @@ import type { ReportedDrill, RunReport } from '../../api/plan/report/document.js
 import { describeAuditUser } from '../../api/plan/view/audit.js';
 import { countOf, endOf, formatCount, formatGoDuration, formatSpan, formatTime, toMs } from './format.js';
 import { excerpt, markup, shorten, type Content, type Html } from './html.js';
+import { isDecision } from '../../api/plan/view/audit.js';
 
 export const MAX_SUMMARY_PROBLEMS = 3;
 const SIGNS: Record<Tone, string> = {
@@ -185,7 +186,7 @@ function peopleTile({ audit, objectives }: RunReport): Html {
     waited === '0s' ? '' : `${formatGoDuration(waited)} waiting for people`,
   ].filter((note) => note !== '');
   const note = notes.join(', ') || (audit.length === 0 ? 'None were made' : 'All users verified');
-  return renderTile({ label: 'Manual decisions', value: formatCount(audit.length), note });
+  return renderTile({ label: 'Manual decisions', value: formatCount(audit.filter(isDecision).length), note });
 }
 
 function renderProblems(problems: readonly ViewProblem[]): Html | undefined {

@@ -6,6 +6,7 @@ import type { Tone, ViewStep } from '../../api/core/view-model.js';
 import type { ReportedSegment, RunReport } from '../../api/plan/report/document.js';
 import { countOf, endOf, formatCount, formatSpan, originOf, toMs } from './format.js';
 import { markup, shorten, type Content, type Html } from './html.js';
+import { chooseTicks } from './ticks.js';
 
 /** A larger run shows only its most telling actions. */
 const MAX_ALL_ACTIONS = 40;
@@ -13,11 +14,7 @@ const MAX_CHOSEN_ACTIONS = 10;
 const MAX_LONGEST = 5;
 /** A deadline further out than this multiple of the run would squeeze the bars. */
 const MAX_DEADLINE_FACTOR = 2;
-const MAX_TICKS = 5;
-const TICK_SECONDS = [
-  0.01, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200,
-];
-const DAY_SECONDS = 86_400;
+
 const LEGEND: Partial<Record<Tone, string>> = {
   success: 'Succeeded',
   failure: 'Failed',
@@ -100,13 +97,10 @@ function chooseRows(
 }
 
 function renderTicks(scale: Scale): Html[] {
-  const seconds = (scale.end - scale.start) / 1000;
-  const step =
-    TICK_SECONDS.find((one) => seconds / one <= MAX_TICKS) ??
-    Math.ceil(seconds / MAX_TICKS / DAY_SECONDS) * DAY_SECONDS;
-  return Array.from({ length: Math.floor(seconds / step) + 1 }, (_, index) => {
-    const x = percent((index * step) / seconds);
-    return markup`<line x1="${x}" x2="${x}" y1="16" y2="22" /><text x="${x}" y="12" class="${index % 2 === 1 && 'minor'}">${formatSpan(index * step * 1000)}</text>`;
+  const length = scale.end - scale.start;
+  return chooseTicks(length).map((offset, index) => {
+    const x = percent(offset / length);
+    return markup`<line x1="${x}" x2="${x}" y1="16" y2="22" /><text x="${x}" y="12" class="${index % 2 === 1 && 'minor'}">${formatSpan(offset)}</text>`;
   });
 }
 

@@ -13,6 +13,7 @@ import {
   requireDependencies,
 } from '../layout/packages.js';
 import { temporalWorkerPaths, UNUSED_WORKER_MODULES, WORKFLOW_THREAD_ENTRY } from './temporal-worker.js';
+import { bundleConsolePages } from './console.js';
 
 /** The compiled entry module of each component, by its file name in `dist/programs/`. */
 export const PROGRAM_ENTRIES = {
@@ -101,6 +102,8 @@ export async function bundlePrograms(dist: string): Promise<{ name: string; byte
   for (const folder of ['programs', 'lib']) await rm(join(dist, folder), { recursive: true, force: true });
   const bundles = await Promise.all(targets.map((target) => bundleOne(dist, target)));
   const packages = Object.fromEntries(bundles.map((bundle) => [bundle.name, bundle.packages]));
+  // The libraries of the pages ship wherever their server does.
+  packages.console?.inside.push(...packagesIn(dirname(dist), await bundleConsolePages(dirname(dist))));
   await writeFile(join(dist, PROGRAM_PACKAGES), `${JSON.stringify(packages, null, 2)}\n`);
   return bundles;
 }

@@ -68,6 +68,7 @@ export const allSteps = ({ nightly = false } = {}) => [
     command: ['tsc', '-p', 'tsconfig.check.json'],
     limit: 5 * MINUTE,
   },
+  { name: 'page-types', command: ['tsc', '-p', 'components/console/web'], limit: 5 * MINUTE },
   { name: 'lint', command: ['oxlint'], limit: 10 * MINUTE },
   // Builds only what is outdated, and without a type check, which is the step "types".
   { name: 'build', command: ['npm', 'run', '--silent', 'prepare'], limit: 5 * MINUTE },
@@ -116,7 +117,7 @@ export const allSteps = ({ nightly = false } = {}) => [
  * sequence run in order. Most checks use one processor, and tests with servers use all of them.
  */
 export const QUICK = [
-  [['types'], ['build', 'generated']],
+  [['types', 'page-types'], ['build', 'generated']],
   [['programs', 'lint', 'dead-code', 'format'], ['unit']],
   [['systems']],
 ];
@@ -130,7 +131,7 @@ export function stepsForChanges(commit) {
   const files = [
     ...new Set([...git('diff', '--name-only', commit), ...git('ls-files', '--others', '--exclude-standard')]),
   ].filter((file) => file !== '' && existsSync(file));
-  const code = files.filter((file) => /\.[jt]s$/.test(file));
+  const code = files.filter((file) => /\.(js|tsx?)$/.test(file));
   const stepOf = (wanted) => allSteps().find(({ name }) => name === wanted);
   const format = {
     name: 'format',
@@ -144,7 +145,7 @@ export function stepsForChanges(commit) {
   };
   const lint = { name: 'lint', command: ['oxlint', ...code], limit: 5 * MINUTE };
   return [
-    [...(files.length > 0 ? [format] : []), stepOf('types')],
+    [...(files.length > 0 ? [format] : []), stepOf('types'), stepOf('page-types')],
     ...(code.length > 0 ? [[lint]] : []),
     [unit],
   ];

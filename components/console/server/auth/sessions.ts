@@ -11,6 +11,7 @@ export type Credential = { method: 'link' } | { method: 'oidc' | 'token'; token:
 /** Times are Unix milliseconds. */
 export interface Session {
   id: string;
+  user: string;
   credential: Credential;
   expires: number;
   lastUsed: number;
@@ -18,7 +19,7 @@ export interface Session {
 
 export interface Sessions {
   /** @throws HttpError if the token has expired or does not fit in a cookie */
-  prepare(credential: Credential): Session;
+  prepare(credential: Credential, user: string): Session;
   store(exchange: Exchange, session: Session): void;
   /** Returns the request's session, and extends it. @throws HttpError with status 401 */
   require(exchange: Exchange): Session;
@@ -43,10 +44,10 @@ export function createSessions({ url, cipher, now }: { url: URL; cipher: Cipher;
     cookie.write(response, cipher.seal('session', session), (session.expires - now()) / 1000);
   return {
     store,
-    prepare(credential) {
+    prepare(credential, user) {
       const expires = Math.min(now() + LIFETIME_MS, readExpiry(credential));
       if (expires <= now()) throw new HttpError(401, 'TokenExpired', 'The token has expired. Create a new one.');
-      const session = { id: randomUUID(), credential, expires, lastUsed: now() };
+      const session = { id: randomUUID(), user, credential, expires, lastUsed: now() };
       if (cookie.fits(cipher.seal('session', session))) return session;
       const advice = 'Use a token with fewer claims or groups, or run "drover console" with your kubeconfig.';
       throw new HttpError(400, 'TokenTooLarge', `The token does not fit in a cookie of 4 KiB. ${advice}`);

@@ -14,13 +14,14 @@ const LINK_PROBLEMS = {
 
 /** Starts a session if the API server accepts the credential. */
 export async function startSession(context: ConsoleContext, exchange: Exchange, credential: Credential): Promise<void> {
-  const session = context.sessions.prepare(credential);
+  // An expired or oversized token gets its own message, which the API server's would not be.
+  context.sessions.prepare(credential, '');
   const { user } = await reviewIdentity(context.connect(credential)).catch((error: unknown) => {
     if (!(error instanceof KubeError) || error.code !== 401) throw error;
     const advice = 'Check that it is for this cluster, and that its audience is the API server.';
     throw new HttpError(401, 'TokenRejected', `The API server does not accept the token. ${advice}`);
   });
-  context.sessions.store(exchange, session);
+  context.sessions.store(exchange, context.sessions.prepare(credential, user));
   context.log.info({ user, method: credential.method }, 'a user signed in');
 }
 

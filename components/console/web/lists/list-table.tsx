@@ -1,0 +1,73 @@
+import { useMemo, useState, type ReactNode } from 'react';
+import { Link } from 'wouter';
+import type { ConsoleKind, ListState } from '../../protocol.js';
+import { useText } from '../i18n/language.js';
+import { Empty } from '../ui/states.js';
+import { Status } from '../ui/status.js';
+import { Value } from '../ui/text.js';
+import { RelativeTime } from '../ui/time.js';
+import { useWindowed } from '../ui/windowed.js';
+import { findPhaseColumn, toRows, type Row } from './rows.js';
+
+/** As in the style sheet. */
+const ROW_HEIGHT = 44;
+/** The columns of `-o wide` that are worth their width here. */
+const WIDE_COLUMNS = new Set(['Run-Mode', 'Waiting', 'Recovery-Ready', 'progression']);
+
+interface Props {
+  kind: ConsoleKind;
+  state: ListState;
+  showsNamespace: boolean;
+  /** Shows only the rows that have this value in this column. */
+  where?: { column: string; value: string };
+}
+
+export function ListTable({ kind, state, showsNamespace, where }: Props): ReactNode {
+  const t = useText();
+  const [filter, setFilter] = useState('');
+  const all = useMemo(() => toRows(kind, state), [kind, state]).filter(({ cells }) => where === undefined || cells[where.column] === where.value);
+  const rows = all.filter((row) => matches(row, filter));
+  const { setScroller, visible, before, after } = useWindowed(rows, ROW_HEIGHT);
+  if (all.length === 0) return <Empty title={t.emptyList}>{t.emptyListHint(kind.kind)}</Empty>;
+  const phaseColumn = findPhaseColumn(state);
+  const columns = state.columns
+    .filter(({ name, isWide }) => (!isWide || WIDE_COLUMNS.has(name)) && name !== phaseColumn && name !== where?.column)
+    .map(({ name }) => name)
+    .filter((name) => all.some(({ cells }) => cells[name] !== undefined));
+  const headings = [t.name, ...(phaseColumn === undefined ? [] : [t.term('Status')]), ...(showsNamespace ? [t.namespace] : []), ...columns.map(t.term), t.created];
+  return (
+    <>
+      <div className="toolbar">
+        <input type="search" aria-label={t.filter} placeholder={t.filter} value={filter} onChange={({ target }) => setFilter(target.value)} />
+        <span className="muted">{t.rowCount(rows.length, all.length)}</span>
+      </div>
+      <div className="scroll list" ref={setScroller}>
+        <table aria-rowcount={rows.length + 1}>
+          <thead>
+            <tr>{headings.map((heading, index) => <th key={index}>{heading}</th>)}</tr>
+          </thead>
+          <tbody>
+            <tr aria-hidden style={{ height: before }} />
+            {visible.map(([row, index]) => (
+              <tr key={row.uid} aria-rowindex={index + 2}>
+                <td><Link href={row.path} title={row.name}>{row.name}</Link></td>
+                {phaseColumn !== undefined && <td><Status tone={row.tone} phase={row.phase} /></td>}
+                {showsNamespace && <td>{row.namespace}</td>}
+                {columns.map((name) => <td key={name} title={row.cells[name]}><Value text={row.cells[name] ?? ''} /></td>)}
+                <td className="muted">{row.created !== undefined && <RelativeTime at={row.created} />}</td>
+              </tr>
+            ))}
+            <tr aria-hidden style={{ height: after }} />
+          </tbody>
+        </table>
+        {rows.length === 0 && <Empty title={t.noMatch} />}
+      </div>
+    </>
+  );
+}
+
+function matches({ name, namespace, phase, cells }: Row, filter: string): boolean {
+  if (filter === '') return true;
+  const text = [name, namespace, phase, ...Object.values(cells)].join(' ').toLowerCase();
+  return filter.toLowerCase().split(/\s+/).every((word) => text.includes(word));
+}

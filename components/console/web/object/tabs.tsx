@@ -1,0 +1,75 @@
+/** The lower half of an object's page. Each tab has its own address, and reads its data only while it is open. */
+import type { ReactNode } from 'react';
+import { Link } from 'wouter';
+import { consolePath } from '../../../../api/core/console-path.js';
+import { useText } from '../i18n/language.js';
+import { Progress } from '../progress/progress.js';
+import { useSession } from '../state/session.js';
+import { Card } from '../ui/layout.js';
+import { useObject } from './context.js';
+import { Durations } from './durations.js';
+import { AuditTrail, Events, ViewTablePanel } from './records.js';
+import { RelatedList, ReportFiles, ReportOfRun } from './related.js';
+import { LogPanel, PlanPanel } from './terraform.js';
+
+interface Tab {
+  id: string;
+  title: string;
+  count?: number;
+  content: ReactNode;
+}
+
+/** For a kind, the kinds that refer to it, and the printer column that has the reference. */
+const RELATED: Readonly<Record<string, readonly { id: string; kind: string; column: string }[]>> = {
+  DRPlan: [
+    { id: 'runs', kind: 'DRPlanExecution', column: 'Plan' },
+    { id: 'triggers', kind: 'DRTrigger', column: 'Plan' },
+    { id: 'reports', kind: 'DRReport', column: 'Plan' },
+  ],
+  Workspace: [{ id: 'runs', kind: 'TerraformRun', column: 'Workspace' }],
+};
+
+function useTabs(): Tab[] {
+  const t = useText();
+  const { kinds } = useSession();
+  const { view, kind, address } = useObject();
+  const own = kind.isTaskFlow ? '' : kind.kind;
+  const findKind = (wanted: string) => kinds.find((each) => each.kind === wanted && each.group === kind.group);
+  const reports = own === 'DRPlanExecution' ? findKind('DRReport') : undefined;
+  const tabs: (Tab | false | undefined)[] = [
+    view.steps.length > 0 && { id: 'progress', title: own === 'DRPlan' ? t.stages : t.progress, content: <><Progress /><Durations /></> },
+    own === 'DRReport' && { id: 'report', title: t.report, content: <Card><ReportFiles name={address.name} /></Card> },
+    own === 'TerraformRun' && { id: 'plan', title: t.planText, content: <PlanPanel /> },
+    ...(view.tables ?? []).map((table) => ({ id: table.id, title: t.term(table.title), count: table.rows.length, content: <ViewTablePanel table={table} /> })),
+    own === 'TerraformRun' && { id: 'log', title: t.log, content: <LogPanel /> },
+    ...(RELATED[own] ?? []).map(({ id, column, kind: name }) => {
+      const related = findKind(name);
+      return related && { id, title: t.term(name), content: <RelatedList key={id} kind={related} column={column} /> };
+    }),
+    (view.audit.length > 0 || own === 'DRPlanExecution') && { id: 'audit', title: t.audit, count: view.audit.length, content: <AuditTrail /> },
+    { id: 'events', title: t.events, content: <Events /> },
+    reports && { id: 'report', title: t.report, content: <ReportOfRun kind={reports} /> },
+  ];
+  return tabs.filter((tab) => tab !== false && tab !== undefined);
+}
+
+export function Tabs({ selected }: { selected: string | undefined }): ReactNode {
+  const t = useText();
+  const { address, view } = useObject();
+  const tabs = useTabs();
+  // An approver comes to read the plan.
+  const wanted = selected ?? (view.waits.length > 0 ? 'plan' : undefined);
+  const current = tabs.find(({ id }) => id === wanted) ?? tabs[0]!;
+  return (
+    <>
+      <nav className="tabs" aria-label={t.tabs}>
+        {tabs.map(({ id, title, count = 0 }) => (
+          <Link key={id} href={consolePath(address, id)} replace aria-current={id === current.id ? 'page' : undefined}>
+            {title} {count > 0 && <span className="count">{count}</span>}
+          </Link>
+        ))}
+      </nav>
+      {current.content}
+    </>
+  );
+}

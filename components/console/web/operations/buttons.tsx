@@ -1,0 +1,38 @@
+import type { ReactNode } from 'react';
+import { findMissingPermissions } from '../../permissions.js';
+import type { OfferedOperation } from '../../protocol.js';
+import { useText } from '../i18n/language.js';
+import { useObject } from '../object/context.js';
+
+/**
+ * A button only opens a dialog, so no single click or key writes anything (O10.8).
+ *
+ * @param props.hasPrimary whether the first operation is the expected next step
+ */
+export function OperationButtons({ operations, hasPrimary = false }: { operations: readonly OfferedOperation[]; hasPrimary?: boolean }): ReactNode {
+  const t = useText();
+  const { access, isLive, openDialog } = useObject();
+  if (operations.length === 0) return undefined;
+  const obstacles = operations.map(({ permissions }) => {
+    const [missing] = access === undefined ? [] : findMissingPermissions(access, permissions);
+    return missing && t.missing(missing.verbs.join(t.or), [missing.resource, missing.name].filter(Boolean).join('/'));
+  });
+  return (
+    <div className="operations" aria-busy={access === undefined}>
+      {operations.map((operation, index) => (
+        <button
+          key={operation.id}
+          type="button"
+          className={hasPrimary && index === 0 ? 'primary' : undefined}
+          disabled={!isLive || access === undefined || obstacles[index] !== undefined}
+          title={obstacles[index]}
+          onClick={() => openDialog(operation)}
+        >
+          {t.term(operation.label)}
+        </button>
+      ))}
+      {/* A phone shows no tooltips. */}
+      {hasPrimary && obstacles[0] !== undefined && <small>{obstacles[0]}</small>}
+    </div>
+  );
+}

@@ -1,0 +1,68 @@
+/** Who is signed in, and the namespace that the lists show. */
+import { createContext, use } from 'react';
+import type { ConsoleKind, Problem, SessionInfo } from '../../protocol.js';
+import { getJson, postJson } from './api.js';
+import { createPreference, createStore, useStore } from './store.js';
+
+type SessionState =
+  | { kind: 'loading'; problem?: Problem }
+  | { kind: 'signedOut'; problem?: Problem | undefined }
+  | { kind: 'signedIn'; info: SessionInfo };
+
+const RETRY_MS = 2000;
+/** A visible page counts as use, so that the session does not end while someone watches a failover. */
+const KEEP_ALIVE_MS = 300_000;
+
+const session = createStore<SessionState>({ kind: 'loading' });
+export const useSessionState = (): SessionState => useStore(session);
+
+export const SessionContext = createContext<SessionInfo | undefined>(undefined);
+export const useSession = (): SessionInfo => use(SessionContext)!;
+
+export const useKind = (group: string, plural: string): ConsoleKind | undefined =>
+  useSession().kinds.find((kind) => kind.group === group && kind.plural === plural);
+
+/** Shows the sign-in form in place of the page, which keeps its address. */
+export const showSignIn = (problem?: Problem): void =>
+  session.set({ kind: 'signedOut', problem: problem?.reason === 'NotSignedIn' ? undefined : problem });
+
+/** @param cause why a sign-in has just failed */
+export async function refreshSession(cause?: Problem): Promise<void> {
+  const reply = await getJson<SessionInfo>('/api/session');
+  if (reply.ok) return session.set({ kind: 'signedIn', info: reply.value });
+  if (reply.status === 401) return showSignIn(cause ?? reply.problem);
+  if (session.get().kind === 'signedIn') return;
+  session.set({ kind: 'loading', problem: reply.problem });
+  setTimeout(() => void refreshSession(cause), RETRY_MS);
+}
+
+/** Uses up the code of a sign-in link or the result of an OIDC sign-in, and removes it from the address. */
+async function signInFromAddress(): Promise<void> {
+  const code = new URLSearchParams(location.hash.slice(1)).get('code');
+  const reason = new URLSearchParams(location.search).get('problem');
+  if (code !== null || reason !== null) history.replaceState(null, '', location.pathname);
+  if (code === null) return refreshSession(reason === null ? undefined : { reason, message: '' });
+  const reply = await postJson('/api/sign-in/link', { code });
+  return refreshSession(reply.ok ? undefined : reply.problem);
+}
+
+export function loadSession(): Promise<void> {
+  // A link that is pasted into an open tab changes only the fragment.
+  addEventListener('hashchange', () => location.hash.includes('code=') && void signInFromAddress());
+  setInterval(() => !document.hidden && session.get().kind === 'signedIn' && void refreshSession(), KEEP_ALIVE_MS);
+  return signInFromAddress();
+}
+
+/** @returns the problem, if the user is still signed in */
+export async function signOut(): Promise<Problem | undefined> {
+  const reply = await postJson('/api/sign-out', {});
+  if (!reply.ok) return reply.problem;
+  showSignIn();
+  return undefined;
+}
+
+const namespace = createPreference('namespace');
+export const selectNamespace = namespace.set;
+
+/** Undefined stands for all namespaces. */
+export const useNamespace = (): string | undefined => useStore(namespace) || undefined;
