@@ -22,6 +22,8 @@ export interface ConsoleKind {
   plural: string;
   isNamespaced: boolean;
   isTaskFlow: boolean;
+  /** Its objects are requests to a task flow. */
+  isRescue: boolean;
 }
 
 export interface SessionInfo {

@@ -5,6 +5,7 @@ import { isRetryable, KubeError } from '../../../../kube/error.js';
 import type { Transport } from '../../../../kube/transport.js';
 import type { ConsoleKind } from '../../protocol.js';
 import { notFound } from '../http.js';
+import { isRescueKind } from '../../../../api/view-models.js';
 
 export interface KindCatalog {
   /** Returns the allowed kinds that the cluster serves. */
@@ -68,7 +69,7 @@ async function discoverKinds(api: Transport, flowGroups: readonly string[]): Pro
       const { version } = own[0] ?? preferredVersion;
       return (await listResources(api, `/apis/${group}/${version}`))
         .filter(({ name }) => (isTaskFlow ? !name.includes('/') : own.some(({ plural }) => plural === name)))
-        .map(({ name, kind, namespaced }) => ({ group, version, kind, plural: name, isNamespaced: namespaced, isTaskFlow }));
+        .map(({ name, kind, namespaced }) => ({ group, version, kind, plural: name, isNamespaced: namespaced, isTaskFlow, isRescue: isTaskFlow && isRescueKind(kind) }));
     }),
   );
   return found.flat();

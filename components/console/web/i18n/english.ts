@@ -23,6 +23,8 @@ const TERMS: Readonly<Record<string, string>> = {
   approvers: 'Approvers, separated by commas',
   approverGroups: 'Approver groups, separated by commas',
   runMode: 'Run mode',
+  target: 'Cluster',
+  targetStatus: 'Status to reset to',
 };
 
 /** An OIDC sign-in reports only its reason, so that a crafted address cannot put words on the page. */
@@ -171,7 +173,7 @@ export const ENGLISH = {
   sending: 'Sending…',
   noLongerOffered: 'The object has changed, and this is no longer possible as shown. Nothing was sent. Close this dialog and review the page.',
   outcomeUnknown: 'The connection was lost, so it is not known whether the request took effect. Check the page before you try again.',
-  accepted: (label: string): string => `${label}: the API server accepted the request.`,
+  accepted: (label: string): string => `${label}: the API server accepted the request. Its result appears on this page or in Events.`,
 };
 
 export type Dictionary = typeof ENGLISH;

@@ -50,9 +50,9 @@ function LiveObject({ kind, address, tab }: { kind: ConsoleKind; address: Object
   if (live.status === 'gone') return <Empty title={t.gone(address.name)}>{t.goneHint}</Empty>;
 
   const onSent = ({ created }: OperationResult): void => {
-    setSent(dialog && { label: dialog.operation.label, auditLength: dialog.auditLength });
+    setSent(dialog && { label: dialog.operation.label, auditLength: dialog.auditLength, rescue: created });
     setDialog(undefined);
-    // An operator's rescue object has nothing to show, and its effect appears on this page.
+    // The effect of an operator's rescue object appears on this page.
     if (created !== undefined && !kind.isTaskFlow) navigate(consolePath(created));
   };
   return (

@@ -76,7 +76,7 @@ function Navigation(): ReactNode {
       name as keyof typeof SECTIONS,
       wanted.flatMap((each) => kinds.filter(({ kind, isTaskFlow }) => kind === each && !isTaskFlow)),
     ]),
-    ['operators', kinds.filter(({ isTaskFlow }) => isTaskFlow)],
+    ['operators', kinds.filter(({ isTaskFlow, isRescue }) => isTaskFlow && !isRescue)],
   ];
   return (
     <nav className="side" aria-label={t.navigation} ref={nav}>
