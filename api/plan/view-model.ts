@@ -19,6 +19,7 @@ import { listRunOperations, readRunAccount } from './view/operations.js';
 import { buildRunParameterTable } from './view/parameters.js';
 import { listRunProblems } from './view/problems.js';
 import { listRunSteps, toneOfPhase } from './view/steps.js';
+import { toUntriedTables } from './view/untried.js';
 import { listRunWaits } from './view/waits.js';
 import { progressText } from './view/progress.js';
 
@@ -56,7 +57,7 @@ export function buildExecutionView(execution: DRPlanExecution, options: ViewerOp
       ...toLinks('Reverted by', 'DRPlanExecution', status.revertedBy?.name),
     ],
     criticalPath: listCriticalSteps(status),
-    tables: [buildRunParameterTable(execution)],
+    tables: [buildRunParameterTable(execution), ...toUntriedTables(status.preflight)],
   };
 }
 

@@ -16,6 +16,11 @@ export const actionFindingSchema = z
   .describe('A problem or warning that the preflight found in one action.');
 export type ActionFinding = z.infer<typeof actionFindingSchema>;
 
+const untriedActionSchema = actionFindingSchema
+  .pick({ at: true, action: true })
+  .extend({ message: z.string().describe('Why it was not tried.') })
+  .describe('An action that the preflight could not check.');
+
 const actionCount = (text: string) => z.int().min(0).describe(text);
 
 export const preflightReportSchema = z
@@ -25,6 +30,11 @@ export const preflightReportSchema = z
     warnings: actionCount('Actions with a warning and no problem.'),
     problems: actionCount('Actions that would fail.'),
     untried: actionCount('Actions that cannot be checked, in whole or in part, without running the plan.'),
+    untriedActions: z
+      .array(untriedActionSchema)
+      .max(MAX_PREFLIGHT_FINDINGS)
+      .optional()
+      .describe('The first 100 of the untried actions.'),
     findings: z
       .array(actionFindingSchema)
       .max(MAX_PREFLIGHT_FINDINGS)
