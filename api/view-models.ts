@@ -57,7 +57,10 @@ const groupOf = ({ apiVersion = '' }: ViewedObject): string => apiVersion.split(
 const isOfKind = (object: ViewedObject, { group, kind }: Pick<KindName, 'group' | 'kind'>): boolean =>
   groupOf(object) === group && object.kind === kind;
 
-function findBuilder(object: ViewedObject, { flowGroups = [], flowKinds = [] }: ViewOptions): ViewBuilder | undefined {
+function findBuilder(
+  object: ViewedObject,
+  { flowGroups = [], flowKinds = [] }: ViewOptions,
+): ViewBuilder | undefined {
   const [, builder] = BUILDERS.find(([name]) => isOfKind(object, name)) ?? [];
   if (builder !== undefined) return builder;
   const { spec, status } = object;

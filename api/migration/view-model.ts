@@ -1,4 +1,5 @@
 /** The view model of a ManagedClusterMigration (O10.7). This pure function loads no schema. */
+import { parseCancelAnnotation } from '../core/cancel.js';
 import { ANNOTATIONS } from '../core/group.js';
 import { toFacts } from '../core/view-model.js';
 import type { Tone, ViewModel, ViewOperation, ViewProblem, ViewTable, ViewWait } from '../core/view-model.js';
@@ -9,7 +10,13 @@ import { reasonToIgnoreRequest } from './requests.js';
 import { areResultsDamaged, parseClusterResults } from './results.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
-import { CLUSTER_OUTCOMES, clusterNamesWhere, formatFirstFive, hasPendingWork, isMigrationEndPhase } from './stages.js';
+import {
+  CLUSTER_OUTCOMES,
+  clusterNamesWhere,
+  formatFirstFive,
+  hasPendingWork,
+  isMigrationEndPhase,
+} from './stages.js';
 import type { ClusterOutcome, ClusterResults } from './stages.js';
 import { listMigrationSteps, stageOfCondition } from './view-steps.js';
 
@@ -84,11 +91,13 @@ type Repair = 'rollback' | 'clean';
 const listRepairs = (migration: Migration, results: ClusterResults): Repair[] =>
   describeOpenRequest(migration) !== undefined
     ? []
-    : (['rollback', 'clean'] as const).filter((one) => reasonToIgnoreRequest(one, migration, results) === undefined);
+    : (['rollback', 'clean'] as const).filter(
+        (one) => reasonToIgnoreRequest(one, migration, results) === undefined,
+      );
 
 /** The bridge removes a request's annotation when it acts on it. A cancel stays until the next request. */
 function describeOpenRequest({ metadata: { annotations = {} }, status }: Migration): string | undefined {
-  const isCancelled = annotations[ANNOTATIONS.cancel] !== undefined && !isMigrationEndPhase(status?.phase);
+  const isCancelled = parseCancelAnnotation(annotations) !== undefined && !isMigrationEndPhase(status?.phase);
   return annotations[MIGRATION_ANNOTATIONS.request] ?? (isCancelled ? 'cancel' : undefined);
 }
 
@@ -110,11 +119,13 @@ function describeRepairWait(migration: Migration, repair: Repair, results: Clust
 const TEXTS = {
   cancel: {
     label: 'Cancel',
-    description: 'The current stage fails. Clusters that have reached the target stay there, and the others are rolled back.',
+    description:
+      'The current stage fails. Clusters that have reached the target stay there, and the others are rolled back.',
   },
   rollback: {
     label: 'Roll back',
-    description: 'Clusters that have not reached the target return to the source, and the others are cleaned up.',
+    description:
+      'Clusters that have not reached the target return to the source, and the others are cleaned up.',
   },
   clean: {
     label: 'Clean up',
@@ -158,7 +169,9 @@ function buildClustersTable(data: MigrationViewOptions['results'], results: Clus
       cells: [name, result, stage, reason, message].map(String),
       tone: OUTCOME_TONES[result],
     }));
-  const damaged = areResultsDamaged(data) ? 'The result ConfigMap is damaged, so some results are missing.' : undefined;
+  const damaged = areResultsDamaged(data)
+    ? 'The result ConfigMap is damaged, so some results are missing.'
+    : undefined;
   return {
     id: 'clusters',
     title: 'Clusters',

@@ -8,7 +8,7 @@ import { describeMove, moveOf } from './move.js';
 import { recordedPlanOf } from './recorded-plan.js';
 import type { DRPlacementControl, RamenCondition } from './types.js';
 import { listPlacementOperations } from './view/operations.js';
-import { findPlanPosition, listPlacementSteps } from './view/steps.js';
+import { findPlanPosition, listPlacementSteps, oldClusterOf } from './view/steps.js';
 
 export function buildPlacementView(control: DRPlacementControl): ViewModel {
   const { status } = control;
@@ -38,7 +38,10 @@ function toneOfProgress(control: DRPlacementControl): Tone {
 
 /** `kind` is `Stuck`, `Paused`, `TemporalMismatch`, `Test` or `CleanUp`. A placement has at most one wait. */
 function listPlacementWaits(control: DRPlacementControl): ViewWait[] {
-  const [stuck, progressing] = [findRamenCondition(control, 'Stuck'), findRamenCondition(control, 'Progressing')];
+  const [stuck, progressing] = [
+    findRamenCondition(control, 'Stuck'),
+    findRamenCondition(control, 'Progressing'),
+  ];
   const { plan, step } = findPlanPosition(control) ?? {};
   const from = (kind: string, { message = '', lastTransitionTime }: RamenCondition): ViewWait[] => [
     { kind, step, message, since: lastTransitionTime },
@@ -50,10 +53,14 @@ function listPlacementWaits(control: DRPlacementControl): ViewWait[] {
   if (step === 'T1') {
     const command = (verb: string): string => `"drover placement ${verb} ${name} -n ${namespace}"`;
     const message = `a test copy runs on ${plan?.target}; end the test with ${command('revert-test')}, or keep the copy with ${command('promote')}`;
-    return [{ kind: 'Test', step, message, since: findRamenCondition(control, 'Available')?.lastTransitionTime }];
+    return [
+      { kind: 'Test', step, message, since: findRamenCondition(control, 'Available')?.lastTransitionTime },
+    ];
   }
   if (control.status?.progression !== 'WaitOnUserToCleanUp') return [];
-  const message = `a user must delete the application's workloads and PersistentVolumeClaims on ${plan?.home ?? 'the former primary cluster'}`;
+  // A relocation that was reversed has its source as its target.
+  const cluster = plan && (step === 'R3' ? plan.home : oldClusterOf(plan));
+  const message = `a user must delete the application's workloads and PersistentVolumeClaims on ${cluster ?? 'the former primary cluster'}`;
   return [{ kind: 'CleanUp', step, message }];
 }
 
@@ -72,9 +79,11 @@ function listPlacementProblems(control: DRPlacementControl, isWaiting: boolean):
     });
   const isIdle = progressing?.reason === 'Idle';
   if (isIdle && available?.status === 'False') add('Available=False', 'failure', available);
-  if (isIdle && isProtected?.status === 'False') add('The application is not protected', 'warning', isProtected);
+  if (isIdle && isProtected?.status === 'False')
+    add('The application is not protected', 'warning', isProtected);
   const [, refusal] = progressing?.message?.split(REFUSED_MEANWHILE) ?? [];
-  if (refusal !== undefined) problems.push({ subject: 'The newest spec is refused', tone: 'failure', message: refusal });
+  if (refusal !== undefined)
+    problems.push({ subject: 'The newest spec is refused', tone: 'failure', message: refusal });
   if (progressing?.reason === 'WaitingForOldHome')
     add('The former primary cluster is cleaned up when it returns', 'warning', progressing);
   else if (progressing?.status === 'False' && !isIdle && progressing.reason !== 'Initiating' && !isWaiting)

@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../core/group.js';
+import { samplePlan, sampleWaitingExecution } from '../testing/sample-objects.js';
+import { cellsOf, operationIds } from '../testing/view-checks.js';
 import type { DRTrigger } from './schema/trigger.js';
 import {
   at,
+  largeRun,
   recoveredRun,
   sampleAction,
   sampleApproval,
@@ -12,11 +15,11 @@ import {
   waitingRun,
 } from './testing/sample-runs.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from './types.js';
-import { buildExecutionView, buildPlanView, buildTriggerView } from './view-model.js';
+import { buildExecutionView, buildPlanView, buildReportView, buildTriggerView } from './view-model.js';
+import { isDecision } from './view/audit.js';
 import { findConditionsNeedingAttention } from './view/conditions.js';
 
-const operationsOf = (execution: DRPlanExecution): string[] =>
-  buildExecutionView(execution).operations.map(({ id }) => id);
+const operationsOf = (execution: DRPlanExecution): string[] => operationIds(buildExecutionView(execution));
 
 describe('the view of an execution', () => {
   it('lists the steps as a tree with the dependencies of the stages [O10.7]', () => {
@@ -57,11 +60,18 @@ describe('the view of an execution', () => {
       waits: [{ kind: 'Failure', step: '0/0', since: at(240) }],
     });
     expect(view.problems).toMatchObject([{ step: '0/0/0', reason: 'Timeout' }]);
-    expect(view.operations.map(({ id }) => id)).toEqual(['retry', 'skip', 'abort', 'pause', 'cancel']);
-    expect(view.operations[1]).toMatchObject({
-      verbs: ['override'],
+    expect(view.operations.map(({ id }) => id)).toEqual([
+      'retry',
+      'retry-with-params',
+      'skip',
+      'abort',
+      'pause',
+      'cancel',
+    ]);
+    expect(view.operations[2]).toMatchObject({
+      step: '0/0',
       inputs: [{ name: 'reason', isRequired: true }],
-      write: { name: 'dr.bkbcs.tencent.com/skip', value: '{"at":"0/0","round":2}' },
+      write: { annotations: { 'dr.bkbcs.tencent.com/skip': '{"at":"0/0","round":2}' } },
     });
   });
 
@@ -116,6 +126,59 @@ describe('the view of an execution', () => {
     expect(view).toMatchObject({ tone: 'warning', problems: [{ subject: 'Action "drain" was skipped' }] });
   });
 
+  it('takes the critical path from status, or follows it to the newest action [O10.7]', () => {
+    const run = sampleWaitingExecution();
+    expect(buildExecutionView(run).criticalPath).toEqual(['0/0/0', '0/0/1', '1/0/0', '1/0/1']);
+    const running = sampleAction('warm-cache', 71, 0, { phase: 'Running', completionTime: undefined });
+    run.status?.stageStatuses?.splice(2, 1, sampleStage('cache', [running], { phase: 'Running' }));
+    expect(buildExecutionView(run).criticalPath).toEqual(['0/0/0', '0/0/1', '2/0/0']);
+    const criticalPath = [undefined, '1/0/1'].map((position) => ({
+      at: position,
+      startTime: at(0),
+      duration: '1s',
+    }));
+    expect(buildExecutionView(sampleExecution({ objectives: { criticalPath } })).criticalPath).toEqual([
+      '1/0/1',
+    ]);
+    expect(buildExecutionView(largeRun(() => '')).criticalPath).toHaveLength(2000);
+  });
+
+  it('lists parameters and their changes, but no secret value [O10.7]', () => {
+    const run = recoveredRun();
+    run.spec.params?.push({ name: 'apiToken', value: 'canary' });
+    const view = buildExecutionView(run);
+    expect(cellsOf(view, 'parameters')).toEqual([
+      ['endpoint', 'db-1', 'the execution'],
+      ['apiToken', '[redacted]', 'the execution'],
+      ['endpoint', 'db-2', 'retry of 1/0 by operator'],
+    ]);
+    expect(JSON.stringify(view)).not.toContain('canary');
+  });
+
+  it('names the requests that have no result yet [O10.7] [O1.5]', () => {
+    const run = recoveredRun();
+    const records = ['1', '2'].map((id) => ({
+      id,
+      verb: 'pause',
+      text: '',
+      user: `u${id}`,
+      groups: [],
+      at: at(1),
+    }));
+    run.metadata.annotations = { 'dr.bkbcs.tencent.com/requests': JSON.stringify(records) };
+    expect(buildExecutionView(run).facts).toContainEqual({ label: 'Open requests', value: 'pause by u2' });
+  });
+
+  it('names the actions that the preflight did not try [O10.7] [O4.9]', () => {
+    const untriedActions = [{ at: '0/0/1', action: 'call', message: 'the request is not sent' }];
+    const preflight = { actions: 3, accepted: 0, warnings: 0, problems: 0, untried: 3, untriedActions };
+    expect(buildExecutionView(sampleExecution({ preflight })).tables?.at(-1)).toMatchObject({
+      id: 'untried',
+      rows: [{ cells: ['call', '0/0/1', 'the request is not sent'] }],
+      note: 'The status does not name 2 actions.',
+    });
+  });
+
   it('shows an execution that has no status yet [O10.7]', () => {
     expect(buildExecutionView({ ...recoveredRun(), status: undefined })).toMatchObject({
       phase: 'Pending',
@@ -140,6 +203,18 @@ describe('the audit trail', () => {
       ['cancel', 'third', undefined],
       ['retry', 'operator', '1/0'],
     ]);
+  });
+
+  it('counts neither a refused request nor one that changed nothing as a decision [O1.9]', () => {
+    const pause = { verb: 'pause', verified: true, result: 'Applied' as const };
+    expect(
+      [
+        { ...pause, message: 'no further action starts' },
+        { ...pause, message: 'the run was already paused' },
+        { ...pause, verb: 'resume', message: 'the run was not paused' },
+        { ...pause, result: 'Refused' as const },
+      ].map(isDecision),
+    ).toEqual([true, false, false, false]);
   });
 
   it('verifies the user of a cancel only if admission recorded the same user [O1.9]', () => {
@@ -182,6 +257,43 @@ describe('the views of plans and triggers', () => {
     expect(buildPlanView(plan({ phase: 'Executed', readiness }))).toMatchObject({
       reason: 'PlanExecuted',
       problems: [],
+    });
+  });
+
+  it('shows the stages, the checks and the drills of a plan against its RTO [O10.7]', () => {
+    const view = buildPlanView(samplePlan());
+    expect(view.steps.find(({ name }) => name === 'traffic')).toMatchObject({
+      tone: 'idle',
+      dependsOn: ['1', '2'],
+    });
+    expect(cellsOf(view, 'checks')?.[0]).toEqual(['PlanValid', 'Passed', 'Yes', 'the plan is valid']);
+    expect(view.durations?.target).toBe('15m');
+    expect(view.durations?.runs.map(({ tone }) => tone)).toEqual([
+      'success',
+      'success',
+      'warning',
+      'failure',
+      'success',
+    ]);
+    expect(buildPlanView(plan({})).tables).toMatchObject([
+      { rows: [], note: expect.stringContaining('spec.readiness') },
+    ]);
+  });
+
+  it('links a report to its plan and its execution [O10.7]', () => {
+    const file = { gzip: 'x', signature: 'x' };
+    const spec = {
+      planRef: 'p',
+      executionName: 'e',
+      runMode: 'Drill',
+      phase: 'Failed',
+      keyId: 'k',
+      json: file,
+      html: file,
+    };
+    expect(buildReportView({ metadata: { name: 'r' }, spec })).toMatchObject({
+      tone: 'failure',
+      links: [{ name: 'p' }, { name: 'e' }],
     });
   });
 

@@ -36,7 +36,9 @@ const contextSchema = z
     since: time('When the task started.'),
     taskStartTimes: z
       .array(z.string())
-      .describe('When each task up to the current one started. Empty for a task that ended between two status updates.'),
+      .describe(
+        'When each task up to the current one started. Empty for a task that ended between two status updates.',
+      ),
     deadline: time('When the task fails if it has not finished. Absent while the deadline clock is stopped.'),
     message: text('What the task is waiting for, or the last error.'),
   })

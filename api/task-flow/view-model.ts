@@ -24,7 +24,10 @@ type Typed<T> = T & { apiVersion: string; kind: string };
 
 const groupOf = ({ apiVersion }: { apiVersion: string }): string => apiVersion.split('/')[0] ?? '';
 
-export function buildFlowView(object: Typed<FlowObject>, { flowKinds = [] }: FlowViewOptions = {}): ViewModel {
+export function buildFlowView(
+  object: Typed<FlowObject>,
+  { flowKinds = [] }: FlowViewOptions = {},
+): ViewModel {
   const { status = {} } = object;
   const { operationContext: context } = status;
   const group = groupOf(object);
@@ -44,14 +47,17 @@ export function buildFlowView(object: Typed<FlowObject>, { flowKinds = [] }: Flo
     steps: listFlowSteps(context),
     waits,
     problems,
-    operations: own === undefined || rescue === undefined ? [] : listRescueOperations(object, { own, rescue }, hold),
+    operations:
+      own === undefined || rescue === undefined ? [] : listRescueOperations(object, { own, rescue }, hold),
     audit: [],
     facts: toFacts({
       Flow: context?.name,
       'Target status': context?.targetStatus,
-      Retries: retryCount === 0 ? undefined : `${retryCount}${maxRetry === undefined ? '' : ` of ${maxRetry}`}`,
+      Retries:
+        retryCount === 0 ? undefined : `${retryCount}${maxRetry === undefined ? '' : ` of ${maxRetry}`}`,
       'Task deadline': context?.deadline,
-      'Deletion protection': getFlowAnnotation({ group }, object, 'ignore-deletion') === 'true' ? 'on' : undefined,
+      'Deletion protection':
+        getFlowAnnotation({ group }, object, 'ignore-deletion') === 'true' ? 'on' : undefined,
     }),
     links: holder === undefined ? [] : toLinks('Locked by', holder.kind, holder.name),
     tables: toConditionTables(readConditions(status)),
@@ -66,7 +72,14 @@ function toneOfProgress(status: FlowStatus): Tone {
 }
 
 /** Reasons of `Progressing=False` that last until a user creates a rescue. */
-const HOLDS = new Set(['AwaitingRescue', 'Archived', 'TaskUnknown', 'SelectLoop', 'StatusUnknown', 'NoPrimary']);
+const HOLDS = new Set([
+  'AwaitingRescue',
+  'Archived',
+  'TaskUnknown',
+  'SelectLoop',
+  'StatusUnknown',
+  'NoPrimary',
+]);
 
 const currentStepOf = ({ operationContext: context }: FlowStatus): string | undefined =>
   context?.tasks === undefined ? undefined : String(currentTaskIndexOf(context));
@@ -78,11 +91,17 @@ function findHold(status: FlowStatus): ViewWait | undefined {
   const progressing = findViewedCondition(status, 'Progressing');
   if (progressing !== undefined) {
     const { reason, message, lastTransitionTime: since } = progressing;
-    return progressing.status === 'False' && HOLDS.has(reason) ? { kind: reason, step, message, since } : undefined;
+    return progressing.status === 'False' && HOLDS.has(reason)
+      ? { kind: reason, step, message, since }
+      : undefined;
   }
   const { task = '', taskStatus, failureRule } = status.operationContext ?? {};
   if (taskStatus !== 'failed' || failureRule?.failureStrategy !== 'Pause') return undefined;
-  return { kind: 'AwaitingRescue', step, message: `task "${task}" failed; retry it, skip it or reset the status` };
+  return {
+    kind: 'AwaitingRescue',
+    step,
+    message: `task "${task}" failed; retry it, skip it or reset the status`,
+  };
 }
 
 function listPauses(object: Typed<FlowObject>): ViewWait[] {
@@ -90,14 +109,23 @@ function listPauses(object: Typed<FlowObject>): ViewWait[] {
   if (getFlowAnnotation({ group: groupOf(object) }, object, 'pause-reconciling') !== 'true') return [];
   const command = `drover flow resume ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace ?? ''}`;
   const since = findViewedCondition(status, 'Paused')?.lastTransitionTime;
-  return [{ kind: 'Pause', message: `a user has paused the object, so no task starts until "${command}"`, since }];
+  return [
+    { kind: 'Pause', message: `a user has paused the object, so no task starts until "${command}"`, since },
+  ];
 }
 
 function listFlowProblems(status: FlowStatus, waits: readonly ViewWait[]): ViewProblem[] {
-  const [ready, progressing, succeeded, blocked] = ['Ready', 'Progressing', 'Succeeded', 'DeletionBlocked'].map((type) =>
-    findViewedCondition(status, type),
-  );
-  const from = (subject: string, tone: ViewProblem['tone'], condition: NonNullable<typeof ready>): ViewProblem[] => [
+  const [ready, progressing, succeeded, blocked] = [
+    'Ready',
+    'Progressing',
+    'Succeeded',
+    'DeletionBlocked',
+  ].map((type) => findViewedCondition(status, type));
+  const from = (
+    subject: string,
+    tone: ViewProblem['tone'],
+    condition: NonNullable<typeof ready>,
+  ): ViewProblem[] => [
     {
       subject,
       step: currentStepOf(status),
@@ -130,7 +158,10 @@ export function buildRescueView(rescue: Typed<RescueObject>): ViewModel {
     message,
     steps: [],
     waits: [],
-    problems: phase === 'Failed' ? [{ subject: 'The rescue was rejected', tone: 'failure', message: message ?? '' }] : [],
+    problems:
+      phase === 'Failed'
+        ? [{ subject: 'The rescue was rejected', tone: 'failure', message: message ?? '' }]
+        : [],
     operations: [],
     audit: [],
     facts: toFacts({

@@ -1,7 +1,13 @@
 /** The rescues that apply to an object in its current state (F6.4), with the permissions that admission checks (F6.8). */
 import type { KindName } from '../core/kind-descriptor.js';
 import type { ViewOperation, ViewWait } from '../core/view-model.js';
-import { findViewedCondition, readTextInput, requiredText, toPermission, toWrites } from '../core/view-parts.js';
+import {
+  findViewedCondition,
+  readTextInput,
+  requiredText,
+  toPermission,
+  toWrites,
+} from '../core/view-parts.js';
 import { getFlowAnnotation } from './annotations.js';
 import type { FlowObject } from './kind.js';
 import type { RESCUE_TYPES } from './rescue.js';
@@ -23,19 +29,22 @@ const RESCUES: Record<RescueType, Pick<ViewOperation, 'id' | 'label' | 'descript
   skip: {
     id: 'skip',
     label: 'Skip',
-    description: 'The flow continues with its next task. The operator rejects this for a task that is not skippable.',
+    description:
+      'The flow continues with its next task. The operator rejects this for a task that is not skippable.',
     isDangerous: true,
   },
   reset: {
     id: 'reset',
     label: 'Reset',
-    description: 'Any running flow ends without undoing its tasks, and the object moves to the status that you name.',
+    description:
+      'Any running flow ends without undoing its tasks, and the object moves to the status that you name.',
     isDangerous: true,
   },
   cancel: {
     id: 'cancel',
     label: 'Cancel',
-    description: 'The current task is interrupted. Unless the flow handles that itself, it waits for a retry, skip or reset.',
+    description:
+      'The current task is interrupted. Unless the flow handles that itself, it waits for a retry, skip or reset.',
     isDangerous: true,
   },
   delete: {

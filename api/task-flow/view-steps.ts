@@ -29,9 +29,16 @@ export function listFlowSteps(context: OperationContext = {}): ViewStep[] {
       return { ...step, ...state, start, message, retries: failureRule?.retryCount };
     }
     // A task without a time was too short to appear in status.
-    const end = tasks.map((_, later) => (later > index && later <= current ? startOf(later) : undefined)).find(Boolean);
+    const end = tasks
+      .map((_, later) => (later > index && later <= current ? startOf(later) : undefined))
+      .find(Boolean);
     // "Done" includes a task that a user skipped, which status does not show.
-    return { ...step, phase: 'Done', tone: 'success', ...(start !== undefined && end !== undefined && { start, end }) };
+    return {
+      ...step,
+      phase: 'Done',
+      tone: 'success',
+      ...(start !== undefined && end !== undefined && { start, end }),
+    };
   });
   return chainSteps(steps).flatMap((step, index) => [
     step,

@@ -56,15 +56,13 @@ export function buildTerraformRunView(run: TerraformRun, options: ViewerOptions 
 
 function listTfRunProblems(run: TerraformRun, waits: readonly ViewWait[]): ViewProblem[] {
   const { phase, reason, message = '', partial, completionTime: since, taskResults = [] } = run.status ?? {};
-  const problems = taskResults.filter(hasTaskFailed).map(
-    (task): ViewProblem => ({
-      subject: `${task.enforcementLevel === 'mandatory' ? 'Mandatory' : 'Advisory'} task "${task.name}" did not pass`,
-      step: taskStepId(task),
-      tone: task.enforcementLevel === 'mandatory' ? 'failure' : 'warning',
-      message: task.message ?? `its result is ${task.status}`,
-      since: task.completedAt,
-    }),
-  );
+  const problems = taskResults.filter(hasTaskFailed).map((task): ViewProblem => ({
+    subject: `${task.enforcementLevel === 'mandatory' ? 'Mandatory' : 'Advisory'} task "${task.name}" did not pass`,
+    step: taskStepId(task),
+    tone: task.enforcementLevel === 'mandatory' ? 'failure' : 'warning',
+    message: task.message ?? `its result is ${task.status}`,
+    since: task.completedAt,
+  }));
   const step = currentStageOf(run);
   // A task that failed the run is already listed.
   if (phase === 'apply_unknown' || (phase === 'failed' && reason !== 'RunTaskFailed')) {
@@ -75,7 +73,8 @@ function listTfRunProblems(run: TerraformRun, waits: readonly ViewWait[]): ViewP
     const saved = 'the state was saved, so the next run plans only the remaining changes';
     problems.push({ subject: 'The plan was partially applied', tone: 'warning', message: saved });
   }
-  if (reason === 'Drifted') problems.push({ subject: 'The infrastructure has drifted', tone: 'warning', message });
+  if (reason === 'Drifted')
+    problems.push({ subject: 'The infrastructure has drifted', tone: 'warning', message });
   const obstacle = findRunObstacle(run);
   if (obstacle !== undefined && obstacle.reason !== 'Queued' && waits.length === 0)
     problems.push({ subject: 'The run is not progressing', step, tone: 'warning', ...obstacle });

@@ -43,7 +43,10 @@ export function applyFlowView(kind: Kind, object: FlowObject, view: FlowView, no
     ...present,
     ...view.shown,
     status: view.status,
-    operationContext: view.keepsContext === true ? present?.operationContext : view.operationContext && withTaskStartTimes(view.operationContext, present),
+    operationContext:
+      view.keepsContext === true
+        ? present?.operationContext
+        : view.operationContext && withTaskStartTimes(view.operationContext, present),
     observedGeneration: view.observedGeneration ?? present?.observedGeneration,
     conditions,
   };

@@ -213,7 +213,10 @@ export async function recordPlacementAnnotations(
   placement: PlacementContext,
   annotations: Record<string, string | null>,
 ): Promise<void> {
-  await placement.effects.record({ ...annotations, ...buildStepsAnnotation(placement.state) }, takeUpdate(placement).update);
+  await placement.effects.record(
+    { ...annotations, ...buildStepsAnnotation(placement.state) },
+    takeUpdate(placement).update,
+  );
 }
 
 /** The times of the steps are added to writes that happen anyway, so they cost no request of their own (P4.5). */

@@ -1,7 +1,12 @@
 /** Applies users' requests in a run's parent workflow, or forwards them to its stages (O1.7, O2.5). */
 import type { CancellationScope } from '@temporalio/workflow';
 import type { Refusal } from '../../api/core/refusal.js';
-import { buildIntervention, parsePosition, stateChanged, UNCHANGED_MESSAGES } from '../../api/plan/steering/request.js';
+import {
+  buildIntervention,
+  parsePosition,
+  stateChanged,
+  UNCHANGED_MESSAGES,
+} from '../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../api/plan/steering/request.js';
 import { findSteerTarget, NOT_WHILE_UNDOING } from '../../api/plan/steering/targets.js';
 import type { Intervention, StageStatus } from '../../api/plan/types.js';

@@ -9,7 +9,10 @@ import { PLACEMENT_OUTLINE } from '../steps.js';
 import type { DRPlacementControl } from '../types.js';
 import { findPlanPosition, oldClusterOf } from './steps.js';
 
-interface PlacementRequest extends Pick<ViewOperation, 'id' | 'label' | 'description' | 'step' | 'isDangerous'> {
+interface PlacementRequest extends Pick<
+  ViewOperation,
+  'id' | 'label' | 'description' | 'step' | 'isDangerous'
+> {
   /** The name of the annotation, and the RBAC verb. */
   verb: 'resolve' | 'abandon';
   value: string | ((inputs: ViewInputs) => string);
@@ -17,14 +20,16 @@ interface PlacementRequest extends Pick<ViewOperation, 'id' | 'label' | 'descrip
 }
 
 export const listPlacementOperations = (control: DRPlacementControl): ViewOperation[] =>
-  [...listResolutions(control), ...listAbandonments(control)].map(({ verb, value, inputs = [], ...shown }) => ({
-    ...shown,
-    permissions: ['patch', verb].map((one) =>
-      toPermission(PLACEMENT_KIND_NAMES.DRPlacementControl, control.metadata.name, one),
-    ),
-    inputs,
-    ...toAnnotationWrites(PLACEMENT_ANNOTATIONS[verb], value),
-  }));
+  [...listResolutions(control), ...listAbandonments(control)].map(
+    ({ verb, value, inputs = [], ...shown }) => ({
+      ...shown,
+      permissions: ['patch', verb].map((one) =>
+        toPermission(PLACEMENT_KIND_NAMES.DRPlacementControl, control.metadata.name, one),
+      ),
+      inputs,
+      ...toAnnotationWrites(PLACEMENT_ANNOTATIONS[verb], value),
+    }),
+  );
 
 const ADOPT: PlacementRequest = {
   id: 'adopt',
@@ -56,7 +61,9 @@ function listResolutions(control: DRPlacementControl): PlacementRequest[] {
   if (unprotected !== undefined)
     requests.push(skip(unprotected, 'The plan continues and deletes the volumes that are not protected.'));
   else if (step !== undefined && 'skippable' in PLACEMENT_OUTLINE[step])
-    requests.push(skip(`${plan?.plan}/${step}/skip`, `The plan continues without what ${step} is waiting for.`));
+    requests.push(
+      skip(`${plan?.plan}/${step}/skip`, `The plan continues without what ${step} is waiting for.`),
+    );
   return requests.map((request) => ({ ...request, step }));
 }
 
@@ -90,13 +97,15 @@ function listAbandonments(control: DRPlacementControl): PlacementRequest[] {
     if (plan.done === undefined)
       choices.push({
         value: 'plan',
-        description: 'The plan ends in its current state. The application may run on neither cluster, or on both.',
+        description:
+          'The plan ends in its current state. The application may run on neither cluster, or on both.',
       });
     return [
       {
         ...abandon,
         label: 'Abandon',
-        description: 'The deletion stops waiting for a cluster that is permanently lost, or for the running plan.',
+        description:
+          'The deletion stops waiting for a cluster that is permanently lost, or for the running plan.',
         inputs: [{ name: 'target', type: 'choice', isRequired: true, choices }],
         value: (inputs) => readTextInput(inputs, 'target') ?? '',
       },

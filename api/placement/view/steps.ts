@@ -14,7 +14,8 @@ export interface PlanPosition {
   step: PlacementStepName;
 }
 
-const sequenceOf = ({ sequence }: RecordedPlan): readonly PlacementStepName[] => PLACEMENT_SEQUENCES[sequence];
+const sequenceOf = ({ sequence }: RecordedPlan): readonly PlacementStepName[] =>
+  PLACEMENT_SEQUENCES[sequence];
 
 const recordedStepsOf = ({ metadata }: DRPlacementControl, plan: RecordedPlan): RecordedSteps | undefined =>
   parseRecordedSteps(metadata.annotations?.[PLACEMENT_ANNOTATIONS.steps], plan);
@@ -51,7 +52,13 @@ export function listPlacementSteps(control: DRPlacementControl, waitingStep: str
       const { start, end } = readTimes(recorded, id);
       if (id === current) {
         const { message } = findRamenCondition(control, 'Progressing') ?? {};
-        return { ...step, phase: 'Running', tone: id === waitingStep ? 'waiting' : 'running', start, message };
+        return {
+          ...step,
+          phase: 'Running',
+          tone: id === waitingStep ? 'waiting' : 'running',
+          start,
+          message,
+        };
       }
       // Without its end, a start would be drawn as a step that is still running.
       const times = end === undefined ? {} : { start, end };
@@ -60,7 +67,11 @@ export function listPlacementSteps(control: DRPlacementControl, waitingStep: str
       if (index === reached && plan.done !== undefined)
         return { ...step, phase: plan.done, tone: 'warning', ...times };
       if (current !== undefined) return { ...step, phase: 'Pending', tone: 'idle' };
-      return { ...step, phase: plan.done !== undefined && reached >= 0 ? 'Skipped' : 'Unknown', tone: 'idle' };
+      return {
+        ...step,
+        phase: plan.done !== undefined && reached >= 0 ? 'Skipped' : 'Unknown',
+        tone: 'idle',
+      };
     }),
   );
 }

@@ -1,7 +1,12 @@
 import { ANNOTATIONS } from '../../core/group.js';
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewOperation } from '../../core/view-model.js';
-import { findViewedCondition, optionalText, readTextInput, toAnnotationWrites } from '../../core/view-parts.js';
+import {
+  findViewedCondition,
+  optionalText,
+  readTextInput,
+  toAnnotationWrites,
+} from '../../core/view-parts.js';
 import type { ViewerOptions } from '../../core/view-parts.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
 import type { DRPlanExecution } from '../types.js';
@@ -80,14 +85,17 @@ const answer = (
 });
 
 function cancel(execution: DRPlanExecution, user: string | undefined): ViewOperation {
-  const isRequester = user !== undefined && user === execution.metadata.annotations?.[ANNOTATIONS.requestedBy];
+  const isRequester =
+    user !== undefined && user === execution.metadata.annotations?.[ANNOTATIONS.requestedBy];
   return {
     id: 'cancel',
     label: 'Cancel',
     description: isFencedDrill(execution)
       ? 'The drill stops and undoes its changes.'
       : 'The run stops. Completed actions are not undone until the run is reverted.',
-    permissions: isRequester ? listRequestPermissions(execution) : listRequestPermissions(execution, 'cancel'),
+    permissions: isRequester
+      ? listRequestPermissions(execution)
+      : listRequestPermissions(execution, 'cancel'),
     inputs: [],
     isDangerous: true,
     ...toAnnotationWrites(ANNOTATIONS.cancel, 'true'),

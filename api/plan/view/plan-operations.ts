@@ -121,7 +121,12 @@ function toOperation({ metadata, spec, status }: DRPlan, start: Start, names: st
       ...inputs,
     ],
     ...describeNewExecution({
-      spec: { planRef: metadata.name, operationType: 'Execute', ...fields, ...(isRerun && { rerun: 'Allowed' }) },
+      spec: {
+        planRef: metadata.name,
+        operationType: 'Execute',
+        ...fields,
+        ...(isRerun && { rerun: 'Allowed' }),
+      },
       account: spec.serviceAccountName,
       readInputs: (given) => {
         const params = readPairsInput(given, 'params').map(([name, value]) => ({ name, value }));
@@ -148,7 +153,9 @@ function suggestParams({ spec }: DRPlan): string[] {
   const names = [
     ...(spec.globalParams ?? []).map(({ name }) => name),
     ...(spec.steering?.changeableParams ?? []),
-    ...spec.stages.flatMap(({ workflows }) => workflows.flatMap(({ params = [] }) => params.map(({ name }) => name))),
+    ...spec.stages.flatMap(({ workflows }) =>
+      workflows.flatMap(({ params = [] }) => params.map(({ name }) => name)),
+    ),
   ];
   return [...new Set(names)].filter((name) => !SECRET_NAME.test(name));
 }

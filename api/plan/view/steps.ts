@@ -53,7 +53,14 @@ export function listPlanSteps({ stages }: DRPlanSpec): ViewStep[] {
   const dependencies = listStageDependencies(stages);
   const idle = { phase: '', tone: 'idle', retries: 0 } as const;
   return stages.flatMap(({ name, description, workflows }, index): ViewStep[] => [
-    { ...idle, id: String(index), level: 'stage', name, message: description, dependsOn: dependencies[index] ?? [] },
+    {
+      ...idle,
+      id: String(index),
+      level: 'stage',
+      name,
+      message: description,
+      dependsOn: dependencies[index] ?? [],
+    },
     ...workflows.map(({ workflowRef, forEach }, at) => ({
       ...idle,
       id: `${index}/${at}`,
@@ -81,7 +88,9 @@ export function listRunSteps({ stageStatuses = [], undone = [] }: DRPlanExecutio
 
 /** A collapsed stage or workflow must show that something in it waits for a user. */
 const withWaitOf = (children: readonly ViewStep[], step: ViewStep): ViewStep =>
-  step.tone === 'running' && children.some(({ tone }) => tone === 'waiting') ? { ...step, tone: 'waiting' } : step;
+  step.tone === 'running' && children.some(({ tone }) => tone === 'waiting')
+    ? { ...step, tone: 'waiting' }
+    : step;
 
 function listWorkflowSteps(
   workflow: WorkflowExecutionStatus,
@@ -104,5 +113,8 @@ function listWorkflowSteps(
       ),
     ];
   });
-  return [isWaitingAfterFailure(workflow) ? { ...own, tone: 'waiting' } : withWaitOf(actions, own), ...actions];
+  return [
+    isWaitingAfterFailure(workflow) ? { ...own, tone: 'waiting' } : withWaitOf(actions, own),
+    ...actions,
+  ];
 }

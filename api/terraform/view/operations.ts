@@ -157,7 +157,10 @@ const AFTER_APPLY: ReadonlySet<RunStage | undefined> = new Set<RunStage>([
 ]);
 
 /** A cancel does not stop an apply, and an engine can be killed only after an interrupt (T15). */
-function listStops({ metadata: { annotations = {} }, status }: TerraformRun, user: string | undefined): RunRequest[] {
+function listStops(
+  { metadata: { annotations = {} }, status }: TerraformRun,
+  user: string | undefined,
+): RunRequest[] {
   if (AFTER_APPLY.has(status?.stage)) return [];
   if (status?.stage === 'applying') {
     const isInterrupted = parseRequestRecords(annotations[IAC_ANNOTATIONS.requests]).some(

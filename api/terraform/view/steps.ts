@@ -41,7 +41,8 @@ const asPartOfApply = (run: TerraformRun, stage: RunStage): RunStage =>
     : stage;
 
 /** The stage that a run is in, or in which it ended. */
-export const currentStageOf = (run: TerraformRun): RunStage => asPartOfApply(run, run.status?.stage ?? 'pending');
+export const currentStageOf = (run: TerraformRun): RunStage =>
+  asPartOfApply(run, run.status?.stage ?? 'pending');
 
 interface StageEntry {
   stage: RunStage;

@@ -39,7 +39,10 @@ function buildChangesTable(run: TerraformRun): ViewTable {
     id: 'changes',
     title: 'Changes',
     columns: ['Action', 'Address', 'Apply'],
-    rows: rows.map((row) => ({ cells: [row.action, row.address, row.applyStatus ?? ''], tone: toneOfChange(row) })),
+    rows: rows.map((row) => ({
+      cells: [row.action, row.address, row.applyStatus ?? ''],
+      tone: toneOfChange(row),
+    })),
     note:
       leftOut > 0
         ? `The status has no room for ${countOf(leftOut, 'further change')}. The full plan lists all of them.`

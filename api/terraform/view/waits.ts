@@ -35,8 +35,13 @@ export function listTfRunWaits(run: TerraformRun): ViewWait[] {
   return [{ kind: reason, step: currentStageOf(run), message, since }];
 }
 
-function describeApprovalWait({ spec, status = {} }: TerraformRun, obstacle: RunObstacle | undefined): ViewWait {
-  const approved = (status.answers ?? []).filter(({ answer }) => answer === 'approve').map(({ user }) => user);
+function describeApprovalWait(
+  { spec, status = {} }: TerraformRun,
+  obstacle: RunObstacle | undefined,
+): ViewWait {
+  const approved = (status.answers ?? [])
+    .filter(({ answer }) => answer === 'approve')
+    .map(({ user }) => user);
   const counts = formatChangeCounts(status);
   const despite = /despite autoApply: ([^]*) \(plan \w+\)$/.exec(obstacle?.message ?? '')?.[1];
   return {

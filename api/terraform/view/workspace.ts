@@ -1,6 +1,14 @@
 import { toConditionTables } from '../../core/conditions-view.js';
 import { toFacts, toLinks } from '../../core/view-model.js';
-import type { Tone, ViewFact, ViewModel, ViewOperation, ViewProblem, ViewTable, ViewWait } from '../../core/view-model.js';
+import type {
+  Tone,
+  ViewFact,
+  ViewModel,
+  ViewOperation,
+  ViewProblem,
+  ViewTable,
+  ViewWait,
+} from '../../core/view-model.js';
 import {
   conditionProblem,
   countOf,
@@ -31,7 +39,10 @@ const RESOLVE_EFFECTS = new Map([
     'Runs may start again. Resources in doubt that are not in the state are created again by the next apply, or orphaned.',
   ],
   ['StateWentBack', 'The older state is accepted, and runs may start again.'],
-  ['FormerState', 'The workspace starts with an empty state, and does not manage what the former workspace left.'],
+  [
+    'FormerState',
+    'The workspace starts with an empty state, and does not manage what the former workspace left.',
+  ],
 ]);
 
 /** Builds the view of a workspace: its state, its lock, its drift and what an unknown apply left in doubt. */
@@ -44,7 +55,12 @@ export function buildWorkspaceView(workspace: Workspace): ViewModel {
   const tone = STATE_TONES.get(state) ?? 'idle';
   return {
     phase: state,
-    tone: waits.length > 0 ? 'waiting' : tone === 'success' || tone === 'idle' ? (problems[0]?.tone ?? tone) : tone,
+    tone:
+      waits.length > 0
+        ? 'waiting'
+        : tone === 'success' || tone === 'idle'
+          ? (problems[0]?.tone ?? tone)
+          : tone,
     reason: ready?.reason,
     message: ready?.message,
     steps: [],
@@ -97,8 +113,10 @@ function listWorkspaceProblems({ spec, status = {} }: Workspace): ViewProblem[] 
   const warn = (subject: string, message: string, since?: string): number =>
     problems.push({ subject, tone: 'warning', message, since });
   if (spec.locked === true) warn('The workspace is locked, so no run starts', spec.lockReason ?? '');
-  if (drift?.hasDrift === true) warn('The infrastructure has drifted', describeDrift(drift), drift.lastCheckAt);
-  if (drift?.checkStatus === 'failed') warn('The drift check failed', drift.errorMessage ?? '', drift.lastCheckAt);
+  if (drift?.hasDrift === true)
+    warn('The infrastructure has drifted', describeDrift(drift), drift.lastCheckAt);
+  if (drift?.checkStatus === 'failed')
+    warn('The drift check failed', drift.errorMessage ?? '', drift.lastCheckAt);
   return failuresFirst(problems);
 }
 

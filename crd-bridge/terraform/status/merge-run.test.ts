@@ -82,3 +82,32 @@ it('an update replaces only the sections that it contains, and truncates oversiz
     { name: 't', stage: 'pre_plan', enforcementLevel: 'advisory', status: 'failed' },
   ]);
 });
+
+describe('the stage history of a run [T4.6]', () => {
+  const historyOf = (stages: string[]) =>
+    stages.reduce<ReturnType<typeof mergeTfRunStatus>>(
+      (status, stage, index) => mergeTfRunStatus(status, progress('running', stage), { now: `t${index}` }),
+      {},
+    ).stageHistory;
+
+  it('has one entry for each change of stage', () => {
+    expect(historyOf(['pending', 'init', 'init', 'no-such-stage', 'planning', 'init'])).toEqual([
+      { stage: 'init', startTime: 't1' },
+      { stage: 'planning', startTime: 't4' },
+      { stage: 'init', startTime: 't5' },
+    ]);
+  });
+
+  it('keeps the newest 50 entries', () => {
+    const history = historyOf(
+      Array.from({ length: 60 }, (_, index) => (index % 2 === 0 ? 'init' : 'planning')),
+    );
+    expect([history?.length, history?.at(-1)?.startTime]).toEqual([50, 't59']);
+  });
+
+  it('invents no start for the stage of a run that an earlier release began', () => {
+    expect(
+      mergeTfRunStatus({ stage: 'applying' }, progress('running', 'applying'), at).stageHistory,
+    ).toBeUndefined();
+  });
+});

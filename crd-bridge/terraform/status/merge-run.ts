@@ -1,7 +1,12 @@
 /** Merges workflow updates into a run's status (T4.1, T4.2). Pure. */
 import type { Condition } from '../../../api/core/schema.js';
 import type { RunPhase, RunStage, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
-import { MAX_OUTPUT_BYTES, MAX_STAGE_HISTORY, RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
+import {
+  MAX_OUTPUT_BYTES,
+  MAX_STAGE_HISTORY,
+  RUN_PHASES,
+  RUN_STAGES,
+} from '../../../api/terraform/schema/run.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
 import { setCondition } from '../../core/conditions.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
