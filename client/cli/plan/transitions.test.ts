@@ -186,6 +186,43 @@ describe('transitions', () => {
     expect(short(transitionsBetween(stuck, ended, SEEN))).toEqual(['Progressing True Running']);
   });
 
+  it('of a finished drill are in order, with its skipped items and its conditions', () => {
+    const condition = (type: string, second: number) => ({
+      type,
+      status: 'True' as const,
+      reason: 'Done',
+      message: '',
+      lastTransitionTime: at(second),
+    });
+    const actions = [
+      { name: 'first', phase: 'Skipped' },
+      { name: 'copy', phase: 'Succeeded', startTime: at(1), completionTime: at(2) },
+      { name: 'real', phase: 'Skipped' },
+      { name: 'check', phase: 'Succeeded', startTime: at(2), completionTime: at(5) },
+    ];
+    const drill = execution({
+      phase: 'Succeeded',
+      startTime: at(0),
+      completionTime: at(9),
+      stageStatuses: [stage('Succeeded', actions, { startTime: at(1), completionTime: at(5) })],
+      conditions: [condition('Reported', 11), condition('CleanedUp', 9), condition('RTOMet', 3)],
+    });
+    expect(
+      transitionsBetween(undefined, drill, SEEN).map(({ time, path }) => `${time.slice(17, 19)} ${path}`),
+    ).toEqual([
+      '01 drain/traffic/first',
+      '02 drain/traffic/copy',
+      '02 drain/traffic/real',
+      '03 RTOMet',
+      '05 drain/traffic/check',
+      '05 drain/traffic',
+      '05 drain',
+      '09 CleanedUp',
+      '09 web-1',
+      '11 Reported',
+    ]);
+  });
+
   it('use the observation time if the status has no timestamp', () => {
     const after = execution({ phase: 'Running', stageStatuses: [{ name: 's', phase: 'Skipped' }] });
     const [last] = transitionsBetween(execution({ phase: 'Running' }), after, SEEN);

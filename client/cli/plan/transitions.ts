@@ -51,16 +51,41 @@ export function transitionsBetween(
   seenAt: string,
 ): Transition[] {
   const earlier = new Map(listRunItemEdges(before).map(({ item }) => [item.path, item.status]));
-  // Collected in tree order, so that transitions with the same timestamp keep that order.
-  const items = listRunItemEdges(after)
-    .filter(({ edge, item }) => edge === (isTerminalItem(item.status.phase) ? 'end' : 'start'))
-    .flatMap(({ item }) => itemTransition(earlier.get(item.path), item, seenAt));
+  const edges = listRunItemEdges(after);
+  const fallbackTimes = inferItemTimes(edges, after, seenAt);
+  const items = edges.flatMap(({ edge, item }, index) =>
+    edge === (isTerminalItem(item.status.phase) ? 'end' : 'start')
+      ? itemTransition(earlier.get(item.path), item, fallbackTimes[index] ?? seenAt)
+      : [],
+  );
+  // The sort is stable, so transitions with the same timestamp stay in tree order, and the run's end comes last.
+  const rest = [...items, ...conditionTransitions(before, after, seenAt), ...runEnd(before, after, seenAt)];
   return [
     ...runStart(before, after, seenAt),
-    ...items.sort((a, b) => Date.parse(a.time) - Date.parse(b.time)),
-    ...conditionTransitions(before, after, seenAt),
-    ...runEnd(before, after, seenAt),
+    ...rest.sort((a, b) => Date.parse(a.time) - Date.parse(b.time)),
   ];
+}
+
+/**
+ * A skipped item has no timestamp. It gets the last time that precedes it in the tree.
+ * The time of observation would put it after everything else, and after the end of a finished run.
+ */
+function inferItemTimes(
+  edges: readonly RunItemEdge[],
+  { status }: DRPlanExecution,
+  seenAt: string,
+): string[] {
+  const recorded = edges.map(({ edge, item }) =>
+    edge === 'start' ? item.status.startTime : item.status.completionTime,
+  );
+  const lastRecorded = recorded.findLastIndex((time) => time !== undefined);
+  let previous = status?.startTime;
+  return edges.map(({ item }, index) => {
+    previous = recorded[index] ?? previous;
+    const isPast =
+      isTerminalItem(item.status.phase) && (isTerminalExecution(status?.phase) || index < lastRecorded);
+    return (isPast ? previous : undefined) ?? status?.completionTime ?? seenAt;
+  });
 }
 
 function runStart(before: DRPlanExecution | undefined, after: DRPlanExecution, seenAt: string): Transition[] {
