@@ -27,7 +27,9 @@ describe('the CLI', () => {
     ['tf ap', ['approve']],
     ['-n run tf state pu', ['pull', 'push']],
     ['tf adopt network --f', ['--from', '--force']],
-    ['get --namespace=shop -o ', ['json', 'yaml']],
+    ['get --namespace=shop -o ', ['json', 'yaml', 'name', 'wide']],
+    ['completion ', ['bash', 'zsh', 'fish']],
+    ['tf get run-', ['run-tasks', 'run-triggers']],
     ['_', []],
   ])('completes "%s"', async (line, words) => {
     const { run, out } = setUp();
@@ -35,10 +37,31 @@ describe('the CLI', () => {
     expect(out).toEqual(words);
   });
 
-  it('documents its exit codes', async () => {
-    const { run, written } = setUp();
-    await expect(run('--help')).rejects.toMatchObject({ exitCode: 0 });
-    expect(written.join('')).toContain('2    with --watch: the run was Cancelled');
+  it.each([false, true])(
+    'lists every command on one screen of 80 by 24 (as a plugin: %s) [O12.7]',
+    async (asPlugin) => {
+      const { run, written, program } = setUp(asPlugin);
+      await expect(run('--help')).rejects.toMatchObject({ exitCode: 0 });
+      const lines = written.join('').trimEnd().split('\n');
+      expect(lines.length).toBeLessThan(24);
+      expect(lines.filter(({ length }) => length > 80)).toEqual([]);
+      const listed = lines.slice(0, lines.indexOf('Examples:')).join(' ').split(/[ ,]+/);
+      const missing = program.commands
+        .map((command) => command.name())
+        .filter((name) => !listed.includes(name));
+      expect(missing).toEqual(['__complete']);
+    },
+  );
+
+  it('has the summaries, the global options and the exit codes in "help --all", and hides aliases [O12.7]', async () => {
+    const { run, out, written } = setUp();
+    await run('help', '--all');
+    expect(out.join('')).toMatch(/--kubeconfig[^]*undo a run[^]*2 {4}with --watch: the run was Cancelled/);
+    await run('help', 'placement', 'list');
+    await run('help', 'tf', 'approve');
+    expect(written.join('')).toMatch(/^Usage: drover placement get \[[^]*--reason/);
+    expect(out.join('') + written.join('')).not.toMatch(/\|list|--comment/);
+    await expect(run('help', 'tf', 'nothing')).rejects.toThrow('unknown command "nothing"');
   });
 
   it('suggests corrections for misspelled commands and options', async () => {

@@ -16,7 +16,7 @@ export type FollowedObjectEvent<T> =
 type ObjectType = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
 /** Initial and maximum delay before retrying after an API server failure. */
-const BACKOFF = { minMs: 250, maxMs: 5000 };
+export const FOLLOW_BACKOFF = { minMs: 250, maxMs: 5000 };
 
 export type FollowedExecutionEvent =
   | { kind: 'state'; execution: DRPlanExecution }
@@ -41,7 +41,7 @@ export async function* followExecution(
  */
 export async function* followObject<T extends { metadata: { uid?: string; resourceVersion?: string } }>(
   kube: KubeClient,
-  { type, ...key }: { type: Required<ObjectType>; namespace: string; name: string; uid?: string },
+  { type, ...key }: { type: Required<ObjectType>; namespace: string | undefined; name: string; uid?: string },
   signal: AbortSignal,
 ): AsyncGenerator<FollowedObjectEvent<T>> {
   const selection = { namespace: key.namespace, fieldSelector: `metadata.name=${key.name}`, signal };
@@ -54,7 +54,7 @@ export async function* followObject<T extends { metadata: { uid?: string; resour
       return { present: items[0], version: metadata.resourceVersion };
     },
     watch: (version) => kube.watch<T>(type, { ...selection, resourceVersion: version }),
-    backoff: BACKOFF,
+    backoff: FOLLOW_BACKOFF,
     signal,
   });
   for await (const step of steps) {

@@ -50,7 +50,7 @@ describe('drover', () => {
     const lines = out
       .slice(out.indexOf('Examples:'))
       .split('\n')
-      .flatMap((line) => /^ +(?:npx |\S*\/)?drover (.*)$/.exec(line)?.[1] ?? [])
+      .flatMap((line) => /^ +(?:npx |\S*\/)?drover (.*?)(?: +#.*)?$/.exec(line)?.[1] ?? [])
       // The environment is already running.
       .filter((line) => line !== 'up');
     expect(lines.map((line) => line.split(' ')[0])).toEqual(['kubectl', 'run', 'describe', 'revert']);

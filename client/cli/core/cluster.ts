@@ -122,9 +122,12 @@ export async function chooseKubeconfig(
   throw noClusterError(paths.root, environment);
 }
 
+/** The flags select no cluster, and no local environment is running. */
+export class NoClusterError extends CliError {}
+
 function noClusterError(root: string, environment: ClusterEnvironment): CliError {
   const kubeconfig = environment.env['KUBECONFIG'];
-  return new CliError(`no cluster selected: nothing is running in ${root}`, {
+  return new NoClusterError(`no cluster selected: nothing is running in ${root}`, {
     hints: [
       `start the local environment with "${programName(environment)} up", or select an existing one with --data-dir DIR`,
       'to use your own cluster, pass --kubeconfig FILE, --context NAME or --use-current-cluster',

@@ -12,6 +12,8 @@ export type GlobalOptions = ClusterChoice & {
   color?: boolean;
   /** Location of the payload encryption keys: a directory or `secret:NAMESPACE/NAME`. */
   encryptionKeys?: string;
+  /** `--timeout` of a command that watches, in milliseconds. */
+  timeout?: number;
 };
 
 /** The context passed to every command. */
@@ -45,6 +47,22 @@ export function createCommandContext(parts: {
     now: () => Date.now(),
     openCluster: () => openCluster(options, environment),
     formatCommand: (command) => [program, command, ...clusterFlags(options)].join(' '),
+  };
+}
+
+/** Returns the context that `-n NAMESPACE` would have produced. */
+export const inNamespace = (context: CommandContext, namespace: string): CommandContext => ({
+  ...createCommandContext({ ...context, options: { ...context.options, namespace } }),
+  now: context.now,
+  openCluster: async () => ({ ...(await context.openCluster()), namespace }),
+});
+
+/** Sends progress to standard error, so that standard output contains only the result. */
+export function withOutputAsNotes(context: CommandContext): CommandContext {
+  const { terminal } = context;
+  return {
+    ...context,
+    terminal: { ...terminal, out: terminal.note, outStyle: terminal.noteStyle, screen: undefined },
   };
 }
 

@@ -16,6 +16,8 @@ export const EXIT = {
   waits: 5,
   /** Invalid command line. */
   usage: 64,
+  /** --timeout ended the watch, as with timeout(1). The run continues. */
+  timedOut: 124,
   /** Ctrl-C stopped the command. The run continues. */
   interrupted: 130,
 } as const;
@@ -27,8 +29,9 @@ export const EXIT_CODE_HELP = `Exit codes:
   2    with --watch: the run was Cancelled
   3    the command failed (not found, rejected or unreachable)
   4    not confirmed
-  5    tf run, tf watch, placement watch: waiting for user action, such as an approval
+  5    a watched Terraform run, placement or flow waits for a user, such as an approver
   64   invalid command line
+  124  --timeout ended the watch; the run continues
   130  interrupted by Ctrl-C; a watched run continues`;
 
 /** Maps a run's terminal phase to an exit code. */

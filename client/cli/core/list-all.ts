@@ -1,4 +1,4 @@
-import type { KubeClient } from '../../../kube/client.js';
+import type { KubeClient, ListOptions } from '../../../kube/client.js';
 
 const PAGE_SIZE = 500;
 
@@ -16,12 +16,20 @@ interface Type {
 export async function collectListPages<T extends object, Kept>(
   kube: KubeClient,
   type: Type,
-  { namespace, keep }: { namespace: string | undefined; keep: (page: (T & Type)[]) => Kept[] },
+  {
+    namespace,
+    keep,
+    ...filter
+  }: Pick<ListOptions, 'labelSelector' | 'fieldSelector' | 'metadataOnly'> & {
+    namespace: string | undefined;
+    keep: (page: (T & Type)[]) => Kept[];
+  },
 ): Promise<Kept[]> {
   const kept: Kept[] = [];
   let next: string | undefined;
   do {
     const page = await kube.list<T>(type, {
+      ...filter,
       limit: PAGE_SIZE,
       ...(namespace !== undefined && { namespace }),
       ...(next !== undefined && { continue: next }),

@@ -11,6 +11,16 @@ export async function printValue(terminal: Terminal, value: unknown, format: Out
   terminal.out(stringify(value, { lineWidth: 0 }).trimEnd());
 }
 
+/** Writes one value of a series, in a form that `jq` and YAML parsers read as a stream of documents. */
+export async function printStreamedValue(
+  terminal: Terminal,
+  value: unknown,
+  format: OutputFormat,
+): Promise<void> {
+  if (format === 'yaml') terminal.out('---');
+  await printValue(terminal, value, format);
+}
+
 /** Wraps objects of any kinds in a List, as kubectl does. */
 export const asList = (items: readonly unknown[]): unknown => ({ apiVersion: 'v1', kind: 'List', items });
 

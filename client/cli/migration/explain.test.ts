@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { MIGRATION_STAGES, VALIDATION_REASONS } from '../../../api/migration/stages.js';
-import { explainMigration } from './explain.js';
+import { explainMigration } from '../../../api/migration/explain.js';
 
 it('gives distinct advice for every stage and every reason [M7.2]', () => {
   const pairs = [

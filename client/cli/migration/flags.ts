@@ -7,6 +7,7 @@ import type { OutputFormat } from '../core/output-format.js';
 /** Options shared by several commands. */
 export interface MigrationFlags {
   output?: OutputFormat;
+  reason?: string;
   watch?: boolean;
   yes?: boolean;
 }

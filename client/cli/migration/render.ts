@@ -16,7 +16,7 @@ import { fieldLines, type Field } from '../core/render/fields.js';
 import type { Style } from '../core/render/style.js';
 import { renderTextTable } from '../core/render/table.js';
 import { age } from '../core/render/time.js';
-import { explainMigration } from './explain.js';
+import { explainMigration } from '../../../api/migration/explain.js';
 
 /** Renders a table of untrusted text, made safe for the terminal. */
 export const safeTable = (
@@ -122,7 +122,7 @@ function renderClusterLocations(results: ClusterResults): string[] {
 export function renderMigrationExplanation(migration: Migration, results: ClusterResults): string[] {
   if (migration.status === undefined)
     return [
-      "No bridge has picked up this migration. Check the bridge's --systems and --migration-namespaces, and the migration's Events.",
+      `No bridge has picked up migration ${migration.metadata.name}. Check the bridge's --systems and --migration-namespaces, and the migration's Events.`,
     ];
   const lines = explainMigration(migration).flatMap(({ condition, reason, message, next }) => [
     '',
@@ -130,7 +130,7 @@ export function renderMigrationExplanation(migration: Migration, results: Cluste
     `  ${next}`,
   ]);
   return [
-    `The migration is ${migration.status.phase}.`,
+    `Migration ${migration.metadata.name} is ${migration.status.phase}.`,
     ...renderClusterLocations(results),
     ...(lines.length > 0 ? lines : ['No action is needed.']),
   ];

@@ -7,6 +7,9 @@ import { CliError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { oneLine } from '../core/render/text.js';
+import { PLACEMENT_KIND_NAMES } from '../../../api/placement/kind-names.js';
+import { parseObjectArgument } from '../core/kind-words.js';
+import { buildMissingObjectError } from '../core/not-found.js';
 
 /** A DRPlacementControl and the hub that it is on. */
 export interface LoadedDrpc {
@@ -15,25 +18,29 @@ export interface LoadedDrpc {
   control: DRPlacementControl;
 }
 
-/** Turns a missing CRD into an error with a hint. Rethrows every other error. */
-export function rethrowMissingDrpcCrd(error: unknown): never {
-  if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
-  throw new CliError('the DRPlacementControl CRD is not installed in this cluster', {
+export const buildMissingCrdError = (kind: string): CliError =>
+  new CliError(`the ${kind} CRD is not installed in this cluster`, {
     hints: [
       'to try placements: drover up --placement; for your own hub, see "Placements" in the Drover manual',
     ],
   });
-}
 
-/** @throws CliError if the DRPlacementControl does not exist */
-export async function loadDrpc(context: CommandContext, name: string): Promise<LoadedDrpc> {
+/**
+ * @param text `NAME` or `placement/NAME`
+ * @throws CliError if the DRPlacementControl does not exist
+ */
+export async function loadDrpc(context: CommandContext, text: string): Promise<LoadedDrpc> {
+  const { name } = parseObjectArgument(text, [PLACEMENT_KIND_NAMES.DRPlacementControl]);
   const hub = await context.openCluster();
   const key = { ...DRPC, namespace: hub.namespace, name };
-  const control = await hub.kube.get<DRPlacementControl>(key).catch(rethrowMissingDrpcCrd);
-  if (control !== undefined) return { hub, key, control };
-  throw new CliError(`DRPlacementControl "${name}" not found in namespace ${hub.namespace}`, {
-    hints: [`to list them: ${context.formatCommand('placement list -A')}`],
+  const control = await hub.kube.get<DRPlacementControl>(key).catch((error: unknown) => {
+    throw error instanceof KubeError && error.reason === 'KindNotFound'
+      ? buildMissingCrdError(DRPC.kind)
+      : error;
   });
+  if (control !== undefined) return { hub, key, control };
+  const missing = { namespace: hub.namespace, name, formatCommand: context.formatCommand };
+  throw await buildMissingObjectError(hub.kube, [PLACEMENT_KIND_NAMES.DRPlacementControl], missing);
 }
 
 /** Formats the phase and progression. */

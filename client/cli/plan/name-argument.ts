@@ -1,28 +1,10 @@
-import { usageError } from '../core/cli-error.js';
-import { parsePlanKind, getSingularKindName } from './resources.js';
-import type { PlanKind } from './resources.js';
+import { DR_KIND_NAMES } from '../../../api/plan/kind-names.js';
+import { parseObjectArgument } from '../core/kind-words.js';
 
-/**
- * Parses a `NAME` or `KIND/NAME` argument.
- *
- * @throws CliError if the kind is not one of the expected kinds
- */
-export function parseNameArgument(
-  text: string,
-  kinds: readonly PlanKind[],
-): { kind?: PlanKind; name: string } {
-  const slash = text.indexOf('/');
-  if (slash === -1) return { name: text };
-  const kind = parsePlanKind(text.slice(0, slash));
-  if (kind === undefined || !kinds.includes(kind)) {
-    const words = kinds.map(getSingularKindName);
-    throw usageError(
-      `"${text}" does not name ${words.map((word) => `a ${word}`.replace('a e', 'an e')).join(' or ')}`,
-      `specify a name, or ${words.map((word) => `${word}/NAME`).join(' or ')}; use -n for the namespace`,
-    );
-  }
-  return { kind, name: text.slice(slash + 1) };
-}
+/** Parses `NAME` or `plan/NAME`. */
+export const parsePlanArgument = (text: string): string =>
+  parseObjectArgument(text, [DR_KIND_NAMES.DRPlan]).name;
 
+/** Parses `NAME` or `execution/NAME`. */
 export const parseExecutionArgument = (text: string): string =>
-  parseNameArgument(text, ['DRPlanExecution']).name;
+  parseObjectArgument(text, [DR_KIND_NAMES.DRPlanExecution]).name;

@@ -3,9 +3,9 @@ import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { CliError } from '../core/cli-error.js';
 import type { CommandContext } from '../core/context.js';
-import { EXIT, exitCodeForPhase } from '../core/exit-codes.js';
+import { exitCodeForPhase } from '../core/exit-codes.js';
 import { followExecution } from '../../shared/follow.js';
-import { onInterrupt } from '../core/interrupt.js';
+import { limitWatch } from '../core/watch-limit.js';
 import type { OutputFormat } from '../core/output-format.js';
 import { createWatchView } from './watch-view.js';
 
@@ -14,7 +14,7 @@ import { createWatchView } from './watch-view.js';
  * the run, and prints the command to resume watching.
  *
  * @param options.isEnding the run is already being terminated, so the cancel hint is omitted
- * @returns the exit code: 0 for Succeeded, 1 for Failed, 2 for Cancelled, 130 if interrupted
+ * @returns the exit code: 0 for Succeeded, 1 for Failed, 2 for Cancelled, 124 after --timeout, 130 if interrupted
  */
 export async function watchExecution(
   context: CommandContext,
@@ -23,11 +23,11 @@ export async function watchExecution(
   format: OutputFormat | undefined,
   { isEnding = false }: { isEnding?: boolean } = {},
 ): Promise<number> {
-  const interrupt = onInterrupt();
+  const limit = limitWatch(context);
   const view = createWatchView(context, format);
   let last: DRPlanExecution | undefined;
   try {
-    for await (const event of followExecution(kube, key, interrupt.signal)) {
+    for await (const event of followExecution(kube, key, limit.signal)) {
       switch (event.kind) {
         case 'state':
           view.show(event.execution);
@@ -50,15 +50,16 @@ export async function watchExecution(
     }
   } finally {
     view.close();
-    interrupt.dispose();
+    limit.dispose();
   }
-  if (interrupt.interrupted() || last === undefined) {
+  if (last === undefined || !isTerminalExecution(last.status?.phase)) {
+    const code = limit.reportStop();
     const runState = isEnding ? 'the run is still being ended' : 'the run continues';
     context.terminal.note(
       `detached; ${runState}. To watch again: ${context.formatCommand(`watch ${key.name}`)}`,
     );
     if (!isEnding) context.terminal.note(`to cancel it: ${context.formatCommand(`cancel ${key.name}`)}`);
-    return EXIT.interrupted;
+    return code;
   }
   await view.end(last);
   return exitCodeForPhase(last.status?.phase);

@@ -7,6 +7,8 @@ import { fieldLines } from '../core/render/fields.js';
 import type { Style } from '../core/render/style.js';
 import { oneLine } from '../core/render/text.js';
 import { age } from '../core/render/time.js';
+import type { FlowObject } from '../../../api/task-flow/kind.js';
+import type { NextSteps } from '../core/kind-support.js';
 
 /** An object's status, or the workflow's query result, which has more detail. */
 export type FlowDescription = Omit<FlowStatus, 'conditions'> &
@@ -59,31 +61,46 @@ export function describeFlow(flow: FlowDescription, options: Options): string[] 
     Waiting: isStuck || context?.taskStatus === 'failed' ? undefined : context?.message,
     Deadline: context?.deadline,
   };
-  const verbs = [
-    ...(findFlowCondition(flow, 'Finished') === undefined
-      ? (VERBS_BY_REASON[progressing?.reason ?? ''] ?? VERBS_BY_REASON[ready?.reason ?? ''] ?? [])
-      : []),
-    ...(findFlowCondition(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
-  ];
+  const { commands, notes = [] } = listFlowSteps(flow, target);
   return [
     ...fieldLines(
       Object.entries(fields).map(([name, value]) => [name, oneLine(value ?? '')]),
       style,
     ),
     ...(context === undefined ? [] : ['', ...formatTasks(flow, options)]),
-    ...(verbs.length === 0
+    ...(commands.length === 0
       ? []
       : [
           '',
           'Next:',
-          ...(progressing?.reason === 'NoPrimary'
-            ? ['  # reset only if the standby is definitely down; otherwise there may be two primaries']
-            : []),
-          ...verbs.map(
-            (verb) => `  ${formatCommand(`flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`)}`,
-          ),
+          ...notes.map((note) => `  # ${note}`),
+          ...commands.map((command) => `  ${formatCommand(command)}`),
         ]),
   ];
+}
+
+/** Lists the commands that continue a flow that has stopped. */
+export function listFlowSteps(flow: FlowDescription, target: string): NextSteps {
+  const [ready, progressing] = [findFlowCondition(flow, 'Ready'), findFlowCondition(flow, 'Progressing')];
+  const verbs = [
+    ...(findFlowCondition(flow, 'Finished') === undefined
+      ? (VERBS_BY_REASON[progressing?.reason ?? ''] ?? VERBS_BY_REASON[ready?.reason ?? ''] ?? [])
+      : []),
+    ...(findFlowCondition(flow, 'DeletionBlocked') === undefined ? [] : ['abandon']),
+  ];
+  return {
+    commands: verbs.map((verb) => `flow ${verb.replace(/^\w+/, (word) => `${word} ${target}`)}`),
+    notes:
+      progressing?.reason === 'NoPrimary'
+        ? ['reset only if the standby is definitely down; otherwise there may be two primaries']
+        : [],
+  };
+}
+
+/** The status, the flow and the task. */
+export function formatFlowCells({ status }: FlowObject): string[] {
+  const { name = '', task = '', idx = 0, tasks = [] } = status?.operationContext ?? {};
+  return [status?.status ?? '', name, task && `${idx}/${tasks.length} ${task}`].map((cell) => oneLine(cell));
 }
 
 function formatTasks(

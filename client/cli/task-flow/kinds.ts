@@ -5,14 +5,11 @@ import type { KubeMeta, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { CliError, usageError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';
-
-export interface DiscoveredKind {
-  apiVersion: string;
-  group: string;
-  kind: string;
-  plural: string;
-  role: 'flows' | 'rescue';
-}
+import type { PrinterColumn } from '../../../api/core/kind-descriptor.js';
+import type { CommandContext } from '../core/context.js';
+import type { CliKind, Subject } from '../core/kind-support.js';
+import { namesKind, typeOfKind } from '../core/kind-words.js';
+import { buildMissingObjectError } from '../core/not-found.js';
 
 interface Schema {
   properties?: Record<string, Schema | undefined>;
@@ -22,71 +19,96 @@ interface Crd {
   metadata: KubeMeta;
   spec: {
     group: string;
-    names: { kind: string; plural: string };
-    versions: { name: string; storage: boolean; schema?: { openAPIV3Schema?: Schema } }[];
+    scope: 'Namespaced' | 'Cluster';
+    names: { kind: string; plural: string; shortNames?: string[] };
+    versions: {
+      name: string;
+      storage: boolean;
+      schema?: { openAPIV3Schema?: Schema };
+      additionalPrinterColumns?: PrinterColumn[];
+    }[];
   };
 }
 
 /** Recognizes CRDs by the kit's label or, for ob-operator's CRDs, by their schema fields. */
-export async function discoverFlowKinds({ kube }: ClusterConnection): Promise<DiscoveredKind[]> {
-  const found: DiscoveredKind[] = [];
-  for await (const { items } of listPages<Crd>(kube, {
-    apiVersion: 'apiextensions.k8s.io/v1',
-    kind: 'CustomResourceDefinition',
-  })) {
-    for (const { metadata, spec } of items) {
-      const version = spec.versions.find(({ storage }) => storage);
-      const fields = version?.schema?.openAPIV3Schema?.properties;
-      const role =
-        metadata.labels?.[KIT_LABEL] ??
-        (fields?.status?.properties?.operationContext && 'flows') ??
-        (fields?.spec?.properties?.targetResName && 'rescue');
-      if (role === 'flows' || role === 'rescue')
-        found.push({
-          ...spec.names,
-          role,
-          group: spec.group,
-          apiVersion: `${spec.group}/${version?.name ?? ''}`,
-        });
-    }
-  }
+export async function discoverFlowKinds(
+  { kube }: ClusterConnection,
+  signal?: AbortSignal,
+): Promise<CliKind[]> {
+  const found: CliKind[] = [];
+  const type = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };
+  for await (const { items } of listPages<Crd>(kube, type, { signal }))
+    found.push(...items.flatMap(toFlowKind));
   return found;
 }
 
-/** Resolves a kind name from the command line to exactly one kind. */
-export function resolveFlowKind(kinds: readonly DiscoveredKind[], kindName: string): DiscoveredKind {
-  const all = kinds.filter(({ role }) => role === 'flows');
-  const [first, second] = all.filter(({ kind, plural, group }) =>
-    [kind.toLowerCase(), plural, `${plural}.${group}`].includes(kindName.toLowerCase()),
-  );
-  if (first !== undefined && second === undefined) return first;
-  throw new CliError(
-    `"${kindName}" matches ${first === undefined ? 'no kind' : 'several kinds'} with flows`,
+function toFlowKind({ metadata, spec: { group, scope, names, versions } }: Crd): CliKind[] {
+  const version = versions.find(({ storage }) => storage);
+  const fields = version?.schema?.openAPIV3Schema?.properties;
+  const role =
+    metadata.labels?.[KIT_LABEL] ??
+    (fields?.status?.properties?.operationContext && 'flows') ??
+    (fields?.spec?.properties?.targetResName && 'rescue');
+  if (version === undefined || (role !== 'flows' && role !== 'rescue')) return [];
+  const { kind, plural, shortNames: [shortName] = [] } = names;
+  const columns = version.additionalPrinterColumns ?? [];
+  return [
+    {
+      group,
+      version: version.name,
+      kind,
+      plural,
+      shortName,
+      word: kind.toLowerCase(),
+      words: plural,
+      scope,
+      role,
+      columns,
+    },
+  ];
+}
+
+/** Resolves a word from the command line to exactly one kind. */
+export function resolveFlowKind(
+  kinds: readonly CliKind[],
+  word: string,
+  { withRescues = false } = {},
+): { found: CliKind } | { found: undefined; error: CliError } {
+  const all = kinds.filter(({ role }) => withRescues || role === 'flows');
+  const [first, second] = all.filter((kind) => namesKind(kind, word));
+  if (first !== undefined && second === undefined) return { found: first };
+  const error = new CliError(
+    `"${word}" matches ${first === undefined ? 'no kind' : 'several kinds'} with flows`,
     {
       hints: [
         `available kinds: ${all.map(({ plural, group }) => `${plural}.${group}`).join(', ') || 'none'}`,
       ],
     },
   );
+  return { found: undefined, error };
 }
 
-/** Reads the object that `KIND/NAME` refers to. */
+/** Reads the object that `KIND/NAME` refers to, and finds the rescue kind of its operator. */
 export async function findFlowObject(
-  cluster: ClusterConnection,
+  context: CommandContext,
   target: string,
-): Promise<{ kind: DiscoveredKind; rescue: DiscoveredKind | undefined; key: ObjectKey; object: FlowObject }> {
-  const [kindName = '', name = '', ...more] = target.split('/');
+): Promise<Subject<FlowObject> & { key: ObjectKey; rescue: CliKind | undefined }> {
+  const [word = '', name = '', ...more] = target.split('/');
   if (name === '' || more.length > 0) throw usageError(`"${target}" is not of the form KIND/NAME`);
+  const cluster = await context.openCluster();
+  const { kube, namespace } = cluster;
   const kinds = await discoverFlowKinds(cluster);
-  const kind = resolveFlowKind(kinds, kindName);
-  const key = { apiVersion: kind.apiVersion, kind: kind.kind, namespace: cluster.namespace, name };
-  const object = await cluster.kube.get<FlowObject>(key);
+  const search = resolveFlowKind(kinds, word);
+  if (search.found === undefined) throw search.error;
+  const kind = search.found;
+  const key = { ...typeOfKind(kind), namespace, name };
+  const object = await kube.get<FlowObject>(key);
   if (object === undefined)
-    throw new CliError(`${kind.kind} "${name}" not found in namespace ${cluster.namespace}`);
-  return {
-    kind,
-    key,
-    object,
-    rescue: kinds.find(({ role, group }) => role === 'rescue' && group === kind.group),
-  };
+    throw await buildMissingObjectError(kube, [kind], {
+      namespace,
+      name,
+      formatCommand: context.formatCommand,
+    });
+  const rescue = kinds.find(({ role, group }) => role === 'rescue' && group === kind.group);
+  return { context, cluster, kind, key, object, rescue };
 }

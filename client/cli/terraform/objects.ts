@@ -1,6 +1,4 @@
 /** Looks up objects of the Terraform kinds for CLI commands. */
-import { matchesKindName } from '../../../api/core/kind-descriptor.js';
-import { findSimilarNames } from '../../../api/core/similar-names.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
@@ -9,8 +7,9 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { ObjectKey } from '../../../kube/object.js';
-import { CliError, usageError } from '../core/cli-error.js';
 import { listAll } from '../core/list-all.js';
+import { parseObjectArgument } from '../core/kind-words.js';
+import { buildMissingObjectError } from '../core/not-found.js';
 
 /** Maps each kind to its object type. */
 export interface TfObjectOf {
@@ -22,8 +21,6 @@ export interface TfObjectOf {
 }
 
 export type TfKind = keyof TfObjectOf;
-
-export const TF_KINDS = Object.keys(TERRAFORM_KIND_NAMES) as TfKind[];
 
 const typeOf = (kind: TfKind): { apiVersion: string; kind: TfKind } => {
   const { group, version } = TERRAFORM_KIND_NAMES[kind];
@@ -39,28 +36,14 @@ export const tfKey = (kind: TfKind, namespace: string, name: string): ObjectKey 
   name,
 });
 
-/** Returns the human-readable name of a kind. */
-export const tfKindDisplayName = (kind: TfKind): string => TERRAFORM_KIND_NAMES[kind].word;
-
-/** Resolves a kind name given on the command line. */
-export const parseTfKind = (word: string): TfKind | undefined =>
-  TF_KINDS.find((kind) => matchesKindName(TERRAFORM_KIND_NAMES[kind], word));
-
-/**
- * Parses `NAME` or `KIND/NAME`.
- *
- * @throws CliError if the kind is not one of `kinds`
- */
-export function parseTfName(text: string, kinds: readonly TfKind[]): { kind?: TfKind; name: string } {
-  const slash = text.indexOf('/');
-  if (slash === -1) return { name: text };
-  const kind = parseTfKind(text.slice(0, slash));
-  if (kind !== undefined && kinds.includes(kind)) return { kind, name: text.slice(slash + 1) };
-  throw usageError(
-    `"${text}" does not name a ${kinds.map(tfKindDisplayName).join(' or ')}`,
-    `specify a name, or ${kinds.map((each) => `${tfKindDisplayName(each).replaceAll(' ', '')}/NAME`).join(' or ')}; use -n for the namespace`,
+/** Parses `NAME` or `KIND/NAME`. @throws CliError if the kind is not one of `kinds` */
+export const parseTfName = (text: string, kinds: readonly TfKind[]): { kind?: TfKind; name: string } => {
+  const { kind, name } = parseObjectArgument(
+    text,
+    kinds.map((each) => TERRAFORM_KIND_NAMES[each]),
   );
-}
+  return { kind: kind?.kind, name };
+};
 
 /** Lists the objects of a kind, newest first. An undefined namespace means all namespaces. */
 export async function listTf<K extends TfKind>(
@@ -88,16 +71,5 @@ export async function getTf<K extends TfKind>(
 ): Promise<TfObjectOf[K]> {
   const object = await kube.get<TfObjectOf[K]>(tfKey(kind, namespace, name));
   if (object !== undefined) return object;
-  const names = (await listTf(kube, kind, namespace)).map(({ metadata }) => metadata.name);
-  const similar = findSimilarNames(name, names);
-  const { word, words } = TERRAFORM_KIND_NAMES[kind];
-  throw new CliError(`${word} "${name}" not found in namespace ${namespace}`, {
-    hints: [
-      similar.length > 0
-        ? `did you mean ${similar.map((other) => `"${other}"`).join(', ')}?`
-        : names.length === 0
-          ? `the namespace has no ${words}; select another one with -n NAMESPACE`
-          : `list them: ${formatCommand(`tf get ${words.replaceAll(' ', '')}`)}`,
-    ],
-  });
+  throw await buildMissingObjectError(kube, [TERRAFORM_KIND_NAMES[kind]], { namespace, name, formatCommand });
 }

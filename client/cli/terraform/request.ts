@@ -5,6 +5,7 @@ import type { ClusterConnection } from '../core/cluster.js';
 import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
 import type { CommandContext } from '../core/context.js';
 import { tfKey, type TfKind, type TfObjectOf } from './objects.js';
+import { buildOptionalChangeCause } from '../core/change-cause.js';
 
 export interface TfRequest {
   kind: 'TerraformRun' | 'Workspace';
@@ -13,6 +14,8 @@ export interface TfRequest {
   verb: string;
   /** The value of the annotation. */
   text: string;
+  /** The reason for a request whose value has no room for one. */
+  changeCause?: string | undefined;
 }
 
 /** Shows the request, asks the user for confirmation and then submits it. */
@@ -34,7 +37,14 @@ export async function confirmAndSubmitTfRequest(
   const annotation = `${TERRAFORM_GROUP}/${request.verb}`;
   const written = await cluster.kube.patch<TfObjectOf[TfKind]>(
     tfKey(request.kind, cluster.namespace, request.name),
-    { metadata: { annotations: { [annotation]: request.text } } },
+    {
+      metadata: {
+        annotations: {
+          [annotation]: request.text,
+          ...buildOptionalChangeCause(request.verb, request.changeCause),
+        },
+      },
+    },
     { kind: 'merge', fieldManager: FIELD_MANAGER },
   );
   // Admission removes the annotation when it records the request.

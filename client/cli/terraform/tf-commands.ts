@@ -3,9 +3,7 @@ import { addExamples, type CommandRunner } from '../core/commands/shared.js';
 import { addTfAdopt } from './commands/adopt.js';
 import { addTfReview } from './commands/review.js';
 import { addTfTriggersAndDeliveries } from './commands/triggers.js';
-import { addTfDescribe } from './commands/describe.js';
 import { addTfEnv } from './commands/env.js';
-import { addTfGet } from './commands/get.js';
 import { addTfImport } from './commands/import.js';
 import { addTfLock } from './commands/lock.js';
 import { addTfLogs } from './commands/logs.js';
@@ -17,7 +15,7 @@ import { addTfShow } from './commands/show.js';
 import { addTfState } from './commands/state.js';
 import { addTfStop } from './commands/stop.js';
 import { addTfTest } from './commands/test.js';
-import { addTfWatch } from './commands/watch.js';
+import { addInspectCommands } from '../inspect/commands/shared.js';
 
 /** `drover tf …`: all commands for Terraform runs. */
 export function addTf(program: Command, perform: CommandRunner): void {
@@ -28,17 +26,10 @@ export function addTf(program: Command, perform: CommandRunner): void {
       'Manage Terraform and OpenTofu runs in workspaces: plans, run tasks, approvals, applies and the resulting state. Names refer to objects in the current namespace.',
     );
   tf.commandsGroup('Runs:');
-  for (const add of [addTfRun, addTfWatch, addTfReview, addTfOverride, addTfStop]) add(tf, perform);
+  for (const add of [addTfRun, addTfReview, addTfOverride, addTfStop]) add(tf, perform);
   tf.commandsGroup('Inspect:');
-  for (const add of [
-    addTfGet,
-    addTfDescribe,
-    addTfShow,
-    addTfLogs,
-    addTfOutput,
-    addTfResources,
-    addTfTriggersAndDeliveries,
-  ])
+  addInspectCommands(tf, perform, 'tf');
+  for (const add of [addTfShow, addTfLogs, addTfOutput, addTfResources, addTfTriggersAndDeliveries])
     add(tf, perform);
   tf.commandsGroup('Workspaces:');
   for (const add of [addTfLock, addTfState, addTfAdopt, addTfEnv, addTfTest, addTfImport]) add(tf, perform);

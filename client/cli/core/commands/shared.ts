@@ -8,8 +8,18 @@ export type CommandRunner = (
   work: (context: CommandContext) => Promise<number>,
 ) => Promise<void>;
 
-export const outputOption = (): Option =>
-  new Option('-o, --output <format>', 'machine-readable output format').choices(OUTPUT_FORMATS);
+export const outputOption = (formats: readonly string[] = OUTPUT_FORMATS): Option =>
+  new Option('-o, --output <format>', 'output format').choices(formats);
+
+/** For a request that has no field for a reason. */
+export const changeCauseOption = (): Option =>
+  new Option('--reason <text>', 'reason to record in the annotation kubernetes.io/change-cause');
+
+/** Keeps a released spelling of `--reason` as a hidden alias. */
+export const addReasonAlias = (command: Command, name: string): Command =>
+  command
+    .addOption(new Option(`--${name} <text>`, 'alias of --reason').hideHelp())
+    .on(`option:${name}`, (text: string) => command.setOptionValueWithSource('reason', text, 'cli'));
 
 export const yesOption = (): Option => new Option('-y, --yes', 'skip the confirmation prompt');
 

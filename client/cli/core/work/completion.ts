@@ -1,10 +1,20 @@
 import type { Command, Option } from 'commander';
-import { openCluster } from '../cluster.js';
-import type { CommandContext } from '../context.js';
+import { createCommandContext, type CommandContext } from '../context.js';
 import { EXIT } from '../exit-codes.js';
 
-/** Maps an argument name to the kind of object that it names, with the kind's default namespace if it has one. */
-export type NamedKinds = Readonly<Record<string, { apiVersion: string; kind: string; namespace?: string }>>;
+/** The argument or option value that is being completed. */
+export interface ValuePosition {
+  command: Command;
+  /** The name of the argument or the option. */
+  name: string;
+  isOption: boolean;
+  /** The arguments before it. */
+  earlier: readonly string[];
+  typed: string;
+  signal: AbortSignal;
+}
+
+export type ValueCompleter = (context: CommandContext, position: ValuePosition) => Promise<string[]>;
 
 const SCRIPTS = {
   // COMP_WORDS is also split at ":" and "=", which would break up context names.
@@ -19,13 +29,23 @@ complete -o default -F _drover drover`,
   compadd -- $(drover __complete -- "\${(@)words[2,CURRENT]}" 2>/dev/null) || _files
 }
 compdef _drover drover`,
+  fish: `function __drover_complete
+  set -l words (commandline -opc)
+  set -l current (commandline -ct)
+  set -l found (drover __complete -- $words[2..] "$current" 2>/dev/null)
+  if set -q found[1]
+    printf '%s\\n' $found
+  else
+    __fish_complete_path "$current"
+  end
+end
+complete -c drover -f -a '(__drover_complete)'`,
 };
 /** A shell that has a completion script. */
 export type Shell = keyof typeof SCRIPTS;
 
 /** Kept short because the shell blocks during completion. */
 const LIST_TIMEOUT_MS = 3000;
-const MAX_NAMES = 500;
 
 export function printCompletionScript({ terminal }: CommandContext, shell: Shell): number {
   terminal.out(SCRIPTS[shell]);
@@ -35,8 +55,8 @@ export function printCompletionScript({ terminal }: CommandContext, shell: Shell
 /** The parsed words before the cursor. */
 interface ParsedWords {
   command: Command;
-  /** The number of positional arguments so far. */
-  position: number;
+  /** The positional arguments so far. */
+  earlier: string[];
   values: Record<string, string | true>;
   /** An option whose value comes next. */
   open: Option | undefined;
@@ -46,50 +66,51 @@ const optionsOf = (command: Command | null): Option[] =>
   command === null ? [] : [...command.options, ...optionsOf(command.parent)];
 
 function parseWords(program: Command, words: readonly string[]): ParsedWords {
-  const parsed: ParsedWords = { command: program, position: 0, values: {}, open: undefined };
+  const parsed: ParsedWords = { command: program, earlier: [], values: {}, open: undefined };
   for (const word of words.flatMap((each) => /^(--[^=]+)=(.*)$/.exec(each)?.slice(1) ?? each)) {
     const option = optionsOf(parsed.command).find(({ long, short }) => word === long || word === short);
-    const subcommand = parsed.command.commands.find((each) => each.name() === word);
+    const subcommand = parsed.command.commands.find(
+      (each) => each.name() === word || each.aliases().includes(word),
+    );
     if (parsed.open !== undefined) {
       parsed.values[parsed.open.attributeName()] = word;
       parsed.open = undefined;
     } else if (option?.required === true) parsed.open = option;
     else if (option !== undefined) parsed.values[option.attributeName()] = true;
     else if (subcommand !== undefined) parsed.command = subcommand;
-    else parsed.position += 1;
+    else parsed.earlier.push(word);
   }
   return parsed;
 }
 
 /** Prints the completions of the last word, one per line. */
 export async function printCompletions(
-  { terminal, environment }: CommandContext,
-  { program, words, kinds }: { program: Command; words: readonly string[]; kinds: NamedKinds },
+  given: CommandContext,
+  {
+    program,
+    words,
+    completeValue,
+  }: { program: Command; words: readonly string[]; completeValue: ValueCompleter },
 ): Promise<number> {
-  const last = words.at(-1) ?? '';
-  const { command, position, values, open } = parseWords(program, words.slice(0, -1));
+  const typed = words.at(-1) ?? '';
+  const { command, earlier, values, open } = parseWords(program, words.slice(0, -1));
+  const context = createCommandContext({ ...given, options: values });
 
-  async function candidates(): Promise<string[]> {
-    if (open !== undefined) return open.argChoices ?? [];
-    if (last.startsWith('-'))
+  async function candidates(): Promise<readonly string[]> {
+    if (open === undefined && typed.startsWith('-'))
       return optionsOf(command).flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])));
-    if (command.commands.length > 0)
+    if (open === undefined && command.commands.length > 0)
       return command
         .createHelp()
         .visibleCommands(command)
         .map((each) => each.name());
-    const argument = command.registeredArguments[position];
-    const type = kinds[argument?.name() ?? ''];
-    if (type === undefined) return argument?.argChoices ?? [];
-    const { kube, namespace } = await openCluster({ namespace: type.namespace, ...values }, environment);
-    const { items } = await kube.list(type, {
-      namespace,
-      limit: MAX_NAMES,
-      signal: AbortSignal.timeout(LIST_TIMEOUT_MS),
-    });
-    return items.map(({ metadata }) => metadata.name);
+    const value = open ?? command.registeredArguments[earlier.length];
+    if (value === undefined) return [];
+    const signal = AbortSignal.timeout(LIST_TIMEOUT_MS);
+    const position = { command, name: value.name(), isOption: open !== undefined, earlier, typed, signal };
+    return value.argChoices ?? completeValue(context, position);
   }
 
-  for (const word of await candidates()) if (word.startsWith(last)) terminal.out(word);
+  for (const word of new Set(await candidates())) if (word.startsWith(typed)) given.terminal.out(word);
   return EXIT.ok;
 }

@@ -1,12 +1,15 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import {
+  addExamples,
+  changeCauseOption,
+  outputOption,
+  type CommandRunner,
+  yesOption,
+} from '../../core/commands/shared.js';
 import type { MigrationFlags, MigrationSpecFlags } from '../flags.js';
+import { addWatchOptions } from '../../core/watch-options.js';
+import { addInspectCommands } from '../../inspect/commands/shared.js';
 
-const INSPECT_COMMANDS = {
-  describe: "show a migration's stages, its clusters by result, and what it is waiting for",
-  clusters: 'show the result for each cluster',
-  explain: 'explain what happened and what to do next',
-} as const;
 const REQUEST_COMMANDS = {
   cancel: 'stop a migration and roll back the clusters that have not reached the target',
   rollback: 'retry the rollback of a failed migration',
@@ -28,17 +31,18 @@ export function addMigrationCommands(program: Command, perform: CommandRunner): 
     const command = migration
       .command(`${verb} <migration>`)
       .description(summary)
-      .option('-w, --watch', 'watch the migration until it finishes')
+      .addOption(changeCauseOption())
       .addOption(yesOption())
       .addOption(outputOption())
-      .action((name: string, flags: MigrationFlags, self: Command) =>
+      .action((text: string, flags: MigrationFlags, self: Command) =>
         perform(self, async (context) =>
-          (await import('../work/request.js')).requestMigrationAction(context, { verb, name }, flags),
+          (await import('../work/request.js')).requestMigrationAction(context, { verb, text }, flags),
         ),
       );
-    addExamples(command, [[`migration ${verb} move-six --watch`, summary]]);
+    addExamples(addWatchOptions(command), [[`migration ${verb} move-six --watch`, summary]]);
   }
-  addInspectCommands(migration, perform);
+  addInspectCommands(migration, perform, 'migration');
+  addClustersCommand(migration, perform);
   addAgentCommands(migration, perform);
   addExamples(migration, [
     ['migration run cluster1 cluster2 --from hub-a --to hub-b --watch', 'move two clusters'],
@@ -57,9 +61,9 @@ function addStartCommands(migration: Command, perform: CommandRunner): void {
       .option('--placement <name>', 'migrate the clusters that this Placement on the source hub selects')
       .option('--stage-timeout <duration>', 'timeout for each stage, from 1s to 24h')
       .addOption(outputOption());
-  withSpec('run', 'start a migration')
+  addWatchOptions(withSpec('run', 'start a migration'))
     .option('--name <name>', 'name of the migration (default: generated from the hub names)')
-    .option('-w, --watch', 'watch the migration until it finishes')
+    .addOption(changeCauseOption())
     .addOption(yesOption())
     .action((clusters: string[], flags: MigrationSpecFlags, self: Command) =>
       perform(self, async (context) =>
@@ -74,35 +78,24 @@ function addStartCommands(migration: Command, perform: CommandRunner): void {
   );
 }
 
-function addInspectCommands(migration: Command, perform: CommandRunner): void {
-  const add = (verb: string, argument: string, summary: string): Command =>
-    addExamples(migration.command(`${verb} ${argument}`), [[`migration ${verb} move-six`, summary]])
-      .description(summary)
-      .addOption(outputOption());
-  add('get', '[migration]', 'list migrations, or show one').action(
-    (name: string | undefined, flags: MigrationFlags, self: Command) =>
+function addClustersCommand(migration: Command, perform: CommandRunner): void {
+  const command = migration
+    .command('clusters <migration>')
+    .description('show the result for each cluster')
+    .addOption(outputOption())
+    .action((text: string, flags: MigrationFlags, self: Command) =>
       perform(self, async (context) =>
-        (await import('../work/inspect.js')).getMigrations(context, name, flags),
-      ),
-  );
-  for (const [verb, summary] of Object.entries(INSPECT_COMMANDS) as [keyof typeof INSPECT_COMMANDS, string][])
-    add(verb, '<migration>', summary).action((name: string, flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/inspect.js')).inspectMigration(context, { verb, name }, flags),
+        (await import('../work/inspect.js')).listMigrationClusters(context, text, flags),
       ),
     );
-  add('watch', '<migration>', 'watch a migration until it finishes').action(
-    (name: string, flags: MigrationFlags, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/watch.js')).watchMigration(context, name, flags),
-      ),
-  );
+  addExamples(command, [['migration clusters move-six', 'show the result for each cluster']]);
 }
 
 function addAgentCommands(migration: Command, perform: CommandRunner): void {
   const agents = migration.command('agents').description('manage hub agents and their keys');
   const list = agents
-    .command('list', { isDefault: true })
+    .command('get', { isDefault: true })
+    .alias('list')
     .description('list hubs with their transports and trusted keys')
     .addOption(outputOption())
     .action((flags: MigrationFlags, self: Command) =>
@@ -128,7 +121,7 @@ function addAgentCommands(migration: Command, perform: CommandRunner): void {
       ),
     );
   for (const command of [agents, list])
-    addExamples(command, [['migration agents list', 'show which hubs can take part in a migration']]);
+    addExamples(command, [['migration agents get', 'show which hubs can take part in a migration']]);
   addExamples(key, [['migration agents key', 'run before installing an agent']]);
   addExamples(trust, [['migration agents trust hub-a --key KEY', 'run after installing an agent']]);
 }

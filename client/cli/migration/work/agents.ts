@@ -16,7 +16,7 @@ import { openGlobalHub } from '../global-hub.js';
 import { safeTable } from '../render.js';
 import { printMigrationOutput } from './inspect.js';
 
-/** Implements `migration agents list`. */
+/** Implements `migration agents get`. */
 export async function listHubAgents(context: CommandContext, flags: MigrationFlags): Promise<number> {
   const { kube } = await openGlobalHub(context);
   const { items } = await kube.list<ManagedCluster>(HUB_KINDS.cluster);

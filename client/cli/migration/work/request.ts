@@ -8,9 +8,10 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { withoutManagedFields } from '../../core/output.js';
 import type { MigrationFlags } from '../flags.js';
-import { openGlobalHub } from '../global-hub.js';
+import { openGlobalHub, parseMigrationArgument } from '../global-hub.js';
 import { printMigrationOutput } from './inspect.js';
 import { migrationExitCode, followMigration } from './watch.js';
+import { buildChangeCause } from '../../core/change-cause.js';
 
 /**
  * Implements `migration cancel`, `rollback` and `clean`. The last two exit with 0 if nothing is left to do, regardless
@@ -18,9 +19,10 @@ import { migrationExitCode, followMigration } from './watch.js';
  */
 export async function requestMigrationAction(
   context: CommandContext,
-  { verb, name }: { verb: 'cancel' | 'rollback' | 'clean'; name: string },
+  { verb, text }: { verb: 'cancel' | 'rollback' | 'clean'; text: string },
   flags: MigrationFlags,
 ): Promise<number> {
+  const name = parseMigrationArgument(text);
   const hub = await openGlobalHub(context);
   const migration = withoutManagedFields(await hub.read(name));
   const phase = migration.status?.phase ?? 'Pending';
@@ -44,7 +46,12 @@ export async function requestMigrationAction(
     verb === 'cancel' ? { [ANNOTATIONS.cancel]: 'true' } : { [MIGRATION_ANNOTATIONS.request]: verb };
   const patched = await hub.kube.patch(
     { ...MIGRATION, namespace: hub.namespace, name },
-    { metadata: { uid: migration.metadata.uid, annotations } },
+    {
+      metadata: {
+        uid: migration.metadata.uid,
+        annotations: { ...annotations, ...buildChangeCause(verb, flags.reason) },
+      },
+    },
     { kind: 'merge' },
   );
   if (flags.watch !== true)

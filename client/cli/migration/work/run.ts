@@ -8,6 +8,7 @@ import { buildMigrationSpec, type MigrationSpecFlags } from '../flags.js';
 import { openGlobalHub } from '../global-hub.js';
 import { printMigrationOutput } from './inspect.js';
 import { migrationExitCode, followMigration } from './watch.js';
+import { buildOptionalChangeCause } from '../../core/change-cause.js';
 
 /** Implements `migration run`. */
 export async function createMigration(
@@ -29,7 +30,12 @@ export async function createMigration(
     { question: 'Move these clusters?', facts, warnings },
     flags.yes === true,
   );
-  const created = await hub.kube.create({ ...MIGRATION, metadata: { namespace: hub.namespace, name }, spec });
+  const annotations = buildOptionalChangeCause('run', flags.reason);
+  const created = await hub.kube.create({
+    ...MIGRATION,
+    metadata: { namespace: hub.namespace, name, annotations },
+    spec,
+  });
   if (flags.watch === true) return migrationExitCode(await followMigration(context, { hub, name }, flags));
   return printMigrationOutput(context, flags, {
     value: withoutManagedFields(created),

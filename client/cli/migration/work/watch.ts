@@ -9,21 +9,15 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { withoutManagedFields } from '../../core/output.js';
 import { fieldLines } from '../../core/render/fields.js';
-import { explainMigration } from '../explain.js';
+import { explainMigration } from '../../../../api/migration/explain.js';
 import type { MigrationFlags } from '../flags.js';
-import { openGlobalHub, type GlobalHubConnection } from '../global-hub.js';
+import type { GlobalHubConnection } from '../global-hub.js';
 import { clusterResultFields, summarizeMigrationStages } from '../render.js';
 import { printMigrationOutput } from './inspect.js';
+import { CliError } from '../../core/cli-error.js';
+import { limitWatch } from '../../core/watch-limit.js';
 
 const POLL_MS = 500;
-
-/** Implements `migration watch`. */
-export const watchMigration = async (
-  context: CommandContext,
-  name: string,
-  flags: MigrationFlags,
-): Promise<number> =>
-  migrationExitCode(await followMigration(context, { hub: await openGlobalHub(context), name }, flags));
 
 /** Returns 0 for Completed, 2 for cancelled, and 1 for any other failure (M7.2). */
 export function migrationExitCode(migration: Migration): number {
@@ -33,20 +27,42 @@ export function migrationExitCode(migration: Migration): number {
     : EXIT.runFailed;
 }
 
-/** Prints each stage change until the migration has ended and no request is pending, then prints the result. */
+/**
+ * Prints each stage change until the migration has ended and no request is pending, then prints the result.
+ *
+ * @throws CliError with the exit code of Ctrl-C or of `--timeout`
+ */
 export async function followMigration(
   context: CommandContext,
-  { hub, name }: { hub: GlobalHubConnection; name: string },
+  watched: { hub: GlobalHubConnection; name: string },
   flags: MigrationFlags,
 ): Promise<Migration> {
+  const limit = limitWatch(context);
+  const ended = await pollMigration(context, { ...watched, signal: limit.signal }, flags).finally(() =>
+    limit.dispose(),
+  );
+  if (ended !== undefined) return ended;
+  throw new CliError('stopped watching; the migration continues', {
+    hints: [`to watch it again: ${context.formatCommand(`migration watch ${watched.name}`)}`],
+    exitCode: limit.reportStop(),
+  });
+}
+
+/** Returns undefined if the signal aborts first. */
+async function pollMigration(
+  context: CommandContext,
+  { hub, name, signal }: { hub: GlobalHubConnection; name: string; signal: AbortSignal },
+  flags: MigrationFlags,
+): Promise<Migration | undefined> {
   const { terminal } = context;
   const lastPrinted = new Map<string, string>();
   const printIfChanged = (topic: string, line: string): void => {
     if (lastPrinted.get(topic) !== line) terminal.note(line);
     lastPrinted.set(topic, line);
   };
-  for (; ; await sleep(POLL_MS)) {
-    const migration = await hub.read(name).catch((error: unknown) => {
+  for (; !signal.aborted; await sleep(POLL_MS)) {
+    const migration = await hub.read(name, signal).catch((error: unknown) => {
+      if (signal.aborted) return;
       if (!isRetryable(error)) throw error;
       printIfChanged('server', 'the API server is not responding; still watching');
     });
@@ -70,4 +86,5 @@ export async function followMigration(
     });
     return migration;
   }
+  return undefined;
 }

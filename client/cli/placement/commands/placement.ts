@@ -1,14 +1,11 @@
-import { Option, type Command } from 'commander';
-import { addExamples, outputOption, yesOption, type CommandRunner } from '../../core/commands/shared.js';
-import type { PlacementListOptions } from '../work/list.js';
+import type { Command } from 'commander';
+import { addExamples, changeCauseOption, yesOption, type CommandRunner } from '../../core/commands/shared.js';
 import type { PlacementMoveOptions, MoveVerb } from '../work/move.js';
+import { addWatchOptions } from '../../core/watch-options.js';
+import { addInspectCommands } from '../../inspect/commands/shared.js';
+import { untilOption } from './shared.js';
 
-const NAME = ['<name>', 'name of the DRPlacementControl'] as const;
-const untilOption = (): Option =>
-  new Option(
-    '--until <state>',
-    'state to wait for: Available (running on the target; default for a failover) or Completed (the peer is also ready)',
-  ).choices(['Available', 'Completed']);
+const NAME = ['<placement>', 'name of the DRPlacementControl'] as const;
 
 const MOVES: readonly {
   verb: MoveVerb;
@@ -62,57 +59,14 @@ export function addPlacementCommands(program: Command, perform: CommandRunner): 
       'Manages applications that a DRPlacementControl protects. Every command that makes a change shows what will happen and asks for confirmation.',
     );
   placement.commandsGroup('Inspect:');
-  addInspectCommands(placement, perform);
+  addInspectCommands(placement, perform, 'placement');
   placement.commandsGroup('Move:');
   for (const move of MOVES) addMoveCommand(placement, perform, move);
   placement.commandsGroup('Troubleshoot:');
   addRecoveryCommands(placement, perform);
   addExamples(placement, [
-    ['placement list -A', 'show where each application runs and which are stuck'],
+    ['placement get -A', 'show where each application runs and which are stuck'],
     ['placement failover shop west --watch', 'start shop on west'],
-  ]);
-}
-
-function addInspectCommands(placement: Command, perform: CommandRunner): void {
-  const list = placement
-    .command('list')
-    .summary('list applications, their clusters and their last sync')
-    .description('Lists DRPlacementControls with their cluster, their step and the age of their last sync.')
-    .option('-A, --all-namespaces', 'list across all namespaces')
-    .addOption(outputOption())
-    .action((options: PlacementListOptions, self: Command) =>
-      perform(self, async (context) => (await import('../work/list.js')).listPlacements(context, options)),
-    );
-  addExamples(list, [['placement list -A', 'list every application on the hub']]);
-  const describe = placement
-    .command('describe')
-    .summary("show the plan, its steps, each cluster's state and suggested commands")
-    .description(
-      'Shows one DRPlacementControl. Steps and cluster states come from its workflow, if Temporal is reachable.',
-    )
-    .argument(...NAME)
-    .addOption(outputOption())
-    .action((name: string, options: PlacementListOptions, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/describe.js')).describePlacement(context, name, options),
-      ),
-    );
-  addExamples(describe, [['placement describe shop', 'show what it is waiting for']]);
-  const watch = placement
-    .command('watch')
-    .summary('follow a move step by step')
-    .description(
-      'Prints each step until the requested move is done. Ctrl-C stops watching, but does not stop the move.',
-    )
-    .argument(...NAME)
-    .addOption(untilOption())
-    .action((name: string, options: PlacementMoveOptions, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/watch.js')).watchPlacement(context, name, options),
-      ),
-    );
-  addExamples(watch, [
-    ['placement watch shop --until Completed', 'wait until the previous primary is cleaned up'],
   ]);
 }
 
@@ -128,9 +82,9 @@ function addMoveCommand(
     .argument(...NAME);
   if (verb !== 'promote' && verb !== 'revert-test')
     command.argument('<cluster>', 'the target managed cluster');
-  command
-    .option('-w, --watch', 'watch the progress')
+  addWatchOptions(command)
     .addOption(untilOption())
+    .addOption(changeCauseOption())
     .addOption(yesOption())
     .action(() => {
       const [name = '', cluster = ''] = command.args;
@@ -160,9 +114,12 @@ function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
     )
     .argument(...NAME)
     .argument('<what>', 'PLAN/STEP/retry, PLAN/STEP/skip, or adopt after Temporal was lost')
+    .addOption(changeCauseOption())
     .addOption(yesOption())
     .action(requestAction('resolve'));
-  addExamples(resolve, [['placement resolve shop 2/F3/skip', 'fail over without MaintenanceMode']]);
+  addExamples(addWatchOptions(resolve), [
+    ['placement resolve shop 2/F3/skip', 'fail over without MaintenanceMode'],
+  ]);
   const abandon = placement
     .command('abandon')
     .summary('stop waiting for a lost cluster')
@@ -171,7 +128,8 @@ function addRecoveryCommands(placement: Command, perform: CommandRunner): void {
     )
     .argument(...NAME)
     .argument('<cluster>', 'the cluster, or plan')
+    .addOption(changeCauseOption())
     .addOption(yesOption())
     .action(requestAction('abandon'));
-  addExamples(abandon, [['placement abandon shop east', 'east will not come back']]);
+  addExamples(addWatchOptions(abandon), [['placement abandon shop east', 'east will not come back']]);
 }

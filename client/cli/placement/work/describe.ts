@@ -2,7 +2,6 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
 import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
 import { moveOf, describeMove } from '../../../../api/placement/move.js';
-import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import {
   PLACEMENT_PROGRESS_QUERY,
@@ -11,44 +10,37 @@ import {
 } from '../../../../workflows/placement/contract.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
-import { EXIT } from '../../core/exit-codes.js';
-import type { OutputFormat } from '../../core/output-format.js';
-import { printValue, withoutManagedFields } from '../../core/output.js';
+import { withoutManagedFields } from '../../core/output.js';
 import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { openClusterTemporal } from '../../core/temporal.js';
-import { loadDrpc, formatDrpcPhase, type LoadedDrpc } from '../control.js';
+import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
+import { suggestNextSteps } from '../next-steps.js';
 
 const QUERY_MS = 10_000;
 
-/** Prints a DRPlacementControl. With `-o`, prints `{ object, progress }`. */
-export async function describePlacement(
-  context: CommandContext,
-  name: string,
-  { output }: { output?: OutputFormat },
-): Promise<number> {
-  const { terminal } = context;
-  const loaded = await loadDrpc(context, name);
-  const { control } = loaded;
+export async function describePlacement(context: CommandContext, loaded: LoadedDrpc): Promise<void> {
+  const { out } = context.terminal;
   // Print the hub's state first, because Temporal may be slow or unavailable.
-  if (output === undefined) for (const line of statusLines(context, control)) terminal.out(line);
-  const progress = await queryProgress(context, loaded).catch((error: unknown) => {
+  for (const line of statusLines(context, loaded.control)) out(line);
+  for (const line of progressLines(context, await findProgress(context, loaded))) out(line);
+  for (const line of section(context, 'What to do', suggestNextSteps(context, loaded.control))) out(line);
+}
+
+/** The output of `placement describe -o json`. */
+export const readPlacementDetails = async (context: CommandContext, loaded: LoadedDrpc): Promise<object> => ({
+  object: withoutManagedFields(loaded.control),
+  progress: await findProgress(context, loaded),
+});
+
+const findProgress = (context: CommandContext, loaded: LoadedDrpc): Promise<PlacementProgress | undefined> =>
+  queryProgress(context, loaded).catch((error: unknown) => {
     const reasons = [errorMessage(error), ...(error instanceof CliError ? error.hints : [])];
-    terminal.note(`cannot show steps and cluster states: ${reasons.join('; ')}`);
+    context.terminal.note(`cannot show steps and cluster states: ${reasons.join('; ')}`);
     return undefined;
   });
-  if (output !== undefined)
-    await printValue(terminal, { object: withoutManagedFields(control), progress }, output);
-  else
-    for (const line of [
-      ...progressLines(context, progress),
-      ...section(context, 'What to do', suggestNextSteps(context, control)),
-    ])
-      terminal.out(line);
-  return EXIT.ok;
-}
 
 async function queryProgress(
   context: CommandContext,
@@ -137,36 +129,3 @@ const stepRows = ({ steps, endedAt }: PlanView, now: number): string[][] =>
     const seconds = ((end === undefined ? now : Date.parse(end)) - Date.parse(startedAt)) / 1000;
     return [summary, `${seconds.toFixed(1)}s`.padStart(7), end === undefined ? 'in progress' : ''];
   });
-
-function suggestNextSteps({ formatCommand }: CommandContext, control: DRPlacementControl): string[] {
-  const { name } = control.metadata;
-  const stuck = findRamenCondition(control, 'Stuck');
-  if (parseEpochAnnotation(control.metadata) === undefined)
-    return [
-      "No workflow manages this placement. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
-    ];
-  if (stuck?.status === 'True') return [rewriteCommands(oneLine(stuck.message ?? ''), formatCommand)];
-  if (control.status?.phase === 'Deleting')
-    return [
-      `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${formatCommand(`placement abandon ${name} CLUSTER`)}`,
-    ];
-  const plan = recordedPlanOf(control);
-  const old = oneLine(plan?.clusters.find((cluster) => cluster !== plan.target) ?? 'CLUSTER');
-  if (control.status?.progression === 'TestingFailover')
-    return [
-      `End the test: ${formatCommand(`placement revert-test ${name}`)}`,
-      `Or keep its copy: ${formatCommand(`placement promote ${name}`)}`,
-    ];
-  return findRamenCondition(control, 'Progressing')?.reason === 'WaitingForOldHome'
-    ? [
-        `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${formatCommand(`placement abandon ${name} ${old}`)}`,
-      ]
-    : [];
-}
-
-/** Rewrites the `drover` commands in a message as they must be typed on this machine. */
-const rewriteCommands = (message: string, formatCommand: CommandContext['formatCommand']): string =>
-  message.replace(
-    /`drover (placement [^`]+) -n [^`]+`/g,
-    (_, command: string) => `\`${formatCommand(command)}\``,
-  );

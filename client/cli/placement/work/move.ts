@@ -20,6 +20,7 @@ import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { drpcConfirmationFacts, loadDrpc, type LoadedDrpc } from '../control.js';
 import { watchLoadedDrpc } from './watch.js';
+import { buildChangeCause } from '../../core/change-cause.js';
 
 /** The hub notices that a cluster is down only after five missed heartbeats. */
 const AVAILABLE = 'available, according to its last heartbeats';
@@ -30,6 +31,7 @@ export type MoveVerb = 'failover' | 'relocate' | 'test' | 'promote' | 'revert-te
 export interface PlacementMoveOptions {
   watch?: boolean;
   until?: MoveWaitCondition;
+  reason?: string;
   yes?: boolean;
 }
 
@@ -39,12 +41,13 @@ export async function movePlacement(
   args: { verb: MoveVerb; name: string; cluster: string },
   options: PlacementMoveOptions,
 ): Promise<number> {
-  const { verb, name } = args;
+  const { verb } = args;
   const { terminal, formatCommand } = context;
-  const loaded = await loadDrpc(context, name);
+  const loaded = await loadDrpc(context, args.name);
   const { hub, key } = loaded;
+  const { name } = key;
   let { control } = loaded;
-  const wanted = resolveMove(context, control, args);
+  const wanted = resolveMove(context, control, { ...args, name });
   if (!requestsMove(control.spec, wanted)) {
     await confirmAction(terminal, await buildIntent(context, loaded, verb, wanted), options.yes === true);
     const { metadata } = (await loadDrpc(context, name)).control;
@@ -54,7 +57,13 @@ export async function movePlacement(
       });
     control = await hub.kube.patch(
       key,
-      { metadata: { uid: control.metadata.uid }, spec: buildMovePatch(wanted) },
+      {
+        metadata: {
+          uid: control.metadata.uid,
+          annotations: buildChangeCause(describeMove(wanted), options.reason),
+        },
+        spec: buildMovePatch(wanted),
+      },
       { kind: 'merge', fieldManager: FIELD_MANAGER },
     );
   } else if (findRamenCondition(control, 'Progressing')?.reason === 'Paused') {

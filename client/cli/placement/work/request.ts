@@ -10,18 +10,23 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { drpcConfirmationFacts, loadDrpc } from '../control.js';
 import { expectPlacementResponse } from './response.js';
+import type { DRPlacementControl } from '../../../../api/placement/types.js';
+import { awaitStatusChange } from '../../core/await-change.js';
+import { buildChangeCause } from '../../core/change-cause.js';
+import { watchLoadedDrpc } from './watch.js';
 
 /** `drover placement resolve` and `abandon`: writes the annotation of the same name and reports the outcome. */
 export async function sendPlacementRequest(
   context: CommandContext,
   args: { verb: 'resolve' | 'abandon'; name: string; text: string },
-  options: { yes?: boolean },
+  options: { yes?: boolean; watch?: boolean; reason?: string },
 ): Promise<number> {
-  const { verb, name, text } = args;
+  const { verb, text } = args;
   const parsed = parsePlacementRequest(args);
   if (parsed.verb === 'malformed') throw usageError(parsed.message);
-  const loaded = await loadDrpc(context, name);
+  const loaded = await loadDrpc(context, args.name);
   const { control, hub, key } = loaded;
+  const { name } = key;
   const plan = recordedPlanOf(control);
   const hints = [context.formatCommand(`placement describe ${name}`)];
   if (parsed.verb === 'abandon' && parsed.what !== 'plan' && plan?.clusters.includes(parsed.what) === false)
@@ -43,12 +48,30 @@ export async function sendPlacementRequest(
   const awaitResponse = parsed.verb === 'adopt' ? undefined : await expectPlacementResponse(loaded);
   await hub.kube.patch(
     key,
-    { metadata: { annotations: { [PLACEMENT_ANNOTATIONS[verb]]: text } } },
+    {
+      metadata: {
+        annotations: {
+          [PLACEMENT_ANNOTATIONS[verb]]: text,
+          ...buildChangeCause(`${verb} ${text}`, options.reason),
+        },
+      },
+    },
     { kind: 'merge', fieldManager: FIELD_MANAGER },
   );
   context.terminal.note(awaitResponse === undefined ? 'sent' : 'sent; waiting for the response');
   const response = (await awaitResponse?.()) ?? { kind: 'unknown' };
   if (response.kind === 'refused') throw new CliError(`refused: ${oneLine(response.message)}`, { hints });
+  if (options.watch === true) {
+    const describeWait = (drpc: DRPlacementControl): string | undefined =>
+      findRamenCondition(drpc, 'Progressing')?.message;
+    await awaitStatusChange<DRPlacementControl>(
+      hub.kube,
+      key,
+      (now) => describeWait(now) !== describeWait(control),
+    );
+    // An abandoned cluster matters only to the cleanup, which follows Available.
+    return watchLoadedDrpc(context, loaded, { until: verb === 'abandon' ? 'Completed' : undefined });
+  }
   context.terminal.note(
     response.kind === 'taken'
       ? `accepted; to watch it: ${context.formatCommand(`placement watch ${name}`)}`

@@ -1,33 +1,37 @@
 import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
-import { moveOf, moveStateOf, type MoveWaitCondition } from '../../../../api/placement/move.js';
+import { moveOf, moveStateOf } from '../../../../api/placement/move.js';
 import { DRPC } from '../../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
-import type { CommandContext } from '../../core/context.js';
+import { withOutputAsNotes, type CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { followObject } from '../../../shared/follow.js';
-import { onInterrupt } from '../../core/interrupt.js';
+import type { WatchFlags } from '../../core/kind-support.js';
+import { printValue, withoutManagedFields } from '../../core/output.js';
+import { limitWatch } from '../../core/watch-limit.js';
 import { oneLine } from '../../core/render/text.js';
-import { loadDrpc, formatDrpcPhase, type LoadedDrpc } from '../control.js';
+import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
 import { startPlacementProgressPrinter } from './lines.js';
-
-/** Watches the move that a DRPlacementControl's spec requests. */
-export const watchPlacement = async (
-  context: CommandContext,
-  name: string,
-  options: { until?: MoveWaitCondition },
-): Promise<number> => watchLoadedDrpc(context, await loadDrpc(context, name), options);
 
 /** Prints a line for each step and each wait, and returns the exit code. */
 export async function watchLoadedDrpc(
   context: CommandContext,
   { hub, key, control }: LoadedDrpc,
-  options: { until?: MoveWaitCondition },
+  options: WatchFlags,
 ): Promise<number> {
-  const { out, note, outStyle: style } = context.terminal;
+  const { output, untilEnd = false } = options;
+  const {
+    out,
+    note,
+    outStyle: style,
+  } = (output === undefined ? context : withOutputAsNotes(context)).terminal;
+  const end = async (object: DRPlacementControl, code: number): Promise<number> => {
+    if (output !== undefined) await printValue(context.terminal, withoutManagedFields(object), output);
+    return code;
+  };
   const move = moveOf(control.spec);
   const until = options.until ?? (move.action === 'Failover' ? 'Available' : 'Completed');
   const startedAt = context.now();
-  const interrupt = onInterrupt();
+  const limit = limitWatch(context);
   const print = (text: string): void => {
     out(`${style.dim(`${((context.now() - startedAt) / 1000).toFixed(1)}s`.padStart(7))}  ${text}`);
   };
@@ -36,7 +40,7 @@ export async function watchLoadedDrpc(
     for await (const event of followObject<DRPlacementControl>(
       hub.kube,
       { ...key, type: DRPC },
-      interrupt.signal,
+      limit.signal,
     )) {
       if (event.kind === 'deleted') {
         out(`${key.name} was deleted`);
@@ -48,24 +52,29 @@ export async function watchLoadedDrpc(
       }
       const { object } = event;
       const state = moveStateOf(object, move, until);
+      if (state.kind === 'failed' && state.reason === 'WaitForUser' && untilEnd) {
+        lines.show(oneLine(state.message), style.warn);
+        continue;
+      }
       if (state.kind === 'failed') {
         out(`${style.sign('Failed')} ${state.reason}: ${oneLine(state.message)}`);
-        return state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed;
+        return await end(object, state.reason === 'WaitForUser' ? EXIT.waits : EXIT.runFailed);
       }
       if (state.kind === 'done') {
         const where = move.dryRun
           ? `is being tested on ${move.cluster}`
           : `runs on ${primaryClusterOf(object) ?? ''}`;
         print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${formatDrpcPhase(object)}`);
-        return EXIT.ok;
+        return await end(object, EXIT.ok);
       }
       const isGate = ['F1', 'R1'].includes(findRamenCondition(object, 'Progressing')?.reason ?? '');
       lines.show(oneLine(state.message), state.isStuck || isGate ? style.warn : undefined);
     }
   } finally {
     lines.stop();
-    interrupt.dispose();
+    limit.dispose();
   }
+  const code = limit.reportStop();
   note(`stopped watching; the move continues: ${context.formatCommand(`placement watch ${key.name}`)}`);
-  return EXIT.interrupted;
+  return code;
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, addReasonAlias, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { AnswerOptions } from '../work/answer.js';
 
 const ANSWERS = {
@@ -27,15 +27,16 @@ export function addApprovalCommands(program: Command, perform: CommandRunner): v
       .argument('<execution>', 'name of the execution')
       .option('--stage <name>', 'select the approval by its stage')
       .option('--action <name>', 'name or position of the action, if several approvals are pending')
-      .option('--comment <text>', 'comment to record in the status')
+      .option('--reason <text>', 'reason to record in the status')
       .addOption(yesOption())
       .action((execution: string, options: AnswerOptions, self: Command) =>
         perform(self, async (context) =>
           (await import('../work/answer.js')).submitApprovalAnswer(context, answer, execution, options),
         ),
       );
+    addReasonAlias(command, 'comment');
     addExamples(command, [
-      [`${answer} shop-switchover-x7k2p --comment "as agreed"`, summary],
+      [`${answer} shop-switchover-x7k2p --reason "as agreed"`, summary],
       [
         `kubectl annotate drpx shop-switchover-x7k2p dr.bkbcs.tencent.com/${answer}="as agreed"`,
         'do the same with kubectl',

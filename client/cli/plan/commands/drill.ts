@@ -7,6 +7,7 @@ import {
   yesOption,
 } from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 export function addDrill(program: Command, perform: CommandRunner): void {
   const command = program
@@ -17,7 +18,6 @@ export function addDrill(program: Command, perform: CommandRunner): void {
     )
     .argument('<plan>', 'name of the plan')
     .option('-p, --param <name=value>', 'set a parameter for this drill (repeatable)', collectRepeatedOption)
-    .option('-w, --watch', 'watch the drill until it has cleaned up')
     .option('--name <name>', 'name of the execution (default: the plan name with a random suffix)')
     .option('--reason <text>', 'why you run the drill; stored in the execution')
     .addOption(yesOption())
@@ -31,5 +31,6 @@ export function addDrill(program: Command, perform: CommandRunner): void {
         }),
       ),
     );
+  addWatchOptions(command);
   addExamples(command, [['drill shop-switchover --watch', 'rehearse a plan and watch the progress']]);
 }

@@ -7,6 +7,7 @@ import {
   yesOption,
 } from '../../core/commands/shared.js';
 import type { RevertOptions } from '../work/revert.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 export function addRevert(program: Command, perform: CommandRunner): void {
   const command = program
@@ -16,7 +17,6 @@ export function addRevert(program: Command, perform: CommandRunner): void {
       'Undo a finished run by creating a DRPlanExecution with operationType Revert. Stages are undone in reverse order. The revert stops at the first failure and can be run again.',
     )
     .argument('<execution>', 'name of the execution to undo')
-    .option('-w, --watch', 'watch the revert until it finishes')
     .option('--force', 'revert the run even if a newer run has not been reverted')
     .option(
       '--skip <action>',
@@ -37,6 +37,7 @@ export function addRevert(program: Command, perform: CommandRunner): void {
         (await import('../work/revert.js')).runRevertCommand(context, execution, options),
       ),
     );
+  addWatchOptions(command);
   addExamples(command, [
     ['revert shop-switchover-x7k2p --watch', 'revert a run and watch the progress'],
     [

@@ -8,6 +8,7 @@ import {
   yesOption,
 } from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 export function addRun(program: Command, perform: CommandRunner): void {
   const command = program
@@ -18,7 +19,6 @@ export function addRun(program: Command, perform: CommandRunner): void {
     )
     .argument('<plan>', 'name of the plan')
     .option('-p, --param <name=value>', 'set a parameter for this run (repeatable)', collectRepeatedOption)
-    .option('-w, --watch', 'watch the run until it finishes')
     .addOption(
       new Option(
         '--run-mode <mode>',
@@ -49,6 +49,14 @@ export function addRun(program: Command, perform: CommandRunner): void {
       'like --approver, for the members of a group (repeatable)',
       collectRepeatedOption,
     )
+    .addOption(
+      new Option(
+        '--dry-run',
+        'change nothing: have a worker check every action, and print the findings (a Preview run)',
+      )
+        .conflicts(['approver', 'approverGroup', 'previewOf'])
+        .implies({ watch: true }),
+    )
     .option('--rerun', 'run the plan again even though its last run was not reverted')
     .option('--preflight', 'test every action with a server-side dry run first, and stop if one would fail')
     .addOption(yesOption())
@@ -58,10 +66,11 @@ export function addRun(program: Command, perform: CommandRunner): void {
         (await import('../work/run.js')).executePlanCommand(context, plan, options),
       ),
     );
+  addWatchOptions(command);
   addExamples(command, [
     ['run shop-switchover --watch', 'execute a plan and watch the progress'],
     ['run shop-switchover -p to=site-b -p from=site-a --run-mode Emergency', 'fail over with parameters'],
-    ['run shop-switchover --run-mode Preview --watch', 'check every action by dry run'],
+    ['run shop-switchover --dry-run', 'check every action without changing anything'],
     [
       'run shop-switchover --yes -o json',
       'run from a script: skip the confirmation and print the execution as JSON',

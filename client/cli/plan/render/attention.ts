@@ -11,8 +11,8 @@ export function describeCondition({ type, status, reason, message }: Condition):
 }
 
 const HINTS: Record<RunWait['kind'], readonly [purpose: string, command: string, others: string]> = {
-  Proposal: ['to approve', 'approve', ' (or reject)'],
-  Approval: ['to approve', 'approve', ' (or reject)'],
+  Proposal: ['an approver must run', 'approve', ' (or reject)'],
+  Approval: ['an approver must run', 'approve', ' (or reject)'],
   Failure: ['to continue', 'retry', ' (or skip, or abort)'],
   Pause: ['to continue', 'resume', ''],
   Hold: ['to clean up now', 'clean-up', ''],

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlan, DRPlanStatus, DRWorkflow } from '../../../../api/plan/types.js';
 import { describePlan, describeWorkflow } from './describe-plan.js';
-import { buildKindTable } from './rows.js';
+import { PLAN_TABLES } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -20,8 +20,9 @@ const described = (status: DRPlanStatus): string =>
   describePlan(plan(status), () => undefined, { style, now: NOW, width: undefined }).join('\n');
 
 function cellsOf(status: DRPlanStatus): Record<string, string | undefined> {
-  const { header, rowOf } = buildKindTable('DRPlan', { style, now: NOW, withNamespace: false });
-  return Object.fromEntries(header.map((name, index) => [name, rowOf(plan(status))[index]]));
+  const { header } = PLAN_TABLES.DRPlan;
+  const cells = PLAN_TABLES.DRPlan.row(plan(status), { style, now: NOW });
+  return Object.fromEntries(header.map((name, index) => [name, cells[index]]));
 }
 
 describe('the last execution of a plan', () => {

@@ -4,17 +4,11 @@ import type { PlanKind, PlanObjects } from '../resources.js';
 import { findLastFinishedExecution } from './last-finished.js';
 import { summarizeReadinessProblem } from './readiness.js';
 import { progressCell } from '../../../../api/plan/view/progress.js';
-import type { Style } from '../../core/render/style.js';
+import type { KindTable } from '../../core/kind-support.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 
-/** The table columns for one kind. */
-interface Columns<T> {
-  header: readonly string[];
-  row(object: T, options: { style: Style; now: number }): string[];
-}
-
-const executions: Columns<DRPlanExecution> = {
+const executions: KindTable<DRPlanExecution> = {
   header: ['NAME', 'PLAN', 'OPERATION', 'PHASE', 'PROGRESS', 'DURATION', 'AGE', 'MESSAGE'],
   row: ({ metadata, spec, status }, { style, now }) => [
     metadata.name,
@@ -31,7 +25,7 @@ const executions: Columns<DRPlanExecution> = {
   ],
 };
 
-const plans: Columns<DRPlan> = {
+const plans: KindTable<DRPlan> = {
   header: ['NAME', 'PHASE', 'STAGES', 'RUNNING', 'LAST EXECUTION', 'RESULT', 'ENDED', 'AGE', 'MESSAGE'],
   row: ({ metadata, spec, status }, { style, now }) => {
     const last = findLastFinishedExecution(status);
@@ -49,7 +43,7 @@ const plans: Columns<DRPlan> = {
   },
 };
 
-const workflows: Columns<DRWorkflow> = {
+const workflows: KindTable<DRWorkflow> = {
   header: ['NAME', 'PHASE', 'ACTIONS', 'PARAMETERS', 'FAILURE POLICY', 'AGE', 'MESSAGE'],
   row: ({ metadata, spec, status }, { style, now }) => [
     metadata.name,
@@ -62,7 +56,7 @@ const workflows: Columns<DRWorkflow> = {
   ],
 };
 
-const policies: Columns<DRPolicy> = {
+const policies: KindTable<DRPolicy> = {
   header: ['NAME', 'NAMESPACES', 'ACCOUNTS', 'KINDS', 'HOSTS', 'ALLOW', 'AGE'],
   row: ({ metadata, spec }, { now }) => [
     metadata.name,
@@ -80,24 +74,9 @@ function problemOf(status: (DRPlan | DRWorkflow)['status']): string {
   return ready === undefined || ready.status === 'True' ? '' : oneLine(`${ready.reason}: ${ready.message}`);
 }
 
-const COLUMNS: { [K in PlanKind]: Columns<PlanObjects[K]> } = {
+export const PLAN_TABLES: { [K in PlanKind]: KindTable<PlanObjects[K]> } = {
   DRPlan: plans,
   DRPlanExecution: executions,
   DRWorkflow: workflows,
   DRPolicy: policies,
 };
-
-/** Returns the header and the row formatter for a kind's table, optionally with a leading NAMESPACE column. */
-export function buildKindTable<K extends PlanKind>(
-  kind: K,
-  options: { style: Style; now: number; withNamespace: boolean },
-): { header: string[]; rowOf: (object: PlanObjects[K]) => string[] } {
-  const columns = COLUMNS[kind];
-  return {
-    header: [...(options.withNamespace ? ['NAMESPACE'] : []), ...columns.header],
-    rowOf: (object) => [
-      ...(options.withNamespace ? [object.metadata.namespace ?? ''] : []),
-      ...columns.row(object, options),
-    ],
-  };
-}

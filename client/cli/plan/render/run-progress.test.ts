@@ -3,7 +3,7 @@ import { summarizeStages } from '../../../../api/plan/progress.js';
 import type { DRPlanExecution, StageStatus } from '../../../../api/plan/types.js';
 import { describeExecution } from './describe-execution.js';
 import { headline } from './live.js';
-import { buildKindTable } from './rows.js';
+import { PLAN_TABLES } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -38,9 +38,9 @@ function renderProgress(of: DRPlanExecution): {
   head: string;
   line: string | undefined;
 } {
-  const { header, rowOf } = buildKindTable('DRPlanExecution', { style, now: 0, withNamespace: false });
+  const table = PLAN_TABLES.DRPlanExecution;
   return {
-    cell: rowOf(of)[header.indexOf('PROGRESS')],
+    cell: table.row(of, { style, now: 0 })[table.header.indexOf('PROGRESS')],
     head: headline(of, 0, style),
     line: describeExecution(of, { style, now: 0, width: undefined }).find((line) =>
       line.startsWith('Progress:'),

@@ -22,7 +22,7 @@ import { parseExecutionArgument } from '../name-argument.js';
 export interface AnswerOptions {
   stage?: string;
   action?: string;
-  comment?: string;
+  reason?: string;
   yes?: boolean;
 }
 
@@ -78,7 +78,7 @@ export async function submitApprovalAnswer(
     },
     options.yes === true,
   );
-  const comment = options.comment?.slice(0, MAX_COMMENT) ?? '';
+  const comment = options.reason?.slice(0, MAX_COMMENT) ?? '';
   const { verified } = await sendApprovalAnswer(
     kube,
     { namespace, name },

@@ -1,74 +1,26 @@
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { KindDescriptor } from '../../../../api/core/kind-descriptor.js';
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { findOtherKind } from '../other-kinds.js';
-import { describeGenericObject, getObjectOfKind } from '../../core/any-kind.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
-import { EXIT } from '../../core/exit-codes.js';
-import { asList, printValue, withoutManagedFields } from '../../core/output.js';
-import type { OutputFormat } from '../../core/output-format.js';
 import { type DescribeOptions, describeExecution } from '../render/describe-execution.js';
 import { describePlan, describeWorkflow } from '../render/describe-plan.js';
-import { keyFor, PLAN_KINDS, buildNotFoundError } from '../resources.js';
+import { keyFor } from '../resources.js';
 import type { PlanKind, PlanObjects } from '../resources.js';
 import { describePolicy } from '../render/describe-policy.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
 import { resolveTemporalTarget } from '../../core/temporal.js';
-import { parseNameArgument } from '../name-argument.js';
+import type { Subject } from '../../core/kind-support.js';
 
-/** The kinds that a bare name can refer to. Policies are excluded, because not every user can read them. */
-const DEFAULT_KINDS: readonly PlanKind[] = ['DRPlanExecution', 'DRPlan', 'DRWorkflow'];
-
-/** Describes the objects that match a name. */
-export async function runDescribeCommand(
-  context: CommandContext,
-  text: string,
-  format: OutputFormat | undefined,
-): Promise<number> {
-  const other = text.includes('/') ? await findOtherKind(text.split('/', 1)[0] ?? '') : undefined;
-  if (other !== undefined)
-    return describeOther(context, other, { name: text.slice(text.indexOf('/') + 1), format });
-  const { kind, name } = parseNameArgument(text, PLAN_KINDS);
-  const cluster = await context.openCluster();
-  const { kube, namespace } = cluster;
-  const kinds = kind === undefined ? DEFAULT_KINDS : [kind];
-  const objects = (
-    await Promise.all(kinds.map((each) => kube.get<PlanObjects[PlanKind]>(keyFor(each, namespace, name))))
-  ).filter((object) => object !== undefined);
-  if (objects.length === 0)
-    throw await buildNotFoundError(kube, kinds, { namespace, name, formatCommand: context.formatCommand });
-
-  const { terminal } = context;
-  if (format !== undefined) {
-    const clean = objects.map(withoutManagedFields);
-    await printValue(terminal, clean.length === 1 ? clean[0] : asList(clean), format);
-    return EXIT.ok;
-  }
-  for (const [index, object] of objects.entries()) {
-    if (index > 0) terminal.out('');
-    for (const line of await describeObject(context, cluster, object)) terminal.out(line);
-  }
-  return EXIT.ok;
-}
-
-async function describeOther(
-  context: CommandContext,
-  kind: KindDescriptor,
-  { name, format }: { name: string; format: OutputFormat | undefined },
-): Promise<number> {
-  const { kube, namespace } = await context.openCluster();
-  const object = await getObjectOfKind(kube, kind, { namespace, name, formatCommand: context.formatCommand });
-  const { terminal } = context;
-  if (format !== undefined) await printValue(terminal, withoutManagedFields(object), format);
-  else {
-    const options = { style: terminal.outStyle, now: context.now() };
-    for (const line of describeGenericObject(kind, object, options)) terminal.out(line);
-  }
-  return EXIT.ok;
+/** Prints a plan, an execution, a workflow or a policy. */
+export async function describePlanObject({
+  context,
+  cluster,
+  object,
+}: Subject<PlanObjects[PlanKind]>): Promise<void> {
+  for (const line of await describeObject(context, cluster, object)) context.terminal.out(line);
 }
 
 async function describeObject(

@@ -14,7 +14,7 @@ import { preflightPlan, type PreflightReport } from '../preflight.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { getObject } from '../resources.js';
-import { parseNameArgument } from '../name-argument.js';
+import { parsePlanArgument } from '../name-argument.js';
 
 /** Options of `drover preflight`. */
 export interface PreflightOptions {
@@ -33,7 +33,7 @@ export async function runPreflightCommand(
   text: string,
   options: PreflightOptions,
 ): Promise<number> {
-  const name = parseNameArgument(text, ['DRPlan']).name;
+  const name = parsePlanArgument(text);
   const { terminal } = context;
   const params = parseParams(options.param ?? []);
   const cluster = await context.openCluster();

@@ -10,7 +10,7 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
-import { parseNameArgument } from '../name-argument.js';
+import { parsePlanArgument } from '../name-argument.js';
 import { describeReadiness } from '../render/readiness.js';
 import { getObject, keyFor } from '../resources.js';
 
@@ -29,7 +29,7 @@ export async function showReadiness(
   text: string,
   options: ReadyOptions,
 ): Promise<number> {
-  const { name } = parseNameArgument(text, ['DRPlan']);
+  const name = parsePlanArgument(text);
   const { terminal } = context;
   const cluster = await context.openCluster();
   const read = (): Promise<DRPlan> => readCheckedPlan(context, cluster, name);

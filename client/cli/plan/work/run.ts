@@ -2,7 +2,7 @@ import { isAccountName } from '../../../../api/core/service-account.js';
 import type { Mode } from '../../../../api/plan/order/hooks.js';
 import type { DRPlan, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { CliError } from '../../core/cli-error.js';
+import { CliError, usageError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import { type CommandContext, quoteShellWord, temporalAddress } from '../../core/context.js';
@@ -17,7 +17,7 @@ import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, createExecution } from '../start-execution.js';
 import { findUnusedParams } from '../unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
-import { parseNameArgument } from '../name-argument.js';
+import { parsePlanArgument } from '../name-argument.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { describeFence } from '../render/fence.js';
 
@@ -34,6 +34,7 @@ export interface RunOptions extends ProposalOptions {
   reason?: string;
   rerun?: boolean;
   preflight?: boolean;
+  dryRun?: boolean;
   yes?: boolean;
   output?: OutputFormat;
 }
@@ -45,9 +46,10 @@ const NOT_FENCED =
 export async function executePlanCommand(
   context: CommandContext,
   text: string,
-  options: RunOptions,
+  flags: RunOptions,
 ): Promise<number> {
-  const planName = parseNameArgument(text, ['DRPlan']).name;
+  const options = applyDryRun(flags);
+  const planName = parsePlanArgument(text);
   const params = parseParams(options.param ?? []);
   const approval = buildProposalSpec(options);
   const cluster = await context.openCluster();
@@ -102,6 +104,18 @@ export async function executePlanCommand(
     },
   });
   return reportCreatedExecution(context, cluster, execution, options);
+}
+
+/** `--dry-run` previews the run that the other flags describe (O12.10). */
+function applyDryRun(options: RunOptions): RunOptions {
+  const { dryRun = false, runMode } = options;
+  if (!dryRun || runMode === 'Preview') return options;
+  if (runMode === 'Drill')
+    throw usageError(
+      '--dry-run previews only the run modes Planned and Emergency, not Drill',
+      'to check a drill, use "preflight PLAN --run-mode Drill"',
+    );
+  return { ...options, runMode: 'Preview', previewOf: runMode };
 }
 
 /** Runs the preflight check, and stops before anything is created if the plan would fail. */

@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
-import type { OutputFormat } from '../../core/output-format.js';
+import { addExamples, changeCauseOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { FlowVerbFlags, FlowVerb } from '../work/steer.js';
+import { addWatchOptions } from '../../core/watch-options.js';
+import { addInspectCommands } from '../../inspect/commands/shared.js';
 
 const VERBS: Record<FlowVerb, string> = {
   retry: 'retry the current task now',
@@ -17,40 +18,27 @@ const VERBS: Record<FlowVerb, string> = {
 /** Registers `drover flow`. */
 export function addFlowCommand(program: Command, perform: CommandRunner): void {
   const flow = program.command('flow').description('inspect and control the flows of operators');
-  const addObjectCommand = (name: string, description: string): Command =>
-    flow.command(name).description(description).argument('<kind/name>', 'the object');
-  flow
-    .command('get')
-    .description('list objects with their status, flow and task')
-    .argument('[kind[/name]]', 'default: all kinds that have flows')
-    .addOption(outputOption())
-    .action((target: string | undefined, { output }: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/inspect.js')).getFlows(context, target, output),
-      ),
-    );
-  addObjectCommand('describe', "show a flow's progress, what it is waiting for and what to do next").action(
-    (target: string, _flags, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/inspect.js')).describeFlowObject(context, target),
-      ),
-  );
-  addObjectCommand(
-    'watch',
-    'watch an object until it is ready (0), fails (1) or needs manual action (5)',
-  ).action((target: string, _flags, self: Command) =>
-    perform(self, async (context) => (await import('../work/inspect.js')).watchFlow(context, target)),
-  );
+  flow.commandsGroup('Inspect:');
+  addInspectCommands(flow, perform, 'flow');
+  flow.commandsGroup('Steer:');
   for (const [verb, description] of Object.entries(VERBS) as [FlowVerb, string][]) {
-    const command = addObjectCommand(verb, description).action(
-      (target: string, flags: FlowVerbFlags, self: Command) =>
+    const command = flow
+      .command(verb)
+      .description(description)
+      .argument('<kind/name>', 'the object')
+      .addOption(changeCauseOption())
+      .addOption(yesOption())
+      .action((target: string, flags: FlowVerbFlags, self: Command) =>
         perform(self, async (context) =>
           (await import('../work/steer.js')).runFlowVerb(context, verb, target, flags),
         ),
-    );
+      );
     if (verb === 'reset') command.requiredOption('--to <status>', 'the status to move to');
-    if (verb === 'abandon') command.addOption(yesOption());
     if (verb === 'protect') command.option('--off', 'remove the protection');
+    else if (verb !== 'pause') addWatchOptions(command);
+    addExamples(command, [
+      [`flow ${verb} obcluster/east${verb === 'reset' ? ' --to running' : ''}`, description],
+    ]);
   }
   addExamples(flow, [
     ['flow get', 'list all objects with flows in the namespace'],

@@ -7,11 +7,18 @@ import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { findFlowObject } from '../kinds.js';
+import type { FlowObject } from '../../../../api/task-flow/kind.js';
+import { awaitStatusChange } from '../../core/await-change.js';
+import { buildChangeCause, buildOptionalChangeCause } from '../../core/change-cause.js';
+import { typeOfKind } from '../../core/kind-words.js';
+import { findFlowExitCode, watchFlow } from './watch.js';
 
 export type FlowVerb = 'retry' | 'skip' | 'reset' | 'cancel' | 'abandon' | 'pause' | 'resume' | 'protect';
 
 export interface FlowVerbFlags {
   to?: string;
+  reason?: string;
+  watch?: boolean;
   yes?: boolean;
   off?: boolean;
 }
@@ -27,19 +34,31 @@ export async function runFlowVerb(
   flags: FlowVerbFlags,
 ): Promise<number> {
   const { terminal } = context;
-  const cluster = await context.openCluster();
+  const subject = await findFlowObject(context, target);
+  const { cluster, key, kind, rescue } = subject;
   const { kube, namespace } = cluster;
-  const { key, kind, rescue } = await findFlowObject(cluster, target);
+  const finish = async (): Promise<number> => {
+    if (flags.watch !== true) return EXIT.ok;
+    const before = findFlowExitCode(subject.object);
+    const hasChanged = (now: FlowObject): boolean =>
+      verb !== 'abandon' && (before === undefined || findFlowExitCode(now) !== before);
+    await awaitStatusChange(kube, key, hasChanged);
+    return watchFlow(subject, {});
+  };
   if (verb === 'pause' || verb === 'resume' || verb === 'protect') {
     const annotation = flowAnnotationKey(kind, verb === 'protect' ? 'ignore-deletion' : 'pause-reconciling');
     const isOn = verb !== 'resume' && flags.off !== true;
     await kube.patch(
       key,
-      { metadata: { annotations: { [annotation]: isOn ? 'true' : null } } },
+      {
+        metadata: {
+          annotations: { [annotation]: isOn ? 'true' : null, ...buildChangeCause(verb, flags.reason) },
+        },
+      },
       { kind: 'merge' },
     );
     terminal.out(`${target} is ${isOn ? '' : 'no longer '}${verb === 'protect' ? 'protected' : 'paused'}`);
-    return EXIT.ok;
+    return finish();
   }
   if (rescue === undefined)
     throw new CliError(`API group ${kind.group} has no rescue kind`, {
@@ -57,12 +76,17 @@ export async function runFlowVerb(
       },
       flags.yes === true,
     );
-  const type = { apiVersion: rescue.apiVersion, kind: rescue.kind };
+  const type = typeOfKind(rescue);
   const {
     metadata: { name },
   } = await kube.create({
     ...type,
-    metadata: { name: '', generateName: `${verb}-`, namespace },
+    metadata: {
+      name: '',
+      generateName: `${verb}-`,
+      namespace,
+      annotations: buildOptionalChangeCause(verb, flags.reason),
+    },
     spec: {
       type: verb === 'abandon' ? 'delete' : verb,
       targetKind: kind.kind,
@@ -78,7 +102,7 @@ export async function runFlowVerb(
     terminal.out(
       `${verb} of ${target} was accepted (${rescue.kind} ${name})${message && `; ${oneLine(message)}`}`,
     );
-    return EXIT.ok;
+    return finish();
   }
   throw new CliError(`${rescue.kind} "${name}" has not been processed yet`, {
     hints: ['check that the operator is running; the rescue stays valid for 15 minutes unless you delete it'],

@@ -11,7 +11,8 @@ export function addEngines(program: Command, perform: CommandRunner): void {
       'Manage the terraform and tofu binaries on this machine. Drover searches the files and directories listed in DROVER_ENGINES, then the PATH. A worker with --iac-engine-downloads also downloads the versions that runs need.',
     );
   const list = command
-    .command('list')
+    .command('get')
+    .alias('list')
     .summary('list the engines on this machine')
     .description('List the engines on this machine, in search order.')
     .addOption(outputOption())
@@ -21,7 +22,7 @@ export function addEngines(program: Command, perform: CommandRunner): void {
       ),
     );
   addExamples(list, [
-    ['engines list', 'list the engines; a workspace with version "latest" uses the newest of its engine'],
+    ['engines get', 'list the engines; a workspace with version "latest" uses the newest of its engine'],
   ]);
   const build = command
     .command('build')
@@ -33,5 +34,5 @@ export function addEngines(program: Command, perform: CommandRunner): void {
       perform(self, async (context) => (await import('../work/engines.js')).buildEngine(context)),
     );
   addExamples(build, [['engines build', 'build an engine if none is installed']]);
-  addExamples(command, [['engines list', 'list the terraform and tofu binaries on this machine']]);
+  addExamples(command, [['engines get', 'list the terraform and tofu binaries on this machine']]);
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, changeCauseOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { LockOptions } from '../work/lock.js';
 
 /** `drover tf lock|unlock|resolve WORKSPACE`. */
@@ -28,6 +28,7 @@ export function addTfLock(tf: Command, perform: CommandRunner): void {
       'Remove the workspace lock that "tf lock" set. To remove a state lock held by an engine, use "tf state unlock".',
     )
     .argument('<workspace>', 'name of the workspace')
+    .addOption(changeCauseOption())
     .addOption(yesOption())
     .action((workspace: string, options: LockOptions, self: Command) =>
       perform(self, async (context) =>

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
-import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, addReasonAlias, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { OverrideOptions } from '../work/override.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 /** `drover tf override RUN TASK`. */
 export function addTfOverride(tf: Command, perform: CommandRunner): void {
@@ -12,16 +13,17 @@ export function addTfOverride(tf: Command, perform: CommandRunner): void {
     )
     .argument('<run>', 'name of the run')
     .argument('<task>', 'name of the task, as shown by tf describe')
-    .requiredOption('--comment <text>', 'reason for the override, recorded in the status of the run')
+    .requiredOption('--reason <text>', 'reason for the override, recorded in the status of the run')
     .addOption(yesOption())
     .action((run: string, task: string, options: OverrideOptions, self: Command) =>
       perform(self, async (context) =>
         (await import('../work/override.js')).overrideRunTask(context, run, task, options),
       ),
     );
+  addReasonAlias(addWatchOptions(command), 'comment');
   addExamples(command, [
     [
-      'tf override network-x7k2p cost-check --comment "agreed with finance"',
+      'tf override network-x7k2p cost-check --reason "agreed with finance"',
       'override a task and record the reason',
     ],
     [

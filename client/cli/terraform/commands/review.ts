@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
-import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, addReasonAlias, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { ReviewOptions } from '../work/review.js';
 import { addServerOptions } from './shared.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 const REVIEW_HELP = {
   approve: {
@@ -29,16 +30,14 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
         '--digest <digits>',
         'proceed only if the plan has this digest (at least its first 12 hex digits)',
       )
-      .option('--comment <text>', 'comment to record in the status of the run');
+      .option('--reason <text>', 'reason to record in the status of the run');
     if (answer === 'approve') {
-      addServerOptions(command)
-        .option(
-          '--ack <words>',
-          'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (the state of the overridden backend was not brought over), CommitRemoved (a force-push removed the planned commit)',
-        )
-        .option('--watch', 'watch the run until it finishes');
+      addServerOptions(command).option(
+        '--ack <words>',
+        'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (the state of the overridden backend was not brought over), CommitRemoved (a force-push removed the planned commit)',
+      );
     }
-    command
+    addReasonAlias(addWatchOptions(command), 'comment')
       .addOption(yesOption())
       .action((run: string, options: ReviewOptions, self: Command) =>
         perform(self, async (context) =>
@@ -46,7 +45,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
         ),
       );
     addExamples(command, [
-      [`tf ${answer} network-x7k2p --comment "as agreed"`, `review the plan and ${answer} it`],
+      [`tf ${answer} network-x7k2p --reason "as agreed"`, `review the plan and ${answer} it`],
       [
         `tf ${answer} network-x7k2p --digest 0123456789ab --yes`,
         'skip the confirmation prompt, but only for this exact plan',

@@ -2,12 +2,14 @@ import { type Command, Option } from 'commander';
 import { ENGINE_LOG_LEVELS } from '../../../../api/terraform/log-levels.js';
 import {
   addExamples,
+  addReasonAlias,
   collectRepeatedOption,
   outputOption,
   type CommandRunner,
   yesOption,
 } from '../../core/commands/shared.js';
 import type { RunOptions } from '../work/run.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 const RUN_HELP = {
   run: {
@@ -60,8 +62,10 @@ export function addTfRun(tf: Command, perform: CommandRunner): void {
           "level of the engine's diagnostic log; requires permission to update the workspace",
         ).choices(ENGINE_LOG_LEVELS),
       )
-      .option('--description <text>', 'description of the run')
+      .option('--reason <text>', 'why you start the run; stored as its description')
       .option('--no-watch', 'create the run and exit without watching it');
+    // Watching is the default, because --no-watch is declared before --watch.
+    addReasonAlias(addWatchOptions(command), 'description');
     if (verb === 'run') {
       command
         .option('--reconcile', 'determine the effects of an apply with an unknown outcome')

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
-import { addExamples, type CommandRunner, yesOption } from '../../core/commands/shared.js';
+import { addExamples, changeCauseOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
 import type { StopOptions } from '../work/stop.js';
+import { addWatchOptions } from '../../core/watch-options.js';
 
 /** `drover tf cancel|kill|release RUN`. */
 export function addTfStop(tf: Command, perform: CommandRunner): void {
@@ -13,7 +14,7 @@ export function addTfStop(tf: Command, perform: CommandRunner): void {
     const command = tf.command(verb).summary(summary).description(description);
     command.argument('<run>', 'name of the run');
     configure(command);
-    return command
+    return addWatchOptions(command)
       .addOption(yesOption())
       .action((run: string, options: StopOptions, self: Command) =>
         perform(self, async (context) =>
@@ -26,7 +27,8 @@ export function addTfStop(tf: Command, perform: CommandRunner): void {
       'cancel',
       'cancel a run',
       'Cancel a run. Before the apply, the run is cancelled immediately and its plan is interrupted. An apply in progress continues unless you pass --interrupt, which interrupts the engine once: it finishes the operations it has started, and its state is saved.',
-      (command) => command.option('--interrupt', 'also interrupt an apply in progress'),
+      (command) =>
+        command.option('--interrupt', 'also interrupt an apply in progress').addOption(changeCauseOption()),
     ),
     [
       ['tf cancel network-x7k2p', 'cancel a run before its apply'],

@@ -1,4 +1,4 @@
-import { isObject, parseJson } from '../../../../api/core/json.js';
+import { parseEngineLine } from '../../../../api/terraform/engine-log.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 
@@ -7,21 +7,10 @@ import { oneLine } from '../../core/render/text.js';
  * reach the terminal.
  */
 export function formatEngineLine(line: string, style: Style): string | undefined {
-  const value = line.startsWith('{') ? parseJson(line) : undefined;
-  if (!isObject(value)) return line.trim() === '' ? undefined : oneLine(line);
-  const message = textOf(value['@message']);
-  if (value.type === 'version') return undefined;
-  if (!isObject(value.diagnostic)) return message === '' ? undefined : oneLine(message);
-  const { severity, summary, detail, range } = value.diagnostic;
-  const tone = severity === 'error' ? style.bad : style.warn;
-  const where = isObject(range) ? ` (${oneLine(formatSourceLocation(range))})` : '';
-  const detailText = textOf(detail);
-  return `${tone(oneLine(`${textOf(severity)}: ${textOf(summary)}`))}${where}${detailText === '' ? '' : `: ${oneLine(detailText)}`}`;
+  const parsed = parseEngineLine(line);
+  if (parsed === undefined) return undefined;
+  const { level, summary, location, detail } = parsed;
+  if (level === 'info') return oneLine(summary);
+  const where = location === undefined ? '' : ` (${oneLine(location)})`;
+  return `${(level === 'error' ? style.bad : style.warn)(oneLine(summary))}${where}${detail === undefined ? '' : `: ${oneLine(detail)}`}`;
 }
-
-function formatSourceLocation({ filename, start }: Record<string, unknown>): string {
-  const line = isObject(start) && typeof start.line === 'number' ? `:${start.line}` : '';
-  return `${textOf(filename)}${line}`;
-}
-
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createStyle } from '../../core/render/style.js';
 import { formatEngineLine } from './engine-line.js';
-import { createLogReader } from './log-reader.js';
+import { createServerLogReader } from './log-reader.js';
 
 const style = createStyle({ color: false, unicode: true });
 const RUN = '11111111-2222-4333-8444-555555555555';
@@ -62,7 +62,7 @@ describe('the log reader for a run', () => {
         return Promise.resolve({ status: 200, bytes: part, body: {} });
       },
     };
-    const reader = createLogReader(server, RUN);
+    const reader = createServerLogReader(server, RUN);
     const read = async (isEnd: boolean): Promise<string[]> =>
       (await reader.read(isEnd)).flatMap(({ lines }) => lines);
     expect(await read(false)).toEqual(['one']);
@@ -81,7 +81,7 @@ describe('the log reader for a run', () => {
       'apply/log/out': 'c\n',
       'apply/log/err': '',
     });
-    const parts = await createLogReader(server, RUN).read(true);
+    const parts = await createServerLogReader(server, RUN).read(true);
     expect(parts.filter(({ lines }) => lines.length > 0)).toEqual([
       { operation: 'plan-1', stream: 'out', lines: ['a'] },
       { operation: 'plan-1', stream: 'err', lines: ['e'] },

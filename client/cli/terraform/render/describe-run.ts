@@ -7,17 +7,18 @@ import type { Style } from '../../core/render/style.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
-import {
-  formatChangeCounts,
-  hasTfRunEnded,
-  formatTfRunPhase,
-  SHORT_DIGEST_LENGTH,
-  formatTfRunType,
-} from '../plan-summary.js';
+import { hasTfRunEnded, formatTfRunPhase } from '../plan-summary.js';
 import { formatWaitReason } from '../watch/transitions.js';
 import { findRequiredUserAction } from '../watch/waits.js';
 import { formatWithheldOutput } from './outputs.js';
-import { formatRunCommit, listAdvisoryWarnings, listChangeRows, taskDetailLines } from './run-review.js';
+import { listAdvisoryWarnings, taskDetailLines } from './run-review.js';
+import {
+  formatChangeCounts,
+  SHORT_DIGEST_LENGTH,
+  formatTfRunType,
+  formatRunCommit,
+  listChangeRows,
+} from '../../../../api/terraform/run-summary.js';
 
 export interface TfDescribeOptions {
   style: Style;
@@ -69,7 +70,7 @@ function headLines(run: TerraformRun, { style, now }: TfDescribeOptions): string
       ['Waiting', formatWaitReason(run)],
       ['Requested by', status?.requester === undefined ? undefined : oneLine(status.requester)],
       ['Description', spec.description === undefined ? undefined : oneLine(spec.description)],
-      ['Commit', formatRunCommit(run)],
+      ['Commit', oneLine(formatRunCommit(run) ?? '')],
       ['Link', link === undefined ? undefined : oneLine(link)],
       ['Commit status', formatCommitStatus(run)],
       ['Targets', spec.targets?.map(oneLine).join(', ')],
@@ -138,7 +139,11 @@ function taskLines({ status }: TerraformRun, outcomes: RunTaskOutcomes['tasks'])
 
 function resourceLines(run: TerraformRun): string[] {
   const { rows: changes, leftOut: omitted } = listChangeRows(run);
-  const rows = changes.map(({ action, address, applyStatus = '' }) => [action, address, applyStatus]);
+  const rows = changes.map(({ action, address, applyStatus = '' }) => [
+    action,
+    oneLine(address),
+    applyStatus,
+  ]);
   return [
     ...(rows.length === 0 ? [] : renderTextTable(['ACTION', 'ADDRESS', 'APPLY'], rows)),
     ...(omitted > 0 ? [`and ${omitted} more`] : []),

@@ -5,15 +5,10 @@ import { fieldLines, timeWithAge } from '../../core/render/fields.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
-import {
-  formatChangeCounts,
-  findTfCondition,
-  hasTfRunEnded,
-  formatTfRunPhase,
-  formatTfRunType,
-} from '../plan-summary.js';
+import { findTfCondition, hasTfRunEnded, formatTfRunPhase } from '../plan-summary.js';
 import { findRequiredUserAction } from '../watch/waits.js';
 import type { TfDescribeOptions } from './describe-run.js';
+import { formatChangeCounts, formatTfRunType } from '../../../../api/terraform/run-summary.js';
 
 const MAX_RUNS = 10;
 

@@ -3,7 +3,7 @@ import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
-import { hasTaskFailed } from '../render/run-review.js';
+import { hasTaskFailed } from '../../../../api/terraform/run-summary.js';
 
 /** Returns a line for each change, or for the whole status if there is no previous version. */
 export function transitionLines(

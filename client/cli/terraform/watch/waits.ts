@@ -1,7 +1,7 @@
 /** Determines whether a run needs user action and which commands would unblock it. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
-import { findTfCondition, hasTfRunEnded, SHORT_DIGEST_LENGTH } from '../plan-summary.js';
-import { hasTaskFailed } from '../render/run-review.js';
+import { findTfCondition, hasTfRunEnded } from '../plan-summary.js';
+import { SHORT_DIGEST_LENGTH, hasTaskFailed } from '../../../../api/terraform/run-summary.js';
 
 export interface RequiredUserAction {
   /** A short description of why the run is waiting. */
@@ -23,7 +23,7 @@ export function findRequiredUserAction(run: TerraformRun): RequiredUserAction | 
       const task = findFailedTask(run) ?? 'TASK';
       return {
         what: `task ${task} did not pass`,
-        next: [`tf override ${name} ${task} --comment "why it may continue"`, `tf cancel ${name}`],
+        next: [`tf override ${name} ${task} --reason "why it may continue"`, `tf cancel ${name}`],
       };
     }
     case 'HostSilent':
@@ -60,7 +60,7 @@ function buildApprovalAction({ metadata, status }: TerraformRun): RequiredUserAc
     what: 'its plan needs approval',
     next: [
       `tf approve ${metadata.name}${digest === undefined ? '' : ` --digest ${digest}`}${acks.length === 0 ? '' : ` --ack ${acks.join(',')}`}`,
-      `tf reject ${metadata.name} --comment "why"`,
+      `tf reject ${metadata.name} --reason "why"`,
     ],
   };
 }

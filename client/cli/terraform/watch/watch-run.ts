@@ -4,13 +4,14 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { followObject } from '../../../shared/follow.js';
-import { onInterrupt } from '../../core/interrupt.js';
+import { limitWatch } from '../../core/watch-limit.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { RUN_TYPE } from '../objects.js';
 import { hasTfRunEnded } from '../plan-summary.js';
 import { transitionLines } from './transitions.js';
 import { findRequiredUserAction } from './waits.js';
+import type { ClusterConnection } from '../../core/cluster.js';
 
 export interface WatchOptions {
   output?: OutputFormat;
@@ -28,7 +29,7 @@ const ANSWER_GRACE_MS = 60_000;
 /**
  * Prints a line for every change to a run until it finishes or needs user action. Ctrl-C does not affect the run.
  *
- * @returns 0 if the run succeeded, 1 if it failed, 2 if it was cancelled, 5 if it needs user action, 130 after Ctrl-C
+ * @returns 0 if the run succeeded, 1 if it failed, 2 if it was cancelled, 5 if it needs user action, 124 after --timeout, 130 after Ctrl-C
  */
 export async function watchTfRun(
   context: CommandContext,
@@ -37,10 +38,9 @@ export async function watchTfRun(
   { output, throughWaits = false, isAnswerPending }: WatchOptions,
 ): Promise<number> {
   const { terminal } = context;
-  const interrupt = onInterrupt();
+  const limit = limitWatch(context);
   const stop = new AbortController();
-  const onCtrlC = (): void => stop.abort();
-  interrupt.signal.addEventListener('abort', onCtrlC, { once: true });
+  limit.signal.addEventListener('abort', () => stop.abort(), { once: true });
   let timer: NodeJS.Timeout | undefined;
   let last: TerraformRun | undefined;
   try {
@@ -66,16 +66,34 @@ export async function watchTfRun(
     }
   } finally {
     clearTimeout(timer);
-    interrupt.dispose();
+    limit.dispose();
   }
-  if (interrupt.interrupted() || last === undefined) {
+  if (limit.wasReached() || last === undefined) {
+    const code = limit.reportStop();
     terminal.note(
       `detached; the run continues. To watch it again: ${context.formatCommand(`tf watch ${key.name}`)}`,
     );
-    return EXIT.interrupted;
+    return code;
   }
   if (output !== undefined) await printValue(terminal, withoutManagedFields(last), output);
   return reportOutcome(context, last);
+}
+
+/** Ends a command that has sent a request for a run. With `--watch`, the wait that the request answers is not a result. */
+export async function watchAfterTfRequest(
+  context: CommandContext,
+  { kube, namespace }: ClusterConnection,
+  before: TerraformRun,
+  { watch = false }: { watch?: boolean },
+): Promise<number> {
+  const { name, uid } = before.metadata;
+  if (!watch) {
+    context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
+    return EXIT.ok;
+  }
+  const answered = findRequiredUserAction(before)?.what;
+  const isAnswerPending = (now: TerraformRun): boolean => findRequiredUserAction(now)?.what === answered;
+  return watchTfRun(context, kube, { namespace, name, uid }, { isAnswerPending });
 }
 
 function reportOutcome(context: CommandContext, run: TerraformRun): number {

@@ -6,7 +6,7 @@ import { printProgress } from '../../core/local-progress.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { printValue } from '../../core/output.js';
 
-/** `drover engines list`. */
+/** `drover engines get`. */
 export async function listEngines(
   context: CommandContext,
   format: OutputFormat | undefined,

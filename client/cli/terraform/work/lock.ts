@@ -7,6 +7,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, tfKey, parseTfName } from '../objects.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
+import { buildChangeCause } from '../../core/change-cause.js';
 
 /** Options of `drover tf lock`, `unlock` and `resolve`. */
 export interface LockOptions {
@@ -45,7 +46,10 @@ export async function setWorkspaceLock(
   );
   await kube.patch(
     tfKey('Workspace', namespace, name),
-    { spec: { locked, lockReason: locked ? (options.reason ?? null) : null } },
+    {
+      metadata: { annotations: buildChangeCause('unlock', locked ? undefined : options.reason) },
+      spec: { locked, lockReason: locked ? (options.reason ?? null) : null },
+    },
     { kind: 'merge', fieldManager: FIELD_MANAGER },
   );
   context.terminal.note(`workspace ${namespace}/${name} is ${locked ? 'locked' : 'unlocked'}`);

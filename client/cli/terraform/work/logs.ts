@@ -3,7 +3,8 @@ import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
-import { createLogReader, OPERATION_NAMES, type LogPart } from '../logs/log-reader.js';
+import { OPERATION_NAMES, type LogPart } from '../../../../api/terraform/engine-log.js';
+import { createServerLogReader } from '../logs/log-reader.js';
 import { formatEngineLine } from '../logs/engine-line.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded } from '../plan-summary.js';
@@ -34,7 +35,7 @@ export async function printTfLogs(
   const first = await getTf(scope, 'TerraformRun', name);
   const client = createTfServerClient(await resolveServerAccess(context, cluster, options));
   const { uid = '' } = first.metadata;
-  const reader = createLogReader(client, uid, operation === undefined ? OPERATION_NAMES : [operation]);
+  const reader = createServerLogReader(client, uid, operation === undefined ? OPERATION_NAMES : [operation]);
   const interrupt = onInterrupt();
   let last = '';
   try {

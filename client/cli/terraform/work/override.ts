@@ -1,14 +1,15 @@
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
-import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
+import { watchAfterTfRequest } from '../watch/watch-run.js';
 
 /** Options of `drover tf override`. */
 export interface OverrideOptions {
-  comment: string;
+  reason: string;
+  watch?: boolean;
   yes?: boolean;
 }
 
@@ -38,7 +39,7 @@ export async function overrideRunTask(
   await confirmAndSubmitTfRequest(
     context,
     cluster,
-    { kind: 'TerraformRun', name, verb: 'override', text: `${task} ${oneLine(options.comment)}` },
+    { kind: 'TerraformRun', name, verb: 'override', text: `${task} ${oneLine(options.reason)}` },
     {
       intent: {
         question: `Let run ${name} continue even though ${task} did not pass?`,
@@ -49,12 +50,11 @@ export async function overrideRunTask(
           ['plan', formatPlanSummary(run.status) ?? 'none yet'],
           ['task', `${task}, ${result.enforcementLevel}, ${result.stage}: ${result.status}`],
           ['message', oneLine(result.message ?? 'none')],
-          ['comment', options.comment],
+          ['reason', options.reason],
         ],
       },
       yes: options.yes === true,
     },
   );
-  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
-  return EXIT.ok;
+  return watchAfterTfRequest(context, cluster, run, options);
 }

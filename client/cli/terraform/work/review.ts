@@ -6,21 +6,17 @@ import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded, findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { planTextLines } from '../render/plan-text.js';
-import {
-  formatRunCommit,
-  listAdvisoryWarnings,
-  listChangeRows,
-  taskDetailLines,
-} from '../render/run-review.js';
+import { listAdvisoryWarnings, taskDetailLines } from '../render/run-review.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
 import type { ServerOptions } from '../server/access.js';
 import { fetchReviewDetails, type ReviewDetails } from '../server/review-client.js';
 import { watchTfRun } from '../watch/watch-run.js';
+import { formatRunCommit, listChangeRows } from '../../../../api/terraform/run-summary.js';
 
 /** Options of `drover tf approve` and `drover tf reject`. */
 export interface ReviewOptions extends ServerOptions {
   digest?: string;
-  comment?: string;
+  reason?: string;
   ack?: string;
   watch?: boolean;
   yes?: boolean;
@@ -68,7 +64,7 @@ export async function reviewTfPlan(
       text: [
         digest,
         ...(options.ack === undefined ? [] : [`ack=${options.ack}`]),
-        ...(options.comment === undefined ? [] : [oneLine(options.comment)]),
+        ...(options.reason === undefined ? [] : [oneLine(options.reason)]),
       ].join(' '),
     },
     {
@@ -81,7 +77,7 @@ export async function reviewTfPlan(
             'run',
             `${name}, ${formatTfRunPhase(run)}, requested by ${oneLine(run.status?.requester ?? 'an unknown user')}`,
           ],
-          ...(commit === undefined ? [] : [['commit', commit] as const]),
+          ...(commit === undefined ? [] : [['commit', oneLine(commit)] as const]),
           ['plan', formatPlanSummary(run.status) ?? 'none'],
           ...formatResourceChanges(run).map((line) => ['', line] as const),
           ...(isPlanShown ? [] : [['full plan', context.formatCommand(`tf show ${name}`)] as const]),
@@ -156,7 +152,7 @@ function formatResourceChanges(run: TerraformRun): string[] {
   const { rows, leftOut } = listChangeRows(run);
   const omitted = Math.max(0, rows.length - MAX_SHOWN) + leftOut;
   return [
-    ...rows.slice(0, MAX_SHOWN).map(({ action, address }) => `${action} ${address}`),
+    ...rows.slice(0, MAX_SHOWN).map(({ action, address }) => `${action} ${oneLine(address)}`),
     ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ];
 }

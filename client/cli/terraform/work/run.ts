@@ -14,9 +14,9 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
 import { readConfigurationDir } from '../config-folder.js';
 import { getTf, RUN_TYPE, parseTfName } from '../objects.js';
-import { formatTfRunType } from '../plan-summary.js';
 import { generateTfRunName } from '../run-name.js';
 import { watchTfRun } from '../watch/watch-run.js';
+import { formatTfRunType } from '../../../../api/terraform/run-summary.js';
 
 /** Options of `drover tf run` and `drover tf plan`. */
 export interface RunOptions {
@@ -27,7 +27,7 @@ export interface RunOptions {
   destroy?: boolean;
   refreshOnly?: boolean;
   logLevel?: EngineLogLevel;
-  description?: string;
+  reason?: string;
   watch: boolean;
   reconcile?: boolean;
   autoApply?: boolean;
@@ -45,6 +45,8 @@ export async function startTfRun(
   options: RunOptions,
 ): Promise<number> {
   const workspaceName = parseTfName(text, ['Workspace']).name;
+  if (!options.watch && context.options.timeout !== undefined)
+    throw usageError('--timeout limits the watch, so it cannot be used with --no-watch');
   const spec = await buildRunSpec(context, verb, workspaceName, options);
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
@@ -83,7 +85,7 @@ async function buildRunSpec(
   workspace: string,
   options: RunOptions,
 ): Promise<TerraformRunSpec> {
-  const { target, replace, destroy, description, reconcile, autoApply, files, drift } = options;
+  const { target, replace, destroy, reason: description, reconcile, autoApply, files, drift } = options;
   const { refreshOnly, logLevel } = options;
   const variables = (options.var ?? []).map(parseVarOption);
   return {

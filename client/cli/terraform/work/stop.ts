@@ -1,16 +1,17 @@
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
-import { EXIT } from '../../core/exit-codes.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
+import { watchAfterTfRequest } from '../watch/watch-run.js';
 
 /** Options of `drover tf cancel`, `kill` and `release`. */
 export interface StopOptions {
   interrupt?: boolean;
   reason?: string;
+  watch?: boolean;
   yes?: boolean;
 }
 
@@ -41,7 +42,13 @@ export async function stopTfRun(
   await confirmAndSubmitTfRequest(
     context,
     cluster,
-    { kind: 'TerraformRun', name, verb, text: argument },
+    {
+      kind: 'TerraformRun',
+      name,
+      verb,
+      text: argument,
+      changeCause: verb === 'cancel' ? options.reason : undefined,
+    },
     {
       intent: {
         question: QUESTIONS[verb](name),
@@ -58,8 +65,7 @@ export async function stopTfRun(
       yes: options.yes === true,
     },
   );
-  context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
-  return EXIT.ok;
+  return watchAfterTfRequest(context, cluster, run, options);
 }
 
 function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interrupt }: StopOptions): string[] {

@@ -1,0 +1,77 @@
+import type { FlowObject } from '../../../../api/task-flow/kind.js';
+import { followObject } from '../../../shared/follow.js';
+import { withOutputAsNotes } from '../../core/context.js';
+import { EXIT } from '../../core/exit-codes.js';
+import type { Subject, WatchFlags } from '../../core/kind-support.js';
+import { typeOfKind } from '../../core/kind-words.js';
+import { printValue, withoutManagedFields } from '../../core/output.js';
+import { oneLine } from '../../core/render/text.js';
+import { limitWatch } from '../../core/watch-limit.js';
+import { findFlowCondition, formatFlowCells } from '../describe.js';
+
+const MANUAL_ACTION_REASONS = ['AwaitingRescue', 'SelectLoop', 'StatusUnknown', 'Paused', 'Protected'];
+
+/** Prints a line for each change until the object is ready, fails, needs manual action or is deleted. */
+export async function watchFlow(
+  { context, cluster, kind, object }: Subject<FlowObject>,
+  { output, untilEnd = false }: WatchFlags,
+): Promise<number> {
+  const { terminal } = output === undefined ? context : withOutputAsNotes(context);
+  const { name, uid } = object.metadata;
+  const target = `${kind.word}/${name}`;
+  let lastLine = '';
+  const print = (line: string): void => {
+    const time = new Date(context.now()).toISOString().slice(11, 19);
+    if (line !== lastLine) terminal.out(`${terminal.outStyle.dim(time)}  ${line}`);
+    lastLine = line;
+  };
+  const key = { type: typeOfKind(kind), namespace: cluster.namespace, name, uid };
+  const limit = limitWatch(context);
+  try {
+    for await (const event of followObject<FlowObject>(cluster.kube, key, limit.signal)) {
+      if (event.kind === 'deleted') {
+        print('gone');
+        return EXIT.ok;
+      }
+      if (event.kind === 'unreachable') {
+        terminal.note(`${event.message}; retrying`);
+        continue;
+      }
+      print(
+        [...formatFlowCells(event.object), oneLine(waitMessage(event.object))].filter(Boolean).join('  '),
+      );
+      const code = findFlowExitCode(event.object);
+      if (code === undefined || (code === EXIT.waits && untilEnd)) continue;
+      if (code !== EXIT.ok) terminal.note(`see: ${context.formatCommand(`flow describe ${target}`)}`);
+      if (output !== undefined)
+        await printValue(context.terminal, withoutManagedFields(event.object), output);
+      return code;
+    }
+  } finally {
+    limit.dispose();
+  }
+  const code = limit.reportStop();
+  terminal.note(`stopped watching; the flow continues: ${context.formatCommand(`flow watch ${target}`)}`);
+  return code;
+}
+
+/** Undefined while the flow continues by itself. */
+export function findFlowExitCode({ metadata, status = {} }: FlowObject): number | undefined {
+  const ready = findFlowCondition(status, 'Ready');
+  if (ready?.status === 'True' && status.observedGeneration === metadata.generation) return EXIT.ok;
+  if (
+    ready?.reason === 'Failed' ||
+    ready?.reason === 'Archived' ||
+    findFlowCondition(status, 'Succeeded')?.status === 'False'
+  )
+    return EXIT.runFailed;
+  return MANUAL_ACTION_REASONS.includes(findFlowCondition(status, 'Progressing')?.reason ?? '')
+    ? EXIT.waits
+    : undefined;
+}
+
+/** Returns what the current task is waiting for or, without a flow, why the object is not ready. */
+function waitMessage({ status = {} }: FlowObject): string {
+  const ready = findFlowCondition(status, 'Ready');
+  return (status.operationContext ?? (ready?.status === 'True' ? undefined : ready))?.message ?? '';
+}
