@@ -4,7 +4,7 @@ import { TOKEN_PURPOSES, type TokenBearer } from '../shared/server-tokens.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
 import type { OptionValues, ComponentDefinition } from '../../../runtime/options/option.js';
 import { INSTALLATION, probeOptions } from '../../../runtime/options/shared.js';
-import { count, host, path, port, text, valueType } from '../../../runtime/options/types.js';
+import { count, host, onOff, path, port, text, valueType } from '../../../runtime/options/types.js';
 import { isConfidentialUrl, isLoopbackHost } from '../../../runtime/loopback.js';
 
 /** The purposes that `--token-for` accepts. Operation and task tokens are minted on demand. */
@@ -59,6 +59,11 @@ const LISTENER = group('Listener', {
   'worker-account': optional(account, {
     description: 'service account whose pods authenticate as the worker, in the same way',
     see: 'terraform/server.md#tokens',
+  }),
+  'log-api-tokens': setting(onOff, 'false', {
+    description:
+      'also accept tokens issued for the API server, which the console sends, but only to read logs and plan text',
+    see: 'terraform/server.md#logs-and-plans-in-the-console',
   }),
   'token-for': optional(bearer, {
     description: 'print a token for the bridge, the worker or a pool, and exit',

@@ -10,6 +10,8 @@ export interface ServerContext {
   /** The keys that encrypt the store and sign tokens. */
   keyring: Keyring;
   reviewUser: ReviewUser;
+  /** Reviews a token that was issued for the API server. Set only with `--log-api-tokens` (O10.12). */
+  reviewApiUser?: ReviewUser;
   reviewPod: ReviewPod;
   /** If unset, the bridge and the worker authenticate with tokens issued by this server. */
   accounts?: ComponentAccounts;

@@ -77,7 +77,7 @@ async function serve(
       notReadyReasons.add(problem);
     },
   });
-  const reviewUser = createUserReviewer((token, options) => reviewCaller(kube, token, options));
+  const review = reviewCaller.bind(undefined, kube);
   const cachedReviewPod = cachePodReviews((token) => reviewPodToken(kube, token, SERVER_AUDIENCE));
   const accounts = { bridge: config['bridge-account'], worker: config['worker-account'] };
   const publicUrl = config['public-url'];
@@ -86,7 +86,8 @@ async function serve(
     {
       store,
       keyring,
-      reviewUser,
+      reviewUser: createUserReviewer(review),
+      ...(config['log-api-tokens'] && { reviewApiUser: createUserReviewer(review, 'apiServer') }),
       reviewPod: cachedReviewPod,
       accounts,
       log,

@@ -24,13 +24,18 @@ export interface UserAccess {
 /** Asks the API server whether the bearer of a token has the given access. */
 export type ReviewUser = (token: string, access: UserAccess) => Promise<CallerReview>;
 
-/** Builds a {@link ReviewUser} on a TokenReview and a SubjectAccessReview. */
+/**
+ * Builds a {@link ReviewUser} on a TokenReview and a SubjectAccessReview.
+ *
+ * @param issuedFor the audience that a token must have: this server's, or the API server's own
+ */
 export const createUserReviewer =
   (
     review: (
       token: string,
-      options: { access: CallerPermission; action: string; audience: string },
+      options: { access: CallerPermission; action: string; audience?: string },
     ) => Promise<CallerReview>,
+    issuedFor: 'stateServer' | 'apiServer' = 'stateServer',
   ): ReviewUser =>
   (token, { verb, resource, subresource, namespace, name }) =>
     review(token, {
@@ -45,7 +50,7 @@ export const createUserReviewer =
         },
       },
       action: `${verb} ${resource}.${TERRAFORM_GROUP}${subresource === undefined ? '' : `/${subresource}`} ${namespace}/${name}`,
-      audience: SERVER_AUDIENCE,
+      ...(issuedFor === 'stateServer' && { audience: SERVER_AUDIENCE }),
     });
 
 /**

@@ -1,6 +1,7 @@
 /** Authorizes Kubernetes users to read runs and workspaces. */
-import type { RunPin } from '../../../../api/terraform/run-pin.js';
+import { SERVER_AUDIENCE, type RunPin } from '../../../../api/terraform/run-pin.js';
 import type { WorkspaceRow } from '../../store/rows.js';
+import type { ServerContext } from '../context.js';
 import { RequestRefused } from '../http/refusal.js';
 import type { ReviewUser, ServerCaller, UserAccess } from './callers.js';
 
@@ -18,6 +19,21 @@ function requireUserToken(caller: ServerCaller): string {
     `this request is allowed only for a Kubernetes user, not for ${caller.purpose}`,
   );
 }
+
+/**
+ * Returns the reviewer for the two routes that the console reads: logs and plan text. With `--log-api-tokens`, it
+ * repeats a failed TokenReview without an audience (O10.12). A user who is authenticated but forbidden is not reviewed
+ * again.
+ */
+export const createLogReviewer =
+  ({ reviewUser, reviewApiUser }: Pick<ServerContext, 'reviewUser' | 'reviewApiUser'>): ReviewUser =>
+  async (token, access) => {
+    const review = await reviewUser(token, access);
+    if (review.kind === 'allowed' || review.status !== 401) return review;
+    if (reviewApiUser !== undefined) return reviewApiUser(token, access);
+    const fix = `use a token with the audience ${SERVER_AUDIENCE}, or start drover-server with --log-api-tokens`;
+    return { ...review, message: `${review.message}; ${fix}` };
+  };
 
 /** Requires a user who may read the logs of a run. */
 export async function requireLogReader(

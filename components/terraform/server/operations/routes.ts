@@ -23,7 +23,7 @@ import { mintServerToken } from '../../shared/server-tokens.js';
 import { parseArtefactName, readArtefact, storeArtefact } from '../artefacts.js';
 import { requirePurpose, requireOperationToken, requireWorker, type ServerCaller } from '../auth/callers.js';
 import { resolveJobPodCaller } from '../auth/pods.js';
-import { requireLogReader } from '../auth/users.js';
+import { createLogReviewer, requireLogReader } from '../auth/users.js';
 import type { ServerContext } from '../context.js';
 import { streamBody, readJsonBody, createDigestVerifier } from '../http/bodies.js';
 import { RequestRefused } from '../http/refusal.js';
@@ -322,12 +322,10 @@ async function revoke(
   return jsonResponse({ record: operationRecordOf(state) });
 }
 
-async function readLog(
-  { store, reviewUser }: ServerContext,
-  call: OperationRunRequest,
-): Promise<RouteResponse> {
+async function readLog(context: ServerContext, call: OperationRunRequest): Promise<RouteResponse> {
+  const { store } = context;
   const { id, caller, pin, parts, query } = call;
-  if (caller.purpose === 'person') await requireLogReader(reviewUser, caller, pin);
+  if (caller.purpose === 'person') await requireLogReader(createLogReviewer(context), caller, pin);
   else requireBridgeOperationOrWorker(caller, id, pin);
   const stream = LOG_STREAMS.find((each) => each === parts[0]);
   if (stream === undefined)

@@ -2,7 +2,8 @@
 import type { RunTaskOutcomes, TaskOutcome, WorkspaceOutputs } from '../../../../api/terraform/review.js';
 import { readStateOutputs } from '../../../../api/terraform/state-outputs.js';
 import type { StateStore } from '../../store/state-store.js';
-import { requireLogReader, requireWorkspaceUser } from '../auth/users.js';
+import type { ReviewUser } from '../auth/callers.js';
+import { createLogReviewer, requireLogReader, requireWorkspaceUser } from '../auth/users.js';
 import type { ServerContext } from '../context.js';
 import { RequestRefused } from '../http/refusal.js';
 import { jsonResponse, type Route, type RouteResponse } from '../http/route.js';
@@ -23,6 +24,7 @@ export function reviewRoutes(context: ServerContext): Route[] {
 
   const logReaderRoute = (
     path: string,
+    review: ReviewUser,
     read: (store: StateStore, of: RunOfWorkspace) => Promise<RouteResponse>,
   ): Route => ({
     method: 'GET',
@@ -30,14 +32,14 @@ export function reviewRoutes(context: ServerContext): Route[] {
     pattern: runRoutePattern(path),
     async handle({ caller, parts: [run = ''] }) {
       const { pin, workspace } = await readPinnedRun(store, run);
-      await requireLogReader(reviewUser, caller, pin);
+      await requireLogReader(review, caller, pin);
       return read(store, { run, workspace });
     },
   });
 
   return [
-    logReaderRoute('plan-text', readPlanText),
-    logReaderRoute('task-outcomes', readTaskOutcomes),
+    logReaderRoute('plan-text', createLogReviewer(context), readPlanText),
+    logReaderRoute('task-outcomes', reviewUser, readTaskOutcomes),
     createWorkspaceRouter(context)('GET', 'outputs', async (call) => {
       await requireWorkspaceUser(reviewUser, call, { verb: 'get', subresource: 'outputs' });
       const { workspace } = call;
