@@ -37,6 +37,19 @@ describe('worker options', () => {
     });
   });
 
+  it("take the console's URL as an origin, and reject one that links cannot be appended to", () => {
+    expect(read({ DROVER_CONSOLE_URL: 'https://DR.example.com:443/' })['console-url']).toBe(
+      'https://dr.example.com',
+    );
+    for (const url of [
+      'dr.example.com',
+      'ftp://dr.example.com',
+      'https://dr.example.com/ui',
+      'https://ann:secret@dr.example.com',
+    ])
+      expect(problem({ DROVER_CONSOLE_URL: url }), url).toContain('an http or https URL without a path');
+  });
+
   it('list the endpoints that actions must never reach, and report an invalid one', () => {
     expect(
       read({

@@ -41,6 +41,13 @@ const hosts = listOf({ ...text, placeholder: 'host' });
 const proxyUrl = valueType('url', 'an http:// URL such as http://proxy.example:3128', (value) =>
   URL.canParse(value) && value.startsWith('http://') ? new URL(value) : undefined,
 );
+/** Without a login, because the URL is sent to other services. */
+const origin = valueType(
+  'url',
+  'an http or https URL without a path, such as https://dr.example.com',
+  (value) =>
+    /^https?:\/\/[^\s@?#/\\]+\/?$/.test(value) && URL.canParse(value) ? new URL(value).origin : undefined,
+);
 /** Valid as a Temporal deployment name or build ID, and as a Kubernetes label value. */
 const label = matching(
   'name',
@@ -181,6 +188,14 @@ const IAC = group('Terraform runs', {
   }),
 });
 
+const LINKS = group('Links', {
+  'console-url': optional(origin, {
+    description: 'URL of the web console, to which notifications and run task requests link',
+    otherwise: 'no links',
+    see: 'operate/console.md',
+  }),
+});
+
 const OPTIONS = {
   ...INSTALLATION,
   ...IAC_SERVER,
@@ -188,6 +203,7 @@ const OPTIONS = {
   ...RAMEN,
   ...PLACEMENT_ACCOUNT,
   ...MIGRATION_ACCOUNT,
+  ...LINKS,
   ...EGRESS,
   ...CAPACITY,
   ...BUILDS,

@@ -34,7 +34,8 @@ export async function openIac(
   const { 'iac-server-url': url, 'iac-server-token': token, 'iac-server-ca': caFile } = config;
   if (url === undefined || token === undefined) return undefined;
   const address = { url, ...(caFile !== undefined && { caFile }) };
-  const deps = { server: await openIacServer(address, { kind: 'file', path: token }), log, env };
+  const server = await openIacServer(address, { kind: 'file', path: token });
+  const deps = { server, log, env, consoleUrl: config['console-url'] };
   const { 'iac-work-dir': workDir, 'iac-cli-config': cliConfigFile } = config;
   const runsEngines = config['iac-local-execution'] || config['iac-pool'] !== undefined;
   if (!runsEngines || workDir === undefined) return { deps };

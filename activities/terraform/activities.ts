@@ -28,7 +28,7 @@ export type TerraformActivities = TfMainActivities &
 
 /** Creates the activities for the main task queue. */
 export function createTerraformActivities(
-  { server, env, log }: TerraformDeps,
+  { server, env, log, consoleUrl }: TerraformDeps,
   {
     kube,
     egress,
@@ -46,6 +46,7 @@ export function createTerraformActivities(
         server: createTaskServer(server.requests),
         secrets: cluster,
         outgoing: { egress, traceRequest },
+        consoleUrl,
       }),
     ),
     ...createVcsActivities({ cluster, sealer, egress, traceRequest, env }),

@@ -7,4 +7,6 @@ export interface TerraformDeps {
   log: Logger;
   /** The worker's environment. Only PATH and the certificate variables are passed on to git. */
   env: NodeJS.ProcessEnv;
+  /** The origin of the web console. If absent, run tasks and notifications have no links. */
+  consoleUrl?: string | undefined;
 }

@@ -1,4 +1,6 @@
-/** What run tasks and notifications report about a run. All of it comes from the state server's records. */
+/** What run tasks and notifications report about a run. All of it comes from the state server's records and the worker's settings. */
+import { consolePath } from '../../api/core/console-path.js';
+import { TERRAFORM_KIND_NAMES } from '../../api/terraform/kind-names.js';
 import type { OperationRecord } from '../../api/terraform/operation.js';
 import type { RunPin, StoredPlan } from '../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../api/terraform/run-vcs.js';
@@ -13,9 +15,15 @@ export interface RunFacts {
   vcs: RunVcsStatus | undefined;
   /** Empty if the workspace names no exact version, and no runner has reported one yet. */
   engineVersion: string;
+  /** The pages of the run and its workspace. Undefined if the worker has no `--console-url`. */
+  links: { run: string; workspace: string } | undefined;
 }
 
-export async function readRunFacts(server: TaskServer, pin: RunPin): Promise<RunFacts> {
+export async function readRunFacts(
+  server: TaskServer,
+  pin: RunPin,
+  consoleUrl: string | undefined,
+): Promise<RunFacts> {
   const { run, specs, engine } = pin;
   const [plan, planRecord, snapshot] = await Promise.all([
     server.plan(run),
@@ -24,5 +32,17 @@ export async function readRunFacts(server: TaskServer, pin: RunPin): Promise<Run
   ]);
   const used = planRecord?.state === 'ended' ? planRecord.result.engine?.version : undefined;
   const engineVersion = used ?? (engine.version === 'latest' ? '' : engine.version);
-  return { pin, plan, planRecord, vcs: describeRunVcs(specs, snapshot), engineVersion };
+  const links = consoleUrl === undefined ? undefined : buildConsoleLinks(consoleUrl, pin);
+  return { pin, plan, planRecord, vcs: describeRunVcs(specs, snapshot), engineVersion, links };
+}
+
+function buildConsoleLinks(
+  consoleUrl: string,
+  { namespace, runName, workspaceName }: RunPin,
+): RunFacts['links'] {
+  const { TerraformRun, Workspace } = TERRAFORM_KIND_NAMES;
+  return {
+    run: consoleUrl + consolePath({ ...TerraformRun, namespace, name: runName }),
+    workspace: consoleUrl + consolePath({ ...Workspace, namespace, name: workspaceName }),
+  };
 }

@@ -37,7 +37,7 @@ const isPermanentLarkCode = (code: number | undefined): boolean =>
 
 /** Makes one delivery attempt. Throws if a retry may help. */
 export async function deliverNotification(deps: TaskDeps, delivery: Delivery): Promise<DeliveryAnswer> {
-  const { server } = deps;
+  const { server, consoleUrl } = deps;
   const pin = await server.pin(delivery.run);
   const target = pin.notifications?.find((each) => pinnedName(pin, each) === delivery.target);
   if (target === undefined)
@@ -45,7 +45,7 @@ export async function deliverNotification(deps: TaskDeps, delivery: Delivery): P
   const apply = await server.apply(delivery.run);
   const refusal = validateNotificationEvent(delivery, target, apply);
   if (refusal !== undefined) return { status: 'failed', errorMessage: refusal };
-  const facts = buildEventFacts(delivery, await readRunFacts(server, pin), apply);
+  const facts = buildEventFacts(delivery, await readRunFacts(server, pin, consoleUrl), apply);
   const result = await attempt(deps, target, facts);
   if (result.kind === 'success') return { status: 'success', responseStatusCode: result.status };
   const { message, status } = result;

@@ -71,7 +71,7 @@ function statusOf(event: RunEvent, { type }: RunPin, apply: OperationRecord | un
 }
 
 export function buildWebhookBody(facts: EventFacts, now: Date): string {
-  const { event, status, about, failure, pin, plan, vcs, engineVersion } = facts;
+  const { event, status, about, failure, pin, plan, vcs, engineVersion, links } = facts;
   return JSON.stringify({
     event,
     timestamp: now.toISOString(),
@@ -94,7 +94,7 @@ export function buildWebhookBody(facts: EventFacts, now: Date): string {
       }),
       created_by: pin.about?.requester ?? null,
       created_at: pin.about?.createdAt ?? null,
-      app_url: null,
+      app_url: links?.run ?? null,
       ...(plan !== undefined && {
         plan_changes: { add: plan.plan.add, change: plan.plan.change, destroy: plan.plan.destroy },
       }),
@@ -104,7 +104,7 @@ export function buildWebhookBody(facts: EventFacts, now: Date): string {
       name: pin.workspaceName,
       namespace: pin.namespace,
       terraform_version: engineVersion,
-      app_url: null,
+      app_url: links?.workspace ?? null,
     },
   });
 }

@@ -1,5 +1,5 @@
 /**
- * Builds a card for a Lark or Feishu bot. All content is plain text, so user input cannot add formatting, links or
+ * Builds a card for a Lark or Feishu bot. All text is plain, so user input cannot add formatting, links or
  * mentions.
  */
 import { cutText } from '../../../api/core/text.js';
@@ -38,13 +38,21 @@ export function buildLarkBody(facts: EventFacts, secret: string | undefined, now
         title: { tag: 'plain_text', content: `${facts.event}: ${facts.pin.workspaceName}` },
         template: TEMPLATES[facts.event],
       },
-      elements: describeEvent(facts).map((line) => ({
-        tag: 'div',
-        text: { tag: 'plain_text', content: cutText(line, MAX_LINE, '…') },
-      })),
+      elements: [
+        ...describeEvent(facts).map((line) => ({
+          tag: 'div',
+          text: { tag: 'plain_text', content: cutText(line, MAX_LINE, '…') },
+        })),
+        ...(facts.links === undefined ? [] : [buildRunButton(facts.links.run)]),
+      ],
     },
   });
 }
+
+const buildRunButton = (url: string): object => ({
+  tag: 'action',
+  actions: [{ tag: 'button', type: 'primary', text: { tag: 'plain_text', content: 'Open the run' }, url }],
+});
 
 /** Describes an event in a few lines for people. */
 export function describeEvent({ status, about, failure, pin, plan, vcs }: EventFacts): string[] {

@@ -30,11 +30,13 @@ export function buildServiceMessage(
   facts: EventFacts,
   time: Date,
 ): ServiceMessage {
-  const { event, about = '', pin } = facts;
+  const { event, about = '', pin, links } = facts;
   const subject = `${event}: ${pin.workspaceName}`;
   // These two have no field for a subject.
   const lines = [
     ...(service === 'WeCom' || service === 'DingTalk' ? [subject] : []),
+    // Before the description, which is shortened from the end to fit the service's limit.
+    ...(links === undefined ? [] : [links.run]),
     ...describeEvent(facts),
   ];
   const text = lines.join('\n');

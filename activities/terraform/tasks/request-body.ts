@@ -19,7 +19,7 @@ export const TASK_SIGNATURE_HEADER = 'x-tfc-task-signature';
 export function buildTaskRequestBody(
   { task, stage }: { task: PinnedRunTask; stage: TaskStageName },
   { result, request }: { result: TaskCall['result']; request: TaskRequestFacts },
-  { pin, plan, vcs, engineVersion }: RunFacts,
+  { pin, plan, vcs, engineVersion, links }: RunFacts,
 ): string {
   const { about } = pin;
   // Some services parse this as a timestamp and reject any other value.
@@ -36,7 +36,7 @@ export function buildTaskRequestBody(
     configuration_version_id: `cv-${pin.run}`,
     is_speculative: pin.type !== 'plan_and_apply',
     organization_name: pin.namespace,
-    run_app_url: '',
+    run_app_url: links?.run ?? '',
     run_created_at: createdAt,
     run_created_by: about?.requester ?? '',
     run_id: pin.run,
@@ -49,7 +49,7 @@ export function buildTaskRequestBody(
     vcs_commit_url: vcs ? (vcs.commitUrl ?? `${repository}/commit/${vcs.commit}`) : null,
     vcs_pull_request_url: vcs?.pullRequest?.url ?? null,
     vcs_repo_url: repository ?? null,
-    workspace_app_url: '',
+    workspace_app_url: links?.workspace ?? '',
     workspace_id: pin.workspace,
     workspace_name: pin.workspaceName,
     workspace_working_directory: pin.workdir,
@@ -60,7 +60,7 @@ export function buildTaskRequestBody(
     task_description: description,
     task_created_at: createdAt,
     task_created_by: about?.requester ?? null,
-    task_app_url: null,
+    task_app_url: links?.run ?? null,
     workspace_workdir: pin.workdir,
     workspace_terraform_version: engineVersion,
     workspace_execution_mode: pin.executionMode,

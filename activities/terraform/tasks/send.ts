@@ -16,6 +16,7 @@ export interface TaskDeps {
   server: TaskServer;
   secrets: SecretAccess;
   outgoing: OutboundDeps;
+  consoleUrl?: string | undefined;
 }
 
 const ACKNOWLEDGE_TIMEOUT_MS = 15_000;
@@ -24,7 +25,7 @@ const RETRY_DELAYS_S = [2, 5, 15, 25];
 
 /** Sends one request, if the server allows it. Throws if a retry may help. */
 export async function sendTask(
-  { server, secrets, outgoing }: TaskDeps,
+  { server, secrets, outgoing, consoleUrl }: TaskDeps,
   { run, stage, task: name }: { run: string; stage: TaskStageName; task: string },
 ): Promise<TaskResult> {
   const pin = await server.pin(run);
@@ -32,7 +33,7 @@ export async function sendTask(
   const signal = Context.current().cancellationSignal;
   // Read the key first, so that an unavailable API server does not use up an attempt.
   const key = await readTaskSigningKey(task, secrets, signal);
-  const [facts, called] = [await readRunFacts(server, pin), await server.call(run, stage, name)];
+  const [facts, called] = [await readRunFacts(server, pin, consoleUrl), await server.call(run, stage, name)];
   const { request, result } = called;
   if (request === undefined) return result;
   const report = (sent: TaskSent): Promise<TaskResult> => server.sent(run, stage, name, sent);
