@@ -5,6 +5,7 @@ import { listBlockedEndpoints } from './blocked-endpoints.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';
 import type { ProcessSpec } from './processes.js';
+import { consoleUrl } from './server-url.js';
 import type { PortName } from './state.js';
 import { systemNamespace } from './system-namespace.js';
 
@@ -21,6 +22,8 @@ export interface ChildContext {
   iac?: { engines: string | undefined };
   /** Systems that the bridge enables in addition to those that are always on. */
   systems?: readonly string[];
+  /** True if the console runs too, so that notifications and run tasks link to it. */
+  hasConsole?: boolean;
   paths: DataPaths;
   ports: Record<PortName, number>;
 }
@@ -51,6 +54,8 @@ export function childSpec(
       ...(name === 'bridge' &&
         context.systems !== undefined && { DROVER_SYSTEMS: context.systems.join(',') }),
       ...(name === 'worker' && egressEnvironment(context)),
+      ...(name === 'worker' &&
+        context.hasConsole === true && { DROVER_CONSOLE_URL: consoleUrl(context.ports) }),
       ...(name === 'worker' &&
         context.systems?.includes('migration') && {
           DROVER_MIGRATION_SERVICE_ACCOUNT: `${systemNamespace}/drover-migration`,

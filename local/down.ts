@@ -22,7 +22,7 @@ export interface DownResult {
 
 /** Each process stops before its dependencies. Processes in the same group stop concurrently. */
 const STOP_ORDER: readonly (readonly ProcessName[])[] = [
-  ['operatorWorker', 'operatorBridge'],
+  ['console', 'operatorWorker', 'operatorBridge'],
   ['oceanbase'],
   ['worker', 'bridge'],
   ['agents', 'ocmHub', 'hubAgent', 'hubSimulator', 'gateway'],

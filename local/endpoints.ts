@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../api/core/errors.js';
-import { serverUrl } from './server-url.js';
+import { consoleUrl, serverUrl } from './server-url.js';
 import type { LocalState } from './state.js';
 
 /** The content of `endpoints.json`. Null means that this data directory does not run the component. */
@@ -10,12 +10,14 @@ export interface Endpoints {
   /** `HOST:PORT` of Temporal's frontend. */
   temporal: string;
   temporalNamespace: string;
-  /** URL of the Web UI. */
+  /** URL of Temporal's Web UI. */
   temporalUi: string | null;
   /** Path of the Temporal CLI. */
   temporalCli: string | null;
   /** URL of `drover-server`, which stores Terraform state. */
   server: string | null;
+  /** URL of the web console. The file of an earlier release lacks it. */
+  console?: string | null;
   /** URLs of the Prometheus metrics endpoints. */
   metrics: { bridge: string | null; worker: string | null; server: string | null };
   pids: {
@@ -30,6 +32,7 @@ export interface Endpoints {
     server: number | null;
     /** The simulator of Clusternet's controllers. */
     clusternet: number | null;
+    console?: number | null;
   };
 }
 
@@ -55,6 +58,7 @@ export function buildEndpoints(sources: EndpointSources): Endpoints {
     temporalUi: processes.temporal === undefined ? null : `http://127.0.0.1:${ports.temporalUi}`,
     temporalCli: sources.temporalCli,
     server: processes.server === undefined ? null : serverUrl({ server: ports.server ?? 0 }),
+    console: processes.console === undefined ? null : consoleUrl({ console: ports.console ?? 0 }),
     metrics: { bridge: metrics('bridge'), worker: metrics('worker'), server: metrics('server') },
     pids: {
       etcd: pid('etcd'),
@@ -67,6 +71,7 @@ export function buildEndpoints(sources: EndpointSources): Endpoints {
       worker: pid('worker'),
       server: pid('server'),
       clusternet: pid('clusternet'),
+      console: pid('console'),
     },
   };
 }

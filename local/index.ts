@@ -5,6 +5,7 @@
 export { up } from './up.js';
 export { down } from './down.js';
 export { status } from './status.js';
+export { createLocalSignInLink } from './console.js';
 export { doctor } from './doctor.js';
 export { describeEngine, withCachedEngines } from './engines.js';
 export { buildOpenTofu } from './binaries.js';

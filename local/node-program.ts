@@ -2,8 +2,8 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { ChildCommand } from './options.js';
 
-/** The heap size in megabytes: half of the memory limit in the component's manifest (`deploy/programs`). */
-const HEAP_MB = { 'crd-bridge': 256, worker: 512, 'drover-server': 128 } as const;
+/** The heap size in megabytes: half of the memory limit in the component's manifest (`deploy/programs`, the chart). */
+const HEAP_MB = { 'crd-bridge': 256, worker: 512, 'drover-server': 128, console: 256 } as const;
 
 /**
  * Builds the command that starts a Drover component with the same heap limits as in its pod. In a container, Node uses

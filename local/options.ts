@@ -54,6 +54,8 @@ export interface UpOptions {
   operator?: LocalOperator;
   /** `drover-server`. If absent, it is not started and Terraform runs are disabled. */
   server?: ChildCommand;
+  /** The web console. If absent, it is not started, and one that is running is left alone. */
+  console?: ChildCommand;
   /** Adds two managed clusters with simulated agents. If absent, only existing ones are restarted. */
   placement?: PlacementSimOptions;
   /** Adds hubs with agents and simulated clusters. If absent, only existing ones are restarted. */

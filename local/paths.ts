@@ -21,6 +21,8 @@ export interface DataPaths {
   pki: string;
   /** The keyring that the bridge and the worker use to seal payloads (mode 0600). */
   sealKeyring: string;
+  /** The key of the console's sessions and sign-in links (mode 0600). */
+  consoleKey: string;
   /** The data of `drover-server` and of the engine hosts. */
   server: ServerPaths;
   temporalDb: string;
@@ -60,6 +62,7 @@ export function dataPaths(dataDir: string): DataPaths {
     oceanbaseJournal: join(data, 'oceanbase.jsonl'),
     pki: join(data, 'pki'),
     sealKeyring: join(data, 'seal-ring.json'),
+    consoleKey: join(data, 'console-session.key'),
     server: {
       root: server,
       keys: join(server, 'keys'),

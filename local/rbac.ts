@@ -25,12 +25,15 @@ function binding(name: string, roleName: string, user: string): TypedObject {
   };
 }
 
+/** The service account that represents the local user to `drover-server`. */
+export const LOCAL_USER_ACCOUNT = 'drover-person';
+
 /**
  * Returns the service account and RBAC that represent the local user to `drover-server`. The server requires a token
  * issued for its own audience, and the administrator has only a certificate.
  */
 export function localUserObjects(namespace: string): TypedObject[] {
-  const name = 'drover-person';
+  const name = LOCAL_USER_ACCOUNT;
   const rules = [
     { apiGroups: ['iac.drover.dev'], resources: ['workspaces/state'], verbs: ['get', 'update'] },
     { apiGroups: ['iac.drover.dev'], resources: ['workspaces'], verbs: ['unlock'] },

@@ -26,6 +26,7 @@ export const processNames = [
   'oceanbase',
   'operatorBridge',
   'operatorWorker',
+  'console',
 ] as const;
 
 export type ProcessName = (typeof processNames)[number];
@@ -62,6 +63,8 @@ export const portNames = [
   's3',
   'agents',
   'ocmHub',
+  'console',
+  'consoleHealth',
 ] as const;
 
 export type PortName = (typeof portNames)[number];
@@ -101,6 +104,8 @@ export interface LocalState {
   /** The value of the bridge's `--systems`. */
   systems?: string[];
   hubs?: HubsOptions;
+  /** The API groups of the operators that were installed here, whose kinds the console shows. */
+  flowGroups?: string[];
   version: 1;
   mode: LocalMode;
   ports: Partial<Record<PortName, number>>;

@@ -29,7 +29,7 @@ export interface ProcessStatus {
 
 /** The health of one service. `problem` is undefined if it responds. */
 export interface ServiceStatus {
-  name: 'kubernetes' | 'temporal' | 'temporalUi' | 'bridge' | 'worker' | 'server';
+  name: 'kubernetes' | 'temporal' | 'temporalUi' | 'bridge' | 'worker' | 'server' | 'console';
   address: string;
   problem?: string;
 }
@@ -125,8 +125,8 @@ function serviceChecks(
     address: string,
     problem: Promise<string | undefined>,
   ): Promise<ServiceStatus> => ({ name, address, problem: await problem });
-  const { kubernetes, temporal, temporalNamespace, temporalUi, metrics } = endpoints;
-  const health = (name: 'bridge' | 'worker' | 'server'): string =>
+  const { kubernetes, temporal, temporalNamespace, temporalUi, metrics, console: consoleUrl } = endpoints;
+  const health = (name: 'bridge' | 'worker' | 'server' | 'console'): string =>
     `http://127.0.0.1:${state?.ports[`${name}Health`]}/readyz`;
   return [
     check('kubernetes', kubernetes, pingKubernetes(kubeconfigFile, state?.mode.cluster === 'embedded')),
@@ -135,6 +135,7 @@ function serviceChecks(
     ...(['bridge', 'worker', 'server'] as const)
       .filter((name) => (metrics[name] ?? null) !== null)
       .map((name) => check(name, health(name), probeUrl(health(name)))),
+    ...(consoleUrl ? [check('console', consoleUrl, probeUrl(health('console')))] : []),
   ];
 }
 

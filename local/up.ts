@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { findPrograms } from './binaries.js';
 import { lookupPrograms, type ProgramName } from './binaries-lookup.js';
 import { childSpec, type ChildContext } from './children.js';
+import { startConsole, updateConsoleState } from './console.js';
 import { prepareControlPlane, type ControlPlane } from './control-plane.js';
 import { createDataDir } from './data-dir.js';
 import { readDataVersions, recordDataVersions } from './data-versions.js';
@@ -81,6 +82,8 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
   s3: 's3',
   agents: 'agents',
   ocmHub: 'ocmHub',
+  console: 'console',
+  consoleHealth: 'console',
 };
 
 /**
@@ -139,6 +142,7 @@ async function startEnvironment(
   state.ports = await choosePortsFor(state);
   const ports = state.ports as Record<PortName, number>;
   await stopClientsOfMovedPorts(state, previousPorts);
+  await updateConsoleState(state, options);
   state.hubs = chooseHubs(state, options.hubs);
   await chooseSystems(state, { placement, migration: state.hubs });
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
@@ -235,7 +239,7 @@ const programsFor = ({ cluster, temporal }: LocalMode): Exclude<ProgramName, 'ku
   ...(temporal === 'embedded' ? (['temporal'] as const) : []),
 ];
 
-/** Starts the server, the operator, the bridge and the worker, if requested. */
+/** Starts the server, the operator, the console, the bridge and the worker, if requested. */
 async function startChildren(
   options: UpOptions,
   runner: ProcessRunner,
@@ -255,10 +259,14 @@ async function startChildren(
         ephemeral: runner.state.mode.ephemeral,
       }),
     );
-  const { DROVER_ENGINES: engines } = await withCachedEngines(options.env ?? process.env);
+  const env = options.env ?? process.env;
+  const { DROVER_ENGINES: engines } = await withCachedEngines(env);
+  const consoleContext = { paths: context.paths, hasServer: server !== undefined, env };
+  const hasConsole = options.console !== undefined || runner.state.processes.console !== undefined;
   await awaitAllOrThrow([
     ...(server === undefined ? [] : [startServer(server)]),
     ...(options.operator === undefined ? [] : [startOperator(options.operator, runner, context)]),
+    ...(options.console === undefined ? [] : [startConsole(options.console, runner, consoleContext)]),
     ...(['bridge', 'worker'] as const).map(async (name) => {
       const child = options[name];
       if (child === undefined) return;
@@ -266,6 +274,7 @@ async function startChildren(
         ...common,
         kubeconfig: kubeconfigs?.[name] ?? context.paths.kubeconfig,
         embedded,
+        hasConsole,
         systems: runner.state.systems,
         webhook: embedded && options.webhook !== false,
         ...(server !== undefined && { iac: { engines } }),
@@ -341,16 +350,18 @@ const STOP_GRACE_MS = 15_000;
 const DEPENDENCY_PORTS = ['apiserver', 'temporal', 'server'] as const satisfies PortName[];
 
 /**
- * Stops the bridges and workers, so that they are restarted, if a dependency has moved to another port. This happens
- * when another process takes the port of one that died. They would otherwise retry the old address forever.
+ * Stops the bridges, the workers and the console, so that they are restarted, if a dependency has moved to another port.
+ * This happens when another process takes the port of one that died. They would otherwise retry the old address forever.
  */
 async function stopClientsOfMovedPorts(state: LocalState, previousPorts: LocalState['ports']): Promise<void> {
-  const hasMoved = DEPENDENCY_PORTS.some(
-    (name) => previousPorts[name] !== undefined && previousPorts[name] !== state.ports[name],
-  );
-  if (!hasMoved) return;
+  const hasMoved = (name: PortName): boolean =>
+    previousPorts[name] !== undefined && previousPorts[name] !== state.ports[name];
+  // The worker links to the console, and blocks its port for actions.
+  if (state.processes.console !== undefined && hasMoved('console'))
+    await stopProcess(state.processes.worker, STOP_GRACE_MS);
+  if (!DEPENDENCY_PORTS.some(hasMoved)) return;
   await Promise.all(
-    (['bridge', 'worker', 'operatorBridge', 'operatorWorker'] as const).map((name) =>
+    (['bridge', 'worker', 'operatorBridge', 'operatorWorker', 'console'] as const).map((name) =>
       stopProcess(state.processes[name], STOP_GRACE_MS),
     ),
   );

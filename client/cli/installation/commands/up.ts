@@ -7,10 +7,11 @@ export function addUp(program: Command, perform: CommandRunner): void {
     .command('up')
     .summary('start the local environment on this machine')
     .description(
-      'Start etcd, kube-apiserver and its controllers, a fake node that runs Jobs, Temporal with its Web UI, the bridge, the worker, and drover-server (the Terraform state server). Everything listens on 127.0.0.1 and needs no container runtime. Returns when all components are ready. Running processes are left alone, and exited ones are restarted. The first start downloads or builds the binaries, which can take several minutes.',
+      'Start etcd, kube-apiserver and its controllers, a fake node that runs Jobs, Temporal with its Web UI, the bridge, the worker, drover-server (the Terraform state server) and the web console, for which it prints a sign-in link. Everything listens on 127.0.0.1 and needs no container runtime. Returns when all components are ready. Running processes are left alone, and exited ones are restarted. The first start downloads or builds the binaries, which can take several minutes.',
     )
     .option('--ephemeral', 'keep Temporal in memory and skip fsync; faster, but "down" deletes the data')
     .option('--foreground', 'stay in the foreground, restart processes that exit, and stop all on Ctrl-C')
+    .option('--no-console', 'do not start the web console')
     .option('--placement', 'also start two managed clusters with simulated agents, to try placements')
     .option('--hubs <names>', 'also start these hubs (comma-separated) with agents, to try migrations')
     .option('--kafka', 'with --hubs, send CloudEvents to the agents over Kafka; requires Java 17 and Maven')

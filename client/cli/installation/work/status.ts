@@ -44,8 +44,9 @@ export function renderEnvironmentStatus(result: StatusResult, style: Style, now:
       ['State', tone(summary)],
       ['Mode', mode === undefined ? undefined : modeText(mode)],
       ['kubeconfig', endpoints === undefined ? undefined : result.kubeconfig],
-      ['Web UI', endpoints?.temporalUi ?? undefined],
+      ['Temporal UI', endpoints?.temporalUi ?? undefined],
       ['State server', endpoints?.server ?? undefined],
+      ['Console', endpoints?.console ?? undefined],
       ...installed.map(({ name, problem }): Field => [
         { kinds: 'CRDs', webhooks: 'Webhooks' }[name],
         problem === undefined ? style.good('installed') : style.bad(oneLine(problem)),

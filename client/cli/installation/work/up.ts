@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  createLocalSignInLink,
   down,
   supervise,
   up,
@@ -11,10 +12,11 @@ import {
 } from '../../../../local/index.js';
 import { buildNodeCommand } from '../../../../local/node-program.js';
 import { oceanbaseOperator } from '../../../../local/operator.js';
+import { dataPaths } from '../../../../local/paths.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';
-import type { CommandContext } from '../../core/context.js';
+import { quoteShellWord, type CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
 import { printProgress } from '../../core/local-progress.js';
@@ -26,6 +28,7 @@ import { shippedArgument } from '../../core/shipped-argument.js';
 export interface UpFlags {
   ephemeral?: boolean;
   foreground?: boolean;
+  console?: boolean;
   placement?: boolean;
   hubs?: string;
   kafka?: boolean;
@@ -53,6 +56,7 @@ export async function runUpCommand(context: CommandContext, flags: UpFlags): Pro
     bridge: componentCommand(root, 'crd-bridge'),
     worker: componentCommand(root, 'worker'),
     server: componentCommand(root, 'drover-server'),
+    ...(flags.console !== false && { console: componentCommand(root, 'console') }),
     progress: printProgress(terminal),
     env: context.environment.env,
     ...(flags.ephemeral === true && { ephemeral: true }),
@@ -72,7 +76,7 @@ export async function runUpCommand(context: CommandContext, flags: UpFlags): Pro
   };
   const interrupt = onInterrupt();
   const result = await upUnlessInterrupted(context, options, interrupt);
-  if (flags.output === undefined) printUpSummary(context, result, flags);
+  if (flags.output === undefined) await printUpSummary(context, result, flags);
   else
     await printValue(
       terminal,
@@ -120,7 +124,7 @@ async function upUnlessInterrupted(
   }
 }
 
-function componentCommand(root: string, component: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand {
+function componentCommand(root: string, component: Parameters<typeof buildNodeCommand>[0]): ChildCommand {
   const main = join(root, 'dist', 'programs', `${component}.js`);
   if (!existsSync(main)) {
     throw new CliError(`${main} not found: the package is incomplete`, {
@@ -148,7 +152,7 @@ function firstSteps(flags: UpFlags, { sites }: UpResult): string[] {
   return [`kubectl apply -f ${shippedArgument('examples/minimal/plan.yaml')}`, 'run hello --watch'];
 }
 
-function printUpSummary(context: CommandContext, result: UpResult, flags: UpFlags): void {
+async function printUpSummary(context: CommandContext, result: UpResult, flags: UpFlags): Promise<void> {
   const { terminal } = context;
   const { endpoints, kubeconfig, sites, started, elapsedSeconds } = result;
   const style = terminal.outStyle;
@@ -159,8 +163,9 @@ function printUpSummary(context: CommandContext, result: UpResult, flags: UpFlag
       ['kubeconfig', kubeconfig],
       ['Kubernetes', endpoints.kubernetes],
       ['Temporal', `${endpoints.temporal}, namespace ${endpoints.temporalNamespace}`],
-      ['Web UI', endpoints.temporalUi ?? undefined],
+      ['Temporal UI', endpoints.temporalUi ?? undefined],
       ['State server', endpoints.server ?? undefined],
+      ['Console', endpoints.console ?? undefined],
       ...Object.entries(result.hubs ?? {}),
       ...sites.flatMap(({ name, kubeconfig: file, knobs }): Field[] => [
         [name, file],
@@ -170,6 +175,16 @@ function printUpSummary(context: CommandContext, result: UpResult, flags: UpFlag
     style,
   );
   for (const line of lines) terminal.out(`  ${line}`);
+  const link = await createLocalSignInLink(dataPaths(context.dataDir));
+  if (link !== undefined) {
+    // The hint omits the flags of the user's own cluster, with which the command would serve a second console.
+    const { dataDir } = context.options;
+    const again = `${context.program} console${dataDir === undefined ? '' : ` --data-dir ${quoteShellWord(dataDir)}`}`;
+    terminal.out(
+      `Open the console ${style.dim(`(the link works once, for 5 minutes; "${again}" prints another)`)}:`,
+    );
+    terminal.out(`  ${link}`);
+  }
   terminal.out('Next:');
   for (const step of firstSteps(flags, result)) terminal.out(`  ${context.formatCommand(step)}`);
   terminal.out(`  export KUBECONFIG=${kubeconfig}   # to use kubectl directly`);
