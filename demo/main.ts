@@ -2,6 +2,7 @@
  * The process behind `drover demo`. It starts a local environment, runs the demo of one system with the commands that a
  * user would type, and verifies every effect. It exits with 1 if a step or a check fails.
  */
+import { consolePath, type ObjectAddress } from '../api/core/console-path.js';
 import { errorMessage } from '../api/core/errors.js';
 import { quoteShellWord } from '../client/cli/core/context.js';
 import type { DemoRequest, DemoSystem } from '../client/cli/core/demo-request.js';
@@ -10,7 +11,7 @@ import { createProcessTerminal } from '../client/cli/core/terminal.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import { readEndpoints } from '../local/endpoints.js';
-import { status } from '../local/index.js';
+import { createLocalSignInLink, status } from '../local/index.js';
 import { dataPaths } from '../local/paths.js';
 import { displayPath } from '../runtime/shipped-path.js';
 import type { Check } from './checks.js';
@@ -37,7 +38,8 @@ interface Demo {
   configure?: (paths: DataPaths) => Promise<void>;
   /** Flags for `drover up`. */
   up: string[];
-  run: (tools: DemoTools) => Promise<void>;
+  /** @returns the run whose page in the console shows the result after `--keep` */
+  run: (tools: DemoTools) => Promise<ObjectAddress>;
   /** A command that shows the result after `--keep`. */
   explore: string;
 }
@@ -76,7 +78,12 @@ const interrupt = new AbortController();
 const commandLine = (args: string[]): string => [request.program, ...args.map(quoteShellWord)].join(' ');
 
 function drover(args: string[], signal?: AbortSignal): Promise<number> {
-  const command = args.includes('--kubeconfig') ? args : [...args, '--data-dir', dataDir];
+  const command = [
+    ...args,
+    // The console would stop with the demo, before it could be opened.
+    ...(args[0] === 'up' && !request.keep ? ['--no-console'] : []),
+    ...(args.includes('--kubeconfig') ? [] : ['--data-dir', dataDir]),
+  ];
   out(style.dim(`$ ${commandLine(command)}`));
   return runCli(request.program, command, signal);
 }
@@ -122,14 +129,16 @@ async function clearEarlierDemo(): Promise<void> {
   await resetDataDir(paths);
 }
 
-/** @returns the error that ended the demo early, if one did */
-async function runDemo({ configure, up, run }: Demo): Promise<string | undefined> {
+/** The finished run, or the error that ended the demo early. */
+type DemoOutcome = { run: ObjectAddress } | { problem: string };
+
+async function runDemo({ configure, up, run }: Demo): Promise<DemoOutcome> {
   try {
     heading('1. Start Kubernetes, Temporal and Drover on this machine');
     await configure?.(paths);
     await expectExit(0, 'up', '--ephemeral', ...up);
     const kube = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
-    await run({
+    const finished = await run({
       kube,
       paths,
       out,
@@ -139,21 +148,27 @@ async function runDemo({ configure, up, run }: Demo): Promise<string | undefined
       keep: request.keep,
       signal: interrupt.signal,
     });
-    return undefined;
+    return { run: finished };
   } catch (error) {
-    return interrupt.signal.aborted ? 'it was interrupted' : messageOf(error);
+    return { problem: interrupt.signal.aborted ? 'it was interrupted' : messageOf(error) };
   }
 }
 
-async function printHowToExplore({ explore }: Demo): Promise<void> {
+async function printHowToExplore({ explore }: Demo, outcome: DemoOutcome): Promise<void> {
   const endpoints = await readEndpoints(paths.endpoints);
   if (endpoints === undefined) return;
   heading('Everything is still running');
-  out(`  Web UI      ${endpoints.temporalUi}`);
-  out(`  kubeconfig  ${displayPath(paths.kubeconfig)}`);
-  out(`  logs        ${displayPath(paths.logs)}`);
-  out(`  explore     ${commandLine([...explore.split(' '), '--data-dir', dataDir])}`);
-  out(`  stop        ${commandLine(['demo', '--down', '--data-dir', dataDir])}`);
+  const link = await createLocalSignInLink(paths, 'run' in outcome ? consolePath(outcome.run) : undefined);
+  if (link !== undefined) {
+    out(`  console      ${link}`);
+    const again = commandLine(['console', '--data-dir', dataDir]);
+    out(`               ${style.dim(`the link works once, for 5 minutes; "${again}" prints another`)}`);
+  }
+  out(`  Temporal UI  ${endpoints.temporalUi}`);
+  out(`  kubeconfig   ${displayPath(paths.kubeconfig)}`);
+  out(`  logs         ${displayPath(paths.logs)}`);
+  out(`  explore      ${commandLine([...explore.split(' '), '--data-dir', dataDir])}`);
+  out(`  stop         ${commandLine(['demo', '--down', '--data-dir', dataDir])}`);
 }
 
 function printResult(problem: string | undefined): boolean {
@@ -178,8 +193,9 @@ async function main(): Promise<number> {
   await demo.prepare?.();
   await clearEarlierDemo();
   for (const name of ['SIGINT', 'SIGTERM']) process.once(name, () => interrupt.abort(name));
-  let problem = await runDemo(demo);
-  if (request.keep && !interrupt.signal.aborted) await printHowToExplore(demo);
+  const outcome = await runDemo(demo);
+  let problem = 'problem' in outcome ? outcome.problem : undefined;
+  if (request.keep && !interrupt.signal.aborted) await printHowToExplore(demo, outcome);
   else {
     heading('Stop everything');
     if ((await stopEnvironment()) !== EXIT.ok) problem ??= 'some processes could not be stopped';

@@ -1,4 +1,6 @@
+import type { ObjectAddress } from '../api/core/console-path.js';
 import { HUB_KINDS, isClusterAvailable, type ManagedCluster } from '../api/migration/hub-kinds.js';
+import { GLOBAL_HUB_NAMESPACE, MIGRATION_NAME } from '../api/migration/names.js';
 import { openSimulatedHubs } from '../local/hubs/control.js';
 import type { Check } from './checks.js';
 
@@ -11,7 +13,7 @@ export async function demoMigration(demo: {
   heading: (text: string) => void;
   report: (checks: Check[]) => void;
   expectExit: (code: number, ...args: string[]) => Promise<void>;
-}): Promise<void> {
+}): Promise<ObjectAddress> {
   const { paths, heading, report, expectExit } = demo;
   const drover = (line: string, code = 0): Promise<void> => expectExit(code, ...line.split(' '));
 
@@ -32,6 +34,7 @@ export async function demoMigration(demo: {
 
   heading('5. Request the rollback again');
   await drover('migration rollback move-six --watch --yes');
+  return { ...MIGRATION_NAME, namespace: GLOBAL_HUB_NAMESPACE, name: 'move-six' };
 }
 
 async function verifyHubs(dataDir: string): Promise<Check[]> {

@@ -2,6 +2,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import type { ObjectAddress } from '../api/core/console-path.js';
 import { API_VERSION } from '../api/core/group.js';
 import { Pod } from '../api/task-flow/built-in.js';
 import { resourceType } from '../api/task-flow/kind.js';
@@ -10,6 +11,7 @@ import { buildNodeCommand } from '../local/node-program.js';
 import { oceanbaseOperator } from '../local/operator.js';
 import type { ChildCommand } from '../local/options.js';
 import { OBCluster, OBServer } from '../components/task-flow/oceanbase/kinds/cluster.js';
+import { API } from '../components/task-flow/oceanbase/kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../components/task-flow/oceanbase/operator.js';
 import { packageRoot } from '../runtime/package-root.js';
@@ -133,7 +135,7 @@ async function runSteps(demo: Demo): Promise<void> {
 }
 
 /** Runs the demo in a local environment that has the operator. */
-export async function demoOceanbase(tools: DemoTools): Promise<void> {
+export async function demoOceanbase(tools: DemoTools): Promise<ObjectAddress> {
   const { paths, signal, out } = tools;
   out('  Kubernetes and Temporal are real. The database and the kubelet are simulated.');
   const program = (name: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand =>
@@ -153,6 +155,7 @@ export async function demoOceanbase(tools: DemoTools): Promise<void> {
     signal.throwIfAborted();
     await Promise.race([runSteps({ ...tools, space: testNamespace }), once(signal, 'abort')]);
     signal.throwIfAborted();
+    return { group: API.group, plural: OBTenantOperation.plural, namespace: 'shop', name: 'westward' };
   } finally {
     environment.stopWatching();
   }

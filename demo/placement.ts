@@ -2,7 +2,9 @@
  * The lifecycle of a protected application: deployment, failover, relocation, a test failover, a DRPlan, and the
  * removal of protection. Each step is verified.
  */
+import type { ObjectAddress } from '../api/core/console-path.js';
 import { findRamenCondition } from '../api/placement/control.js';
+import { PLACEMENT_KIND_NAMES } from '../api/placement/kind-names.js';
 import { findLostLines } from '../local/placement/cluster-handle.js';
 import { NAMESPACE, openRetail, type Retail } from './placement-objects.js';
 import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
@@ -14,7 +16,7 @@ const APPLICATIONS = ['db', 'shop', 'mail'];
 type Demo = DemoTools & { retail: Retail };
 
 /** Runs the demo on a hub with simulated clusters. */
-export async function demoPlacement(tools: DemoTools): Promise<void> {
+export async function demoPlacement(tools: DemoTools): Promise<ObjectAddress> {
   const demo = { ...tools, retail: await openRetail(tools) };
   await deploy(demo);
   await failOverToWest(demo);
@@ -22,6 +24,7 @@ export async function demoPlacement(tools: DemoTools): Promise<void> {
   await testFailover(demo);
   await failOverWithPlan(demo);
   await unprotect(demo);
+  return { ...PLACEMENT_KIND_NAMES.DRPlacementControl, namespace: NAMESPACE, name: 'db' };
 }
 
 const placement = ({ expectExit }: Demo, ...args: string[]): Promise<void> =>

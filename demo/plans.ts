@@ -1,13 +1,14 @@
 /** A DR plan moves a web shop to another site and is reverted. Every effect is verified. */
+import type { ObjectAddress } from '../api/core/console-path.js';
 import { generateExecutionName } from '../client/shared/execution-name.js';
 import { readEndpoints } from '../local/endpoints.js';
 import { checkRevert, checkSetUp, checkSwitchover, type CheckTargets } from './checks.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './shop.js';
-import { applyExample, pollUntil, type DemoTools } from './tools.js';
+import { applyExample, executionAddress, pollUntil, type DemoTools } from './tools.js';
 import { startTrafficProcess } from './traffic-process.js';
 
 /** Runs the switchover example and its revert. */
-export async function demoPlans(tools: DemoTools): Promise<void> {
+export async function demoPlans(tools: DemoTools): Promise<ObjectAddress> {
   const { kube, paths, out, heading, report, expectExit } = tools;
   const traffic = await startTrafficProcess(paths.root);
   const places: CheckTargets = { kube, trafficManager: traffic.url };
@@ -38,6 +39,7 @@ export async function demoPlans(tools: DemoTools): Promise<void> {
   report(await checkRevert(places, { execution, revert }, setUp.shop));
 
   if (tools.keep) await printLinks(tools, [execution, revert], traffic.url);
+  return executionAddress(NAMESPACE, execution);
 }
 
 async function printLinks(tools: DemoTools, executions: string[], trafficManager: string): Promise<void> {

@@ -5,6 +5,8 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ObjectAddress } from '../api/core/console-path.js';
+import { TERRAFORM_KIND_NAMES } from '../api/terraform/kind-names.js';
 import { printProgress } from '../client/cli/core/local-progress.js';
 import type { Terminal } from '../client/cli/core/terminal.js';
 import type { KubeObject } from '../kube/object.js';
@@ -27,7 +29,7 @@ export async function prepareEngine(terminal: Terminal): Promise<void> {
 }
 
 /** Runs the demo in the local environment. */
-export async function demoTerraform(tools: DemoTools): Promise<void> {
+export async function demoTerraform(tools: DemoTools): Promise<ObjectAddress> {
   const engine = await findDemoEngine();
   const services = await startDemoServices();
   try {
@@ -38,6 +40,7 @@ export async function demoTerraform(tools: DemoTools): Promise<void> {
     await crashWorker(tools);
     await crashEngine(tools);
     await adoptRepository(tools, engine, services.hook);
+    return { ...TERRAFORM_KIND_NAMES.TerraformRun, namespace: NAMESPACE, name: 'first' };
   } finally {
     services.stop();
   }

@@ -3,6 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments } from 'yaml';
+import type { ObjectAddress } from '../api/core/console-path.js';
+import { DR_KIND_NAMES } from '../api/plan/kind-names.js';
 import { keyOf, type KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
 import type { DataPaths } from '../local/paths.js';
@@ -69,4 +71,11 @@ export const buildCheck = (what: string, passed: boolean, found: unknown): Check
   what,
   ok: passed,
   ...(!passed && { problem: `found ${JSON.stringify(found) ?? 'nothing'}` }),
+});
+
+/** Identifies an execution, for a link to its page in the console. */
+export const executionAddress = (namespace: string, name: string): ObjectAddress => ({
+  ...DR_KIND_NAMES.DRPlanExecution,
+  namespace,
+  name,
 });

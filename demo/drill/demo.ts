@@ -1,6 +1,7 @@
 /** A plan is checked and drilled, and then an alert leads to a real failover with a signed report. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { ObjectAddress } from '../../api/core/console-path.js';
 import { API_VERSION } from '../../api/core/group.js';
 import type { RunReport } from '../../api/plan/report/document.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
@@ -9,7 +10,7 @@ import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { displayPath } from '../../runtime/shipped-path.js';
 import { NAMESPACE, readExecution, readShop } from '../shop.js';
-import { applyExample, buildCheck, pollUntil, type DemoTools } from '../tools.js';
+import { applyExample, buildCheck, executionAddress, pollUntil, type DemoTools } from '../tools.js';
 import { startTrafficProcess } from '../traffic-process.js';
 import { checkAuditTrail, checkEqual, DRILL_NAMESPACE, listVersions, readProduction } from './checks.js';
 import { createUser, readAuditLog, sendAlert } from './surroundings.js';
@@ -47,7 +48,7 @@ const untilExecution = (
 const isTrue = (conditions: readonly { type: string; status: string }[] | undefined, type: string): boolean =>
   conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
 
-export async function demoDrill(tools: DemoTools): Promise<void> {
+export async function demoDrill(tools: DemoTools): Promise<ObjectAddress> {
   const { paths } = tools;
   const demo: DrillDemo = {
     ...tools,
@@ -63,6 +64,7 @@ export async function demoDrill(tools: DemoTools): Promise<void> {
   const failover = await proposeFailover(demo);
   await retryFailedStep(demo, failover);
   await verifyReport(demo, failover);
+  return executionAddress(NAMESPACE, failover);
 }
 
 async function setUp(demo: DrillDemo): Promise<void> {

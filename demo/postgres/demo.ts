@@ -1,8 +1,9 @@
 /** A DR plan switches a real PostgreSQL cluster over and back while a client writes to it. */
 import { isDeepStrictEqual } from 'node:util';
+import type { ObjectAddress } from '../../api/core/console-path.js';
 import { generateExecutionName } from '../../client/shared/execution-name.js';
 import { displayPath } from '../../runtime/shipped-path.js';
-import { buildCheck, pollUntil, type DemoTools } from '../tools.js';
+import { buildCheck, executionAddress, pollUntil, type DemoTools } from '../tools.js';
 import { countLostWrites, measureDowntimeMs, startWriter, watchPrimaries, type Writer } from './clients.js';
 import { assertMemberAddresses, FIRST, RECORD, SECOND, type Layout, type Member } from './layout.js';
 import { patroniUrl, readCluster } from './patroni.js';
@@ -18,8 +19,9 @@ export async function preparePostgres(): Promise<void> {
 }
 
 /** Runs the example and its revert. */
-export async function demoPostgres(tools: DemoTools): Promise<void> {
+export async function demoPostgres(tools: DemoTools): Promise<ObjectAddress> {
   const { paths, out, heading, report } = tools;
+  const execution = generateExecutionName(PLAN, 'Execute');
   heading('2. Start PostgreSQL under Patroni, and PowerDNS');
   const layout = await startDatabaseServers(paths, tools);
   await installPlan(tools, layout);
@@ -27,14 +29,18 @@ export async function demoPostgres(tools: DemoTools): Promise<void> {
   const watch = watchPrimaries(layout);
   out(`  a client is writing to ${RECORD}`);
   try {
-    await switchOverAndBack(tools, layout, writer);
+    await switchOverAndBack(tools, { layout, writer, execution });
   } finally {
     await Promise.all([writer.stop(), watch.stop()]);
   }
   const { first, second, neither, both } = watch.samples;
   const what = `never two primaries in ${first + second + neither + both} samples of both servers`;
   report([buildCheck(what, both === 0 && first > 0 && second > 0, watch.samples)]);
-  if (!tools.keep) return;
+  if (tools.keep) printHowToConnect(tools, layout);
+  return executionAddress(NAMESPACE, execution);
+}
+
+function printHowToConnect({ paths, out, heading }: DemoTools, layout: Layout): void {
   heading('Explore the database');
   out(`  members     curl ${patroniUrl(layout, FIRST)}/cluster`);
   out(`  DNS         dig @127.0.0.1 -p ${layout.ports.dns} ${RECORD}`);
@@ -42,10 +48,12 @@ export async function demoPostgres(tools: DemoTools): Promise<void> {
   out(`  passwords   ${displayPath(serversFile(paths))}`);
 }
 
-async function switchOverAndBack(tools: DemoTools, layout: Layout, writer: Writer): Promise<void> {
+async function switchOverAndBack(
+  tools: DemoTools,
+  { layout, writer, execution }: { layout: Layout; writer: Writer; execution: string },
+): Promise<void> {
   const { heading, report } = tools;
   const before = await resolveRecord(layout);
-  const execution = generateExecutionName(PLAN, 'Execute');
   const params = Object.entries(buildParams(layout)).flatMap(([name, value]) => ['-p', `${name}=${value}`]);
 
   heading(`3. Switch over to ${SECOND.name}`);
