@@ -219,6 +219,8 @@ server:
   url: ''
   # URL at which run tasks reach port 8445 of the Service. If empty, run tasks are not called.
   publicUrl: ''
+  # Also accept users' API server tokens, only to read logs and plan text. The console needs this to show them.
+  logApiTokens: false
   # Server flags without the leading dashes, such as { store-connections: 20 }.
   settings: {}
   resources:
@@ -234,6 +236,62 @@ server:
   podLabels: {}
   podAnnotations: {}
   serviceAccountAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
+# The web console (docs/operate/console.md). It has no permissions of its own, and acts with each user's identity.
+console:
+  enabled: false
+  replicas: 2
+  # The address that users open, such as https://dr.example.com. Requests for other hosts are rejected, and notifications
+  # link to it. For kubectl port-forward, use http://localhost:PORT.
+  url: ''
+  # Secret with at least 32 random characters under the key `key`, which encrypt the session cookies.
+  sessionKeySecret: drover-console-session
+  # Let users sign in by pasting a Kubernetes bearer token.
+  tokenSignIn: true
+  # Sign in with an OIDC issuer that the API server trusts. If the issuer is empty, OIDC is disabled.
+  oidc:
+    issuer: ''
+    # Must be an audience that the API server accepts.
+    clientId: ''
+    # Secret with the client secret under the key `client-secret`. If empty, the console is a public client.
+    clientSecret: ''
+    scopes: [openid, email, profile]
+    # Secret with the issuer's CA under the key `ca.crt`. If empty, the image's CAs are used.
+    caSecret: ''
+  # The cluster's name on every page. Defaults to the host of the URL.
+  clusterName: ''
+  # API groups of task-flow operators whose kinds the console shows, such as [oceanbase.oceanbase.com].
+  flowGroups: []
+  # URL at which users open the Temporal Web UI. If empty, runs do not link to it.
+  temporalUiUrl: ''
+  # An Ingress for the host of the URL. The console serves plain HTTP, so the Ingress must terminate TLS.
+  ingress:
+    enabled: false
+    className: ''
+    annotations: {}
+    # Secret with the certificate. If empty, the ingress controller's default certificate is used.
+    tlsSecret: ''
+  # Used if networkPolicy.enabled is true.
+  networkPolicy:
+    # Peers that may connect to the console, such as the ingress controller. If empty, any source is allowed.
+    from: []
+    # Peers that select the OIDC issuer. If empty, any destination is allowed on the issuer's port.
+    issuer: []
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 512Mi }
+  podDisruptionBudget:
+    enabled: true
+    maxUnavailable: 1
+  topologySpreadConstraints: *spread
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  podLabels: {}
+  podAnnotations: {}
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []

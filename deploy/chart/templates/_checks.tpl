@@ -54,6 +54,9 @@ server.enabled is true, so exactly one store is required: set either server.stor
 server.replicas is {{ .replicas }}, but a file-based store supports only one replica: set it to 1, or use server.store.databaseSecret
 {{- end }}
 {{- end }}
+{{- if include "drover.console.enabled" . }}
+{{- include "drover.problems.console" .Values.console }}
+{{- end }}
 {{- $asController := dict }}
 {{- range list "bridge" "worker" }}
 {{- $_ := set $asController . (index (index $.Values .).settings "controller-identity" | default false) }}
@@ -96,6 +99,30 @@ planNamespaces is set, but rbac.create is false and nothing would be granted: se
 {{- end }}
 {{- end }}
 
+{{/* Reports conflicting values of the console. */}}
+{{- define "drover.problems.console" -}}
+{{- if .oidc.issuer }}
+{{- if not .oidc.clientId }}
+console.oidc.issuer is set, but console.oidc.clientId is empty: set it to a client ID that the API server accepts as an audience
+{{- end }}
+{{- if not (has "openid" .oidc.scopes) }}
+console.oidc.scopes lacks openid, so the issuer would return no ID token: add it
+{{- end }}
+{{- else }}
+{{- range list "clientId" "clientSecret" "caSecret" }}
+{{- if index $.oidc . }}
+console.oidc.{{ . }} is set, but has no effect without an issuer: set console.oidc.issuer, or leave it empty
+{{- end }}
+{{- end }}
+{{- if not .tokenSignIn }}
+console.tokenSignIn is false and console.oidc.issuer is empty, so no user could sign in: set at least one of them
+{{- end }}
+{{- end }}
+{{- if and .ingress.enabled (regexMatch "^(http://|https://(\\[|[0-9.]+(:|/|$)))" .url) }}
+console.ingress.enabled is true, but console.url is "{{ .url }}": an Ingress needs https and a host name; change the URL, or disable the Ingress
+{{- end }}
+{{- end }}
+
 {{/* Reports conflicting values of one component. */}}
 {{- define "drover.problems.program" -}}
 {{- $name := .name }}
@@ -126,7 +153,7 @@ planNamespaces is set, but rbac.create is false and nothing would be granted: se
 {{- end }}
 {{- range $values.extraEnv }}
 {{- if has .name $known }}
-{{ $name }}.extraEnv sets {{ .name }} a second time: use the chart value that controls it, such as {{ $name }}.settings
+{{ $name }}.extraEnv sets {{ .name }} a second time: use the chart value that controls it{{ if hasKey $values "settings" }}, such as {{ $name }}.settings{{ end }}
 {{- end }}
 {{- $known = append $known .name }}
 {{- end }}
@@ -223,6 +250,14 @@ priorityClassName is "{{ . }}", but that PriorityClass does not exist: create it
 {{- if not $server.issuer }}
 {{- $wanted = append $wanted (dict "value" "server.tlsSecret" "name" $server.tlsSecret "keys" (list "tls.crt" "tls.key" "ca.crt")) }}
 {{- end }}
+{{- end }}
+{{- if include "drover.console.enabled" . }}
+{{- $console := .Values.console }}
+{{- $wanted = concat $wanted (list
+  (dict "value" "console.sessionKeySecret" "name" $console.sessionKeySecret "keys" (list "key"))
+  (dict "value" "console.oidc.clientSecret" "name" $console.oidc.clientSecret "keys" (list "client-secret"))
+  (dict "value" "console.oidc.caSecret" "name" $console.oidc.caSecret "keys" (list "ca.crt"))
+) }}
 {{- end }}
 {{- range $wanted }}
 {{- $value := .value }}

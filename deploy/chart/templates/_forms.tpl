@@ -9,12 +9,18 @@ address:
 buildId:
   pattern: '^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$'
   write: at most 63 letters, digits, dots, dashes and underscores, such as 0.1.0-blue
+consoleUrl:
+  pattern: '^(https://[A-Za-z0-9.:\[\]-]+|http://(localhost|127\.0\.0\.1)(:[0-9]{1,5})?)/?$'
+  write: 'the address that users open, without a path: https://HOST, or http://localhost:PORT for kubectl port-forward'
 digest:
   pattern: '^sha256:[0-9a-f]{64}$'
   write: 'sha256: and 64 hexadecimal digits'
 duration:
   pattern: '^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$'
   write: a duration, such as 500ms, 30s or 2m
+group:
+  pattern: '^[a-z0-9-]+(\.[a-z0-9-]+)+$'
+  write: an API group, such as oceanbase.oceanbase.com
 host:
   pattern: '^[^\s,/]+(/[0-9]{1,3})?$'
   write: 'one host, *.domain, IP address or CIDR, without a scheme, path, spaces or commas'
@@ -45,9 +51,15 @@ range:
 repository:
   pattern: '^[^\s@]+$'
   write: a repository, such as registry.example.com/drover
+scope:
+  pattern: '^[^\s,]+$'
+  write: one scope, without spaces or commas
 secureOrigin:
   pattern: '^https://[^\s,/@]+$'
   write: https:// and a host without a path, such as https://drover.example.com
+secureUrl:
+  pattern: '^https://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/\S*)?$'
+  write: an https URL, such as https://login.example.com/realms/ops
 share:
   pattern: '^([0-9]|[1-9][0-9]|100)%$'
   write: a number, or a percentage such as 50%
@@ -128,6 +140,23 @@ variable:
   (dict "at" "temporal.dev.image" "text" .image "form" "image")
   (dict "at" "temporal.dev.storage.size" "text" .storage.size "form" "size")
   (dict "at" "temporal.dev.storage.className" "text" .storage.className "form" "name" "optional" true)
+) }}
+{{- end }}
+{{- if include "drover.console.enabled" . }}
+{{- $console := $v.console }}
+{{- $texts = concat $texts (list
+  (dict "at" "console.url" "text" $console.url "form" "consoleUrl")
+  (dict "at" "console.sessionKeySecret" "text" $console.sessionKeySecret "form" "name")
+  (dict "at" "console.oidc.issuer" "text" $console.oidc.issuer "form" "secureUrl" "optional" true)
+  (dict "at" "console.oidc.clientSecret" "text" $console.oidc.clientSecret "form" "name" "optional" true)
+  (dict "at" "console.oidc.caSecret" "text" $console.oidc.caSecret "form" "name" "optional" true)
+  (dict "at" "console.temporalUiUrl" "text" $console.temporalUiUrl "form" "url" "optional" true)
+  (dict "at" "console.ingress.className" "text" $console.ingress.className "form" "name" "optional" true)
+  (dict "at" "console.ingress.tlsSecret" "text" $console.ingress.tlsSecret "form" "name" "optional" true)
+) }}
+{{- $lists = concat $lists (list
+  (dict "at" "console.oidc.scopes" "texts" $console.oidc.scopes "form" "scope")
+  (dict "at" "console.flowGroups" "texts" $console.flowGroups "form" "group")
 ) }}
 {{- end }}
 {{- range $i, $one := $v.imagePullSecrets }}

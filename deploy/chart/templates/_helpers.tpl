@@ -61,7 +61,12 @@ app.kubernetes.io/component: {{ .component }}
 
 {{/* The installed components, as a YAML list. */}}
 {{- define "drover.programs" -}}
-[bridge, worker{{ if .Values.server.enabled }}, server{{ end }}]
+[bridge, worker{{ if .Values.server.enabled }}, server{{ end }}{{ if include "drover.console.enabled" . }}, console{{ end }}]
+{{- end }}
+
+{{/* "true" if the console is installed. Values reused from an earlier chart have no console. */}}
+{{- define "drover.console.enabled" -}}
+{{- if (.Values.console | default dict).enabled }}true{{ end -}}
 {{- end }}
 
 {{/* Address of drover-server inside the cluster. */}}

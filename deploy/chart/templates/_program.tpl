@@ -10,8 +10,10 @@ The ServiceAccount, Deployment and PodDisruptionBudget of a component. Each comp
   graceSeconds      the termination grace period
   hostNetwork       if true, the pod uses the node's network
   isAlone           if true, the old pod terminates before a new one starts
+  withoutToken      if true, the pod gets no ServiceAccount token
 
-The server gets no Temporal settings or credentials: it is reachable from other networks and does not need them.
+The server and the console get no Temporal settings or credentials: they are reachable from other networks and do not need
+them.
 */}}
 {{- define "drover.program" -}}
 {{- $root := .root }}
@@ -19,9 +21,9 @@ The server gets no Temporal settings or credentials: it is reachable from other 
 {{- $values := index $root.Values .name }}
 {{- $labels := include "drover.labels" (dict "root" $root "component" .name) }}
 {{- $selector := include "drover.selector" (dict "component" .name) }}
-{{- $isServer := eq .name "server" }}
-{{- $volumes := concat ($isServer | ternary "" (include "drover.volumes" $root) | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
-{{- $mounts := concat ($isServer | ternary "" (include "drover.mounts" $root) | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
+{{- $isExposed := has .name (list "server" "console") }}
+{{- $volumes := concat ($isExposed | ternary "" (include "drover.volumes" $root) | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
+{{- $mounts := concat ($isExposed | ternary "" (include "drover.mounts" $root) | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -33,6 +35,9 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
+{{- if .withoutToken }}
+automountServiceAccountToken: false
+{{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -65,6 +70,9 @@ spec:
       {{- end }}
     spec:
       serviceAccountName: {{ $name }}
+      {{- if .withoutToken }}
+      automountServiceAccountToken: false
+      {{- end }}
       terminationGracePeriodSeconds: {{ .graceSeconds }}
       {{- with $root.Values.imagePullSecrets }}
       imagePullSecrets:
@@ -175,6 +183,15 @@ spec:
 
 {{/* All environment variables that the chart sets for a component. */}}
 {{- define "drover.env" -}}
+{{- /* The console's variables have a prefix of their own, and it shares no setting with the other components. */}}
+{{- if eq .name "console" }}
+{{ .env }}
+{{- else }}
+{{- include "drover.sharedEnv" . }}
+{{- end }}
+{{- end }}
+
+{{- define "drover.sharedEnv" -}}
 {{- $root := .root }}
 {{- $temporal := $root.Values.temporal }}
 {{- $tls := $temporal.tls }}

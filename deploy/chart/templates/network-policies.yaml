@@ -13,24 +13,16 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: drover }
+    {{- if include "drover.console.enabled" $ }}
+    # The console must not reach Temporal, so it has a policy of its own.
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: NotIn, values: [console] }]
+    {{- end }}
   policyTypes: [Ingress, Egress]
   ingress:
     # Probes come from the node, and Prometheus may scrape from anywhere.
     - ports: [{ port: 8081 }]
   egress:
-    # OpenShift runs DNS in its own namespace, on port 5353.
-    {{- $isOpenShift := $.Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-    - to:
-        {{- with .dns }}
-        {{- toYaml . | nindent 8 }}
-        {{- else }}
-        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ $isOpenShift | ternary "openshift-dns" "kube-system" }} } }
-        {{- end }}
-      ports:
-        {{- range .dnsPorts | default ($isOpenShift | ternary (list 53 5353) (list 53)) }}
-        - { port: {{ . }}, protocol: UDP }
-        - { port: {{ . }}, protocol: TCP }
-        {{- end }}
+    {{- include "drover.egress.dns" $ | trim | nindent 4 }}
     - to:
         {{- if include "drover.temporalDev.enabled" $ }}
         - podSelector:
@@ -47,15 +39,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     {{- end }}
-    # The API server usually cannot be selected as a pod.
-    - ports:
-        {{- range .apiServerPorts }}
-        - port: {{ . }}
-        {{- end }}
-      {{- with .apiServer }}
-      to:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+    {{- include "drover.egress.apiServer" $ | trim | nindent 4 }}
 {{- if or $.Values.webhook.enabled $.Values.bridge.codec.enabled $.Values.bridge.alarms.enabled $.Values.bridge.vcsWebhooks.enabled }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -13,6 +13,9 @@
 - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
 - { name: DROVER_BRIDGE_ACCOUNT, value: {{ .Release.Namespace }}/drover-bridge }
 - { name: DROVER_WORKER_ACCOUNT, value: {{ .Release.Namespace }}/drover-worker }
+{{- if $server.logApiTokens }}
+- { name: DROVER_LOG_API_TOKENS, value: 'true' }
+{{- end }}
 {{- with $server.publicUrl }}
 - { name: DROVER_PUBLIC_URL, value: {{ . | quote }} }
 - { name: DROVER_PUBLIC_HOST, value: '::' }

@@ -5,6 +5,11 @@
 {{- if .Values.webhook.enabled }}{{ $never = prepend $never (printf "drover-webhook.%s:443" .Release.Namespace) }}{{ end }}
 {{- if .Values.bridge.codec.enabled }}{{ $never = prepend $never (printf "drover-codec.%s:80" .Release.Namespace) }}{{ end }}
 {{- if .Values.bridge.alarms.enabled }}{{ $never = prepend $never (printf "drover-alarms.%s:443" .Release.Namespace) }}{{ end }}
+{{- if include "drover.console.enabled" . }}
+{{- /* Not console.url: that would also block every application that shares the address of its Ingress. */}}
+{{- $never = prepend $never (printf "drover-console.%s:80" .Release.Namespace) }}
+- { name: DROVER_CONSOLE_URL, value: {{ .Values.console.url | quote }} }
+{{- end }}
 - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: {{ include "drover.text" .Values.worker.shutdownGraceSeconds | quote }} }
 {{- if and .Values.temporal.ui (not (include "drover.temporalDev.enabled" .)) }}
 - { name: DROVER_TEMPORAL_UI, value: {{ .Values.temporal.ui | quote }} }

@@ -59,7 +59,7 @@ export async function readPod(
 
 /** Starts a component and waits until it is ready. */
 export async function startChartComponent(
-  name: 'bridge' | 'worker' | 'server',
+  name: 'bridge' | 'worker' | 'server' | 'console',
   options: {
     kube: KubeClient;
     namespace: string;
@@ -85,6 +85,7 @@ export async function startChartComponent(
     remembered: {},
     keep: () => false,
   });
+  const prefix = name === 'console' ? 'DROVER_CONSOLE' : 'DROVER';
   await mountVolumes({ kube, namespace, pod }, folder);
   const { command, args, env } = await (options.launch ?? launchFromCheckout)({
     folder,
@@ -94,8 +95,8 @@ export async function startChartComponent(
     overrides: {
       TEMPORAL_ADDRESS: options.temporal ?? servers.temporal,
       DROVER_NAMESPACE: namespace,
-      DROVER_HEALTH_HOST: '127.0.0.1',
-      DROVER_HEALTH_PORT: String(health),
+      [`${prefix}_HEALTH_HOST`]: '127.0.0.1',
+      [`${prefix}_HEALTH_PORT`]: String(health),
       ...(container.env.some((variable) => variable.name === 'DROVER_WEBHOOK_PORT') && {
         DROVER_WEBHOOK_HOST: '127.0.0.1',
         DROVER_WEBHOOK_PORT: String(webhook),

@@ -67,7 +67,29 @@ server:
   store: { databaseSecret: drover-server-store }
   url: https://drover.example.com
   publicUrl: https://tasks.example.com
+  logApiTokens: true
   settings: { store-connections: 20 }
+console:
+  enabled: true
+  url: https://dr.example.com
+  tokenSignIn: false
+  oidc:
+    issuer: https://login.example.com:8443/realms/ops
+    clientId: drover
+    clientSecret: console-oidc
+    scopes: [openid, email, groups]
+    caSecret: login-ca
+  clusterName: Production
+  flowGroups: [oceanbase.oceanbase.com]
+  temporalUiUrl: https://temporal.example.com
+  ingress:
+    enabled: true
+    className: internal
+    annotations: { cert-manager.io/cluster-issuer: internal }
+    tlsSecret: console-certificate
+  networkPolicy:
+    from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: ingress } } }]
+    issuer: [{ ipBlock: { cidr: 192.0.2.20/32 } }]
 monitoring:
   podMonitor: { enabled: true, labels: { release: prometheus } }
   prometheusRule: { enabled: true, labels: { release: prometheus } }

@@ -1,4 +1,50 @@
 ---
+# Source: drover/templates/console.yaml
+# The policy drover-to-server adds the state server.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    team: resilience
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: console
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 8081 }]
+    - ports: [{ port: 8480 }]
+      from:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: ingress
+  egress:
+    # OpenShift runs DNS in its own namespace, on port 5353.
+    - to:
+        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
+      ports:
+        - { port: 53, protocol: UDP }
+        - { port: 53, protocol: TCP }
+    # The API server usually cannot be selected as a pod.
+    - ports:
+        - port: 443
+        - port: 6443
+    - ports: [{ port: 8443 }]
+      to:
+        - ipBlock:
+            cidr: 192.0.2.20/32
+
+---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -16,6 +62,8 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: drover }
+    # The console must not reach Temporal, so it has a policy of its own.
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: NotIn, values: [console] }]
   policyTypes: [Ingress, Egress]
   ingress:
     # Probes come from the node, and Prometheus may scrape from anywhere.
@@ -199,6 +247,30 @@ spec:
       app.kubernetes.io/name: drover
       app.kubernetes.io/component: bridge
 ---
+# Source: drover/templates/console.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    team: resilience
+spec:
+  maxUnavailable: 1
+  # Unready pods must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: console
+---
 # Source: drover/templates/server.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -265,6 +337,23 @@ metadata:
     team: resilience
   annotations:
     example.com/role: bridge
+---
+# Source: drover/templates/console.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    team: resilience
+automountServiceAccountToken: false
 ---
 # Source: drover/templates/server.yaml
 apiVersion: v1
@@ -1516,6 +1605,28 @@ spec:
   ports:
     - { name: http, port: 80, targetPort: vcs }
 ---
+# Source: drover/templates/console.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    team: resilience
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: console
+  ports:
+    - { name: http, port: 80, targetPort: http, appProtocol: http }
+---
 # Source: drover/templates/server.yaml
 apiVersion: v1
 kind: Service
@@ -1777,6 +1888,146 @@ spec:
             defaultMode: 288
             secretName: drover-webhook-cert
 ---
+# Source: drover/templates/console.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    team: resilience
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: console
+  template:
+    metadata:
+      labels:
+        helm.sh/chart: drover-0.2.0
+        app.kubernetes.io/name: drover
+        app.kubernetes.io/instance: drover
+        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/part-of: drover
+        app.kubernetes.io/component: console
+        team: resilience
+    spec:
+      serviceAccountName: drover-console
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 10
+      imagePullSecrets:
+        - name: registry
+      priorityClassName: dr-critical
+      securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: console
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: console
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: console
+          image: "registry.example.com/drover@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+          imagePullPolicy: IfNotPresent
+          args: [dist/programs/console.js]
+          env:
+            - { name: DROVER_CONSOLE_URL, value: "https://dr.example.com" }
+            - { name: DROVER_CONSOLE_HOST, value: '::' }
+            - { name: DROVER_CONSOLE_PORT, value: '8480' }
+            - { name: DROVER_CONSOLE_API_CA, value: /etc/drover/console/api-ca.crt }
+            - { name: DROVER_CONSOLE_SESSION_KEY, value: /etc/drover/console/session.key }
+            - { name: DROVER_CONSOLE_SIGN_IN, value: "oidc" }
+            - { name: DROVER_CONSOLE_OIDC_ISSUER, value: "https://login.example.com:8443/realms/ops" }
+            - { name: DROVER_CONSOLE_OIDC_CLIENT_ID, value: "drover" }
+            - { name: DROVER_CONSOLE_OIDC_SCOPES, value: "openid,email,groups" }
+            - { name: DROVER_CONSOLE_OIDC_CLIENT_SECRET, value: /etc/drover/console/oidc-client-secret }
+            - { name: DROVER_CONSOLE_OIDC_CA, value: /etc/drover/console/oidc-ca.crt }
+            - { name: DROVER_CONSOLE_IAC_SERVER_URL, value: "https://drover-server.drover-system.svc:8444" }
+            - { name: DROVER_CONSOLE_IAC_SERVER_CA, value: /etc/drover/console/server-ca.crt }
+            - { name: DROVER_CONSOLE_CLUSTER_NAME, value: "Production" }
+            - { name: DROVER_CONSOLE_FLOW_GROUPS, value: "oceanbase.oceanbase.com" }
+            - { name: DROVER_CONSOLE_TEMPORAL_UI_URL, value: "https://temporal.example.com" }
+            - { name: DROVER_CONSOLE_LOG_LEVEL, value: debug }
+            - { name: DROVER_CONSOLE_HEALTH_HOST, value: '::' }
+            - { name: DROVER_CONSOLE_HEALTH_PORT, value: '8081' }
+          ports:
+            - { name: health, containerPort: 8081 }
+            - { name: http, containerPort: 8480 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 5
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - mountPath: /etc/drover/console
+              name: console
+              readOnly: true
+      volumes:
+        - name: console
+          projected:
+            defaultMode: 288
+            sources:
+            - configMap:
+                items:
+                - key: ca.crt
+                  path: api-ca.crt
+                name: kube-root-ca.crt
+            - secret:
+                items:
+                - key: key
+                  path: session.key
+                name: drover-console-session
+            - secret:
+                items:
+                - key: client-secret
+                  path: oidc-client-secret
+                name: console-oidc
+            - secret:
+                items:
+                - key: ca.crt
+                  path: oidc-ca.crt
+                name: login-ca
+            - secret:
+                items:
+                - key: ca.crt
+                  path: server-ca.crt
+                name: drover-server-tls
+---
 # Source: drover/templates/server.yaml
 apiVersion: apps/v1
 kind: Deployment
@@ -1863,6 +2114,7 @@ spec:
             - { name: DROVER_TLS_KEY, value: /etc/drover/tls/tls.key }
             - { name: DROVER_BRIDGE_ACCOUNT, value: drover-system/drover-bridge }
             - { name: DROVER_WORKER_ACCOUNT, value: drover-system/drover-worker }
+            - { name: DROVER_LOG_API_TOKENS, value: 'true' }
             - { name: DROVER_PUBLIC_URL, value: "https://tasks.example.com" }
             - { name: DROVER_PUBLIC_HOST, value: '::' }
             - { name: DROVER_PUBLIC_TLS_CERT, value: /etc/drover/tls/tls.crt }
@@ -1981,11 +2233,12 @@ spec:
             - { name: DROVER_LOG_LEVEL, value: debug }
             - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
+            - { name: DROVER_CONSOLE_URL, value: "https://dr.example.com" }
             - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: "120" }
             - { name: DROVER_TEMPORAL_UI, value: "temporal.example.com:443" }
             - { name: DROVER_EGRESS_ALLOW, value: "*.example.com,10.20.0.0/16" }
             - { name: DROVER_EGRESS_DENY, value: "db.example.com" }
-            - { name: DROVER_EGRESS_NEVER, value: "drover-alarms.drover-system:443,drover-codec.drover-system:80,drover-webhook.drover-system:443,temporal.example.com:443" }
+            - { name: DROVER_EGRESS_NEVER, value: "drover-console.drover-system:80,drover-alarms.drover-system:443,drover-codec.drover-system:80,drover-webhook.drover-system:443,temporal.example.com:443" }
             - { name: DROVER_BUILD_ID, value: "0.2.0-blue" }
             - { name: DROVER_MAX_ACTIVITIES, value: "400" }
             - { name: DROVER_PIN_RUNS, value: "true" }
@@ -2069,6 +2322,37 @@ spec:
         - configMap:
             name: trust
           name: trust
+---
+# Source: drover/templates/console.yaml
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    team: resilience
+  annotations:
+    cert-manager.io/cluster-issuer: internal
+spec:
+  ingressClassName: "internal"
+  tls:
+    - hosts: ["dr.example.com"]
+      secretName: "console-certificate"
+  rules:
+    - host: "dr.example.com"
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service: { name: drover-console, port: { name: http } }
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml
 apiVersion: admissionregistration.k8s.io/v1

@@ -9,6 +9,7 @@ bridge:
 worker:
   podDisruptionBudget: { maxUnavailable: 25% }
 server: { enabled: true, replicas: 1, store: { claim: states } }
+console: { enabled: true, url: 'http://localhost:8480' }
 tracing: { endpoint: http://collector.observability, protocol: http/json }
 monitoring: { serviceMonitor: { enabled: true, interval: 1m } }
 networkPolicy:

@@ -1,4 +1,43 @@
 ---
+# Source: drover/templates/console.yaml
+# The policy drover-to-server adds the state server.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: console
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{ port: 8081 }]
+    - ports: [{ port: 8480 }]
+  egress:
+    # OpenShift runs DNS in its own namespace, on port 5353.
+    - to:
+        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: kube-system } }
+      ports:
+        - { port: 53, protocol: UDP }
+        - { port: 53, protocol: TCP }
+    # The API server usually cannot be selected as a pod.
+    - ports:
+        - port: 6443
+      to:
+        - ipBlock:
+            cidr: 192.0.2.10/32
+
+---
 # Source: drover/templates/network-policies.yaml
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -15,6 +54,8 @@ metadata:
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: drover }
+    # The console must not reach Temporal, so it has a policy of its own.
+    matchExpressions: [{ key: app.kubernetes.io/component, operator: NotIn, values: [console] }]
   policyTypes: [Ingress, Egress]
   ingress:
     # Probes come from the node, and Prometheus may scrape from anywhere.
@@ -169,6 +210,29 @@ spec:
       ports: [{ port: 8444 }]
 
 ---
+# Source: drover/templates/console.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+spec:
+  maxUnavailable: 1
+  # Unready pods must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: console
+---
 # Source: drover/templates/server.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -230,6 +294,22 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
+---
+# Source: drover/templates/console.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+automountServiceAccountToken: false
 ---
 # Source: drover/templates/server.yaml
 apiVersion: v1
@@ -733,6 +813,27 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-server-
 subjects:
   - { apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'system:authenticated' }
 ---
+# Source: drover/templates/console.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: console
+  ports:
+    - { name: http, port: 80, targetPort: http, appProtocol: http }
+---
 # Source: drover/templates/monitors.yaml
 apiVersion: v1
 kind: Service
@@ -799,6 +900,29 @@ spec:
   selector:
     app.kubernetes.io/name: drover
     app.kubernetes.io/component: server
+  ports:
+    - { name: metrics, port: 8081, targetPort: health }
+---
+# Source: drover/templates/monitors.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: drover-console-metrics
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+    drover.dev/metrics: 'true'
+spec:
+  clusterIP: None
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: console
   ports:
     - { name: metrics, port: 8081, targetPort: health }
 ---
@@ -971,6 +1095,116 @@ spec:
             defaultMode: 288
             secretName: drover-certificate
 
+---
+# Source: drover/templates/console.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-console
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: console
+spec:
+  replicas: 2
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: console
+  template:
+    metadata:
+      labels:
+        helm.sh/chart: drover-0.2.0
+        app.kubernetes.io/name: drover
+        app.kubernetes.io/instance: drover
+        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/part-of: drover
+        app.kubernetes.io/component: console
+    spec:
+      serviceAccountName: drover-console
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: 10
+      securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: console
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: console
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: console
+          image: "drover:0.2.0-rc.1"
+          imagePullPolicy: IfNotPresent
+          args: [dist/programs/console.js]
+          env:
+            - { name: DROVER_CONSOLE_URL, value: "http://localhost:8480" }
+            - { name: DROVER_CONSOLE_HOST, value: '::' }
+            - { name: DROVER_CONSOLE_PORT, value: '8480' }
+            - { name: DROVER_CONSOLE_API_CA, value: /etc/drover/console/api-ca.crt }
+            - { name: DROVER_CONSOLE_SESSION_KEY, value: /etc/drover/console/session.key }
+            - { name: DROVER_CONSOLE_SIGN_IN, value: "token" }
+            - { name: DROVER_CONSOLE_LOG_LEVEL, value: info }
+            - { name: DROVER_CONSOLE_HEALTH_HOST, value: '::' }
+            - { name: DROVER_CONSOLE_HEALTH_PORT, value: '8081' }
+          ports:
+            - { name: health, containerPort: 8081 }
+            - { name: http, containerPort: 8480 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 5
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - mountPath: /etc/drover/console
+              name: console
+              readOnly: true
+      volumes:
+        - name: console
+          projected:
+            defaultMode: 288
+            sources:
+            - configMap:
+                items:
+                - key: ca.crt
+                  path: api-ca.crt
+                name: kube-root-ca.crt
+            - secret:
+                items:
+                - key: key
+                  path: session.key
+                name: drover-console-session
 ---
 # Source: drover/templates/server.yaml
 apiVersion: apps/v1
@@ -1165,8 +1399,9 @@ spec:
             - { name: DROVER_LOG_LEVEL, value: info }
             - { name: DROVER_HEALTH_HOST, value: '::' }
             - { name: DROVER_HEALTH_PORT, value: '8081' }
+            - { name: DROVER_CONSOLE_URL, value: "http://localhost:8480" }
             - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: "30" }
-            - { name: DROVER_EGRESS_NEVER, value: "drover-webhook.drover-system:443" }
+            - { name: DROVER_EGRESS_NEVER, value: "drover-console.drover-system:80,drover-webhook.drover-system:443" }
           ports:
             - { name: health, containerPort: 8081 }
           livenessProbe:

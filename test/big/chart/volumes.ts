@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../kube/object.js';
 
 interface Source {
   secret?: { name?: string; secretName?: string; items?: { key: string; path: string }[] };
+  configMap?: { name: string; items?: { key: string; path: string }[] };
   serviceAccountToken?: { audience: string; path: string };
 }
 
@@ -42,19 +43,22 @@ export async function mountVolumes(context: PodContext, root: string): Promise<v
 
 async function readVolumeFiles(
   context: PodContext,
-  { secret, serviceAccountToken: token }: Source,
+  { secret, configMap, serviceAccountToken: token }: Source,
 ): Promise<[string, string][]> {
   if (token !== undefined) return [[token.path, await requestPodToken(context, token.audience)]];
-  if (secret === undefined) return [];
+  const source = secret ?? configMap;
+  if (source === undefined) return [];
+  const [kind, encoding] =
+    secret === undefined ? (['ConfigMap', 'utf8'] as const) : (['Secret', 'base64'] as const);
   const key = {
     apiVersion: 'v1',
-    kind: 'Secret',
+    kind,
     namespace: context.namespace,
-    name: secret.secretName ?? secret.name ?? '',
+    name: secret?.secretName ?? source.name ?? '',
   };
   const { data = {} } = (await context.kube.get<KubeObject & { data: Record<string, string> }>(key)) ?? {};
-  const items = secret.items ?? Object.keys(data).map((path) => ({ key: path, path }));
-  return items.map((item) => [item.path, Buffer.from(data[item.key] ?? '', 'base64').toString()]);
+  const items = source.items ?? Object.keys(data).map((path) => ({ key: path, path }));
+  return items.map((item) => [item.path, Buffer.from(data[item.key] ?? '', encoding).toString()]);
 }
 
 async function requestPodToken(
