@@ -1,5 +1,6 @@
 # One image for all components. The container's arguments select the component: dist/programs/crd-bridge.js,
-# dist/programs/worker.js, dist/programs/drover-server.js and so on. Workers start dist/programs/runner.js.
+# dist/programs/worker.js, dist/programs/drover-server.js, dist/programs/console.js and so on. Workers start
+# dist/programs/runner.js.
 # deploy/docker-bake.hcl builds the image for both architectures, with an SBOM and provenance.
 #
 # The build output is JavaScript, so every build step runs on the build platform without emulation. The

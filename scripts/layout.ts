@@ -22,9 +22,9 @@ const packages = await layOutDistribution({
   root: packageRoot(),
   to: values.to,
   platform: { os: 'linux', arch },
-  programs: ['crd-bridge', 'worker', 'drover-server', 'runner', 'hub-agent', 'gateway'],
+  programs: ['crd-bridge', 'worker', 'drover-server', 'runner', 'hub-agent', 'gateway', 'console'],
   also: ['deploy/healthcheck.js'],
 });
 console.log(
-  `${values.to}: bridge, worker, drover-server, runner, hub-agent and gateway for linux/${values.arch}, ${packages.length} packages`,
+  `${values.to}: bridge, worker, drover-server, runner, hub-agent, gateway and console for linux/${values.arch}, ${packages.length} packages`,
 );

@@ -18,6 +18,8 @@ const RUNTIME_FILES = [
   'LICENSE',
 ];
 const WORKER_FILES = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
+/** The console's pages. The CLI serves them too, for `drover console`. */
+const CONSOLE_PAGES = 'dist/console';
 
 /**
  * Copies components from a built tree into a directory that needs only Node to run.
@@ -36,7 +38,12 @@ export async function layOutDistribution(options: {
   const { root, to, platform, also = [] } = options;
   const programs = [...options.programs, 'workflow-thread' as const];
   const { beside, all } = shippedPackages(root, programs);
-  const files = [...RUNTIME_FILES, ...(programs.includes('worker') ? WORKER_FILES : []), ...also];
+  const files = [
+    ...RUNTIME_FILES,
+    ...(programs.includes('worker') ? WORKER_FILES : []),
+    ...(programs.includes('console') ? [CONSOLE_PAGES] : []),
+    ...also,
+  ];
   for (const file of [...files, ...(await listBundleFiles(root, programs))]) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(join(root, file), join(to, file), { recursive: true });

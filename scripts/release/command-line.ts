@@ -30,6 +30,7 @@ export const RELEASE_TARGETS: readonly ReleaseTarget[] = (['linux', 'darwin'] as
 /** The CLI and every component that it can start. */
 const PROGRAMS: readonly BundleName[] = [
   ...(['drover', 'crd-bridge', 'worker', 'drover-server', 'runner', 'clusternet', 'placement'] as const),
+  'console',
   'oceanbase',
   'oceanbase-simulator',
   'hub-agent',

@@ -2,6 +2,7 @@
  * Builds both Dockerfiles on stand-in base images, and runs the chart's pods from the results. docs/dev/releasing.md lists what
  * the stand-ins cannot show.
  */
+import { randomBytes } from 'node:crypto';
 import { copyFile, mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -16,6 +17,7 @@ import { startChartComponent } from '../big/chart/components.js';
 import { createServerPrerequisites, SERVER_VALUES } from '../big/chart/server-setup.js';
 import { startChartCluster } from '../big/chart/cluster.js';
 import type { ChartCluster } from '../big/chart/cluster.js';
+import { expectConsolePages } from '../local/console-pages.js';
 import { createWorkspaceHelpers } from '../terraform/support/workspaces.js';
 import { openBuildah, terminatePod } from './image/buildah.js';
 import type { Buildah, Container } from './image/buildah.js';
@@ -37,6 +39,7 @@ let drover: Container;
 let terraform: Container;
 let site: ChartCluster;
 let serverPort: number;
+let consoleUrl: string;
 
 async function copyEngine(folder: string): Promise<void> {
   const [engine] = (await findEngines(await ensureEngine({ progress: () => undefined }))).engines;
@@ -70,7 +73,13 @@ async function buildImages(buildah: Buildah, folder: string): Promise<void> {
 
 async function installChart(): Promise<void> {
   await createServerPrerequisites(site);
-  const values = `${SERVER_VALUES},webhook.enabled=false,planNamespaces[1].name=default,planNamespaces[1].serviceAccounts={drover-hello}`;
+  await site.kube.create({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: 'drover-console-session', namespace: SYSTEM },
+    stringData: { key: randomBytes(32).toString('base64') },
+  });
+  const values = `${SERVER_VALUES},console.enabled=true,console.url=${consoleUrl},webhook.enabled=false,planNamespaces[1].name=default,planNamespaces[1].serviceAccounts={drover-hello}`;
   await site.helm.output(['install', 'drover', 'deploy/chart', '-n', SYSTEM, '--set', values]);
   await site.shell(
     `kubectl -n ${SYSTEM} rollout status deployment/drover-bridge deployment/drover-worker`,
@@ -111,6 +120,7 @@ beforeAll(async () => {
   terraform = await buildah.createContainer('localhost/drover-terraform');
   site = await startChartCluster({ name: 'image-cluster' });
   cleanups.push(() => site.stop());
+  consoleUrl = `http://127.0.0.1:${await freePort()}`;
   await installChart();
   serverPort = await freePort();
   for (const name of ['server', 'bridge', 'worker'] as const) await start(name, drover);
@@ -141,6 +151,32 @@ it('a plan runs', async () => {
   await kubectl('apply -f deploy/chart/quickstart/plan.yaml -f deploy/chart/quickstart/execution.yaml');
   await kubectl("wait drplanexecution/hello-1 --for=jsonpath='{.status.phase}'=Succeeded --timeout 120s");
   expect(await kubectl("get configmap hello -o jsonpath='{.data.by}'")).toBe('hello');
+});
+
+it("the console serves its built pages with the chart's settings, and its ServiceAccount can read nothing [O10.1]", async () => {
+  const { server, ca } = parseKubeconfig(await readFile(site.kubeconfig, 'utf8'));
+  const { hostname, port } = new URL(server);
+  const { record } = await startChartComponent('console', {
+    kube: site.kube,
+    namespace: SYSTEM,
+    folder: site.release,
+    server,
+    ca,
+    launch: drover.launch,
+    env: {
+      KUBERNETES_SERVICE_HOST: hostname,
+      KUBERNETES_SERVICE_PORT: port,
+      DROVER_CONSOLE_HOST: '127.0.0.1',
+      DROVER_CONSOLE_PORT: new URL(consoleUrl).port,
+    },
+  });
+  cleanups.push(() => terminatePod(record));
+  await expectConsolePages(consoleUrl);
+  const asConsole = `--as system:serviceaccount:${SYSTEM}:drover-console`;
+  for (const resource of ['drplans', 'terraformruns', 'secrets', 'configmaps', 'events'])
+    expect(
+      await site.shell(`kubectl get ${resource} -n ${SYSTEM} ${asConsole} 2>&1 || true`, site.release),
+    ).toContain('Forbidden');
 });
 
 it('the worker receives SIGTERM through tini', async () => {

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { Endpoints } from '../../local/endpoints.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { packageVersion } from '../../runtime/package-version.js';
+import { expectConsolePages } from '../local/console-pages.js';
 
 const SLOW_MS = 20 * 60_000;
 const TSC = join(packageRoot(), 'node_modules', '.bin', 'tsc');
@@ -117,6 +118,8 @@ describe.each([
       expect.arrayContaining([
         'dist/programs/crd-bridge.js',
         'dist/programs/worker.js',
+        'dist/programs/console.js',
+        'dist/console/index.html',
         'deploy/crds/dr.bkbcs.tencent.com_drplans.yaml',
         'deploy/chart/Chart.yaml',
         'examples/minimal/plan.yaml',
@@ -128,9 +131,9 @@ describe.each([
     const isSource = (file: string) => /(?<!\.d)\.ts$/.test(file) && !file.startsWith('examples/');
     expect(files.filter((file) => isSource(file) || /\.test\.|^test\//.test(file))).toEqual([]);
     const packages = await readdir(join(project, 'node_modules'));
-    expect(packages.filter((name) => /^(typescript|webpack|@swc|undici|@kubernetes)$/.test(name))).toEqual(
-      [],
-    );
+    expect(
+      packages.filter((name) => /^(typescript|webpack|vite|react|@swc|undici|@kubernetes)$/.test(name)),
+    ).toEqual([]);
     expect(installOutput).not.toContain('EBADENGINE');
   });
 
@@ -148,6 +151,11 @@ describe.each([
     expect(await drover('kubectl get configmap active-site -o jsonpath={.data.site}')).toBe('site-b');
     await drover('revert first --watch --yes');
     expect(await drover('kubectl get configmap active-site --ignore-not-found')).toBe('');
+  });
+
+  it('serves the console that up started, with its built pages', async () => {
+    const [link = ''] = (await drover('console')).split('\n');
+    await expectConsolePages(new URL(link).origin);
   });
 
   it('type-checks the operator and client examples under tsc --init', async () => {
