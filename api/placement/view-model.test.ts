@@ -59,9 +59,8 @@ describe('the steps of a placement', () => {
 
   it('ignore times that are malformed or belong to another plan [O10.7] [P4.5]', () => {
     const texts = [recorded(1), '{', `{"plan":2,"startedAt":"${at(0)}","steps":[null]}`];
-    expect(texts.map((steps) => viewOf([progressing('F5')], { steps }).steps[0])).toMatchObject(
-      texts.map(() => expect.not.objectContaining({ start: at(0) })),
-    );
+    const views = texts.map((steps) => viewOf([progressing('F5')], { steps }));
+    expect(views.map(({ steps }) => steps[0]?.start)).toEqual([undefined, undefined, undefined]);
   });
 
   it('show where a dropped plan ended [O10.7]', () => {
