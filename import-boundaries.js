@@ -120,7 +120,14 @@ export const ALLOWED_IMPORTS = {
   // Like any third-party operator, it imports only `drover/operator`.
   'components/task-flow/oceanbase': [],
 
-  local: ['api/core', 'kube', 'runtime', 'components/console/server/sign-in-link.ts', TERRAFORM_SHARED, MIGRATION_SHARED],
+  local: [
+    'api/core',
+    'kube',
+    'runtime',
+    'components/console/server/sign-in-link.ts',
+    TERRAFORM_SHARED,
+    MIGRATION_SHARED,
+  ],
   'local/clusternet': SIMULATOR,
   'local/placement': SIMULATOR,
   'local/oceanbase': ['kube', 'local/fake-node', 'runtime'],

@@ -132,6 +132,7 @@ function apiServerArguments(
     ...['--service-account-signing-key-file', serviceAccounts.privateKey],
     ...['--authorization-mode', 'Node,RBAC', '--anonymous-auth=false'],
     ...['--service-cluster-ip-range', SERVICE_RANGE, '--allow-privileged', '--profiling=false'],
+    ...(existsSync(paths.authentication) ? ['--authentication-config', paths.authentication] : []),
     ...(existsSync(paths.auditPolicy)
       ? ['--audit-policy-file', paths.auditPolicy, '--audit-log-path', paths.auditLog]
       : []),

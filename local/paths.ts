@@ -12,6 +12,8 @@ export interface DataPaths {
   /** If this file exists, the API server writes the requests that it selects to `auditLog`. */
   auditPolicy: string;
   auditLog: string;
+  /** If this file exists, it is the API server's AuthenticationConfiguration, for example with an OIDC issuer. */
+  authentication: string;
   data: string;
   etcd: string;
   /** The etcd data of an ephemeral `up`. It is separate from the durable data, so that deleting it is safe. */
@@ -56,6 +58,7 @@ export function dataPaths(dataDir: string): DataPaths {
     logs: join(root, 'logs'),
     auditPolicy: join(root, 'audit-policy.yaml'),
     auditLog: join(root, 'logs', 'audit.log'),
+    authentication: join(root, 'authentication.yaml'),
     data,
     etcd: join(data, 'etcd'),
     etcdEphemeral: join(data, 'etcd-ephemeral'),

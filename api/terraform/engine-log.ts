@@ -32,7 +32,11 @@ export function createLogReader(
 ): { read: (isEnd: boolean) => Promise<LogPart[]> } {
   const tails = new Map<string, { offset: number; rest: Buffer }>();
 
-  async function readStream(operation: string, stream: LogStream, isEnd: boolean): Promise<LogPart | undefined> {
+  async function readStream(
+    operation: string,
+    stream: LogStream,
+    isEnd: boolean,
+  ): Promise<LogPart | undefined> {
     const [, n] = /^plan-(\d+)$/.exec(operation) ?? [];
     const id = operationId(run, n === undefined ? { kind: 'apply' } : { kind: 'plan', n: Number(n) });
     const key = `${operation}/${stream}`;

@@ -24,7 +24,10 @@ export function placeAcross(layers: readonly ViewStep[][], pitch: Point): Map<st
   const rows = Math.max(...layers.map((layer) => layer.length));
   return new Map(
     layers.flatMap((layer, column) =>
-      layer.map(({ id }, row) => [id, { x: column * pitch.x, y: (row + (rows - layer.length) / 2) * pitch.y }]),
+      layer.map(({ id }, row) => [
+        id,
+        { x: column * pitch.x, y: (row + (rows - layer.length) / 2) * pitch.y },
+      ]),
     ),
   );
 }
@@ -38,7 +41,9 @@ export const measureGraph = (places: ReadonlyMap<string, Point>, node: Size): Si
 export function listDirectEdges(steps: readonly ViewStep[]): [from: string, to: string][] {
   const dependencies = new Map(steps.map(({ id, dependsOn }) => [id, dependsOn]));
   return steps.flatMap(({ id, dependsOn }) => {
-    const implied = new Set(dependsOn.length < 2 ? [] : dependsOn.flatMap((direct) => dependencies.get(direct) ?? []));
+    const implied = new Set(
+      dependsOn.length < 2 ? [] : dependsOn.flatMap((direct) => dependencies.get(direct) ?? []),
+    );
     // Iterating a Set also visits what is added meanwhile.
     for (const ancestor of implied) for (const next of dependencies.get(ancestor) ?? []) implied.add(next);
     return dependsOn.filter((from) => !implied.has(from)).map((from): [string, string] => [from, id]);

@@ -28,7 +28,9 @@ export async function bundleConsolePages(root: string): Promise<OutputChunk[]> {
   };
   const read = (...path: string[]): Promise<string> => readFile(join(source, ...path), 'utf8');
   // The file names start with numbers, which give the order of the cascade.
-  const sheets = await Promise.all((await readdir(join(source, 'style'))).sort().map((name) => read('style', name)));
+  const sheets = await Promise.all(
+    (await readdir(join(source, 'style'))).sort().map((name) => read('style', name)),
+  );
   const page = (await read('index.html'))
     .replace('app.js', output[0].fileName)
     .replace('style.css', await writeHashed('style', 'css', sheets.join('\n')))

@@ -94,7 +94,9 @@ function renderOptionGroups(options: readonly [string, Option<unknown>][], prefi
     '',
     ...renderTable(
       ['Flag', 'Variable', 'Default', 'Description'],
-      options.filter(([, option]) => option.group === group).map(([name, option]) => optionRow(name, option, prefix)),
+      options
+        .filter(([, option]) => option.group === group)
+        .map(([name, option]) => optionRow(name, option, prefix)),
     ),
   ]);
 }

@@ -5,6 +5,7 @@ import { PLAN_MUTATIONS } from './plan.js';
 import { TASK_FLOW_MUTATIONS } from './task-flow.js';
 import { TERRAFORM_MUTATIONS } from './terraform.js';
 import type { Mutation } from './mutation.js';
+import { CONSOLE_MUTATIONS } from './console.js';
 
 export const MUTATIONS: readonly Mutation[] = [
   ...PLAN_MUTATIONS,
@@ -13,4 +14,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...PLACEMENT_MUTATIONS,
   ...MIGRATION_MUTATIONS,
   ...COMPATIBILITY_MUTATIONS,
+  ...CONSOLE_MUTATIONS,
 ];

@@ -117,7 +117,10 @@ export const allSteps = ({ nightly = false } = {}) => [
  * sequence run in order. Most checks use one processor, and tests with servers use all of them.
  */
 export const QUICK = [
-  [['types', 'page-types'], ['build', 'generated']],
+  [
+    ['types', 'page-types'],
+    ['build', 'generated'],
+  ],
   [['programs', 'lint', 'dead-code', 'format'], ['unit']],
   [['systems']],
 ];

@@ -29,13 +29,15 @@ export interface Chromium {
   ): Promise<void>;
 }
 
+export const CHROMIUM_MISSING = 'this test needs Chromium: "apt-get install chromium", or Chrome on the PATH';
+
+export const findChromium = (): string | undefined =>
+  NAMES.flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))).find(existsSync);
+
 /** @throws Error with a one-line installation hint if Chromium is not found */
 export function openChromium(): Chromium {
-  const program = NAMES.flatMap((name) =>
-    (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name)),
-  ).find(existsSync);
-  if (program === undefined)
-    throw new Error('this test needs Chromium: "apt-get install chromium", or Chrome on the PATH');
+  const program = findChromium();
+  if (program === undefined) throw new Error(CHROMIUM_MISSING);
   return {
     async open(url) {
       const proxy = await startRecordingProxy();

@@ -31,7 +31,11 @@ export function toHttpError(error: unknown): HttpError {
   if (error instanceof HttpError) return error;
   if (!(error instanceof KubeError)) return new HttpError(500, 'InternalError', errorMessage(error));
   if (error.code === 401)
-    return new HttpError(401, 'SessionEnded', 'The API server no longer accepts your credentials. Sign in again.');
+    return new HttpError(
+      401,
+      'SessionEnded',
+      'The API server no longer accepts your credentials. Sign in again.',
+    );
   return error.code === 0 || error.code >= 500
     ? new HttpError(503, 'ClusterUnavailable', error.message)
     : new HttpError(error.code, error.reason, error.message);
@@ -41,7 +45,8 @@ const MAX_BODY_BYTES = 256 * 1024;
 
 export async function readJsonBody({ request }: Exchange): Promise<Record<string, unknown>> {
   const text = await readTextBody(request, MAX_BODY_BYTES);
-  if (text === undefined) throw new HttpError(413, 'TooLarge', 'The request exceeds 256 KiB. Shorten your input.');
+  if (text === undefined)
+    throw new HttpError(413, 'TooLarge', 'The request exceeds 256 KiB. Shorten your input.');
   const body = parseJson(text);
   if (!isObject(body)) throw new HttpError(400, 'BadRequest', 'The body must be a JSON object.');
   return body;

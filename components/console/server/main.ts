@@ -31,7 +31,9 @@ async function run({ config, log, stopped }: ComponentContext<ConsoleConfig>): P
     flowGroups: config['flow-groups'],
     temporalUiUrl: config['temporal-ui-url'],
     stateServer:
-      iacUrl === undefined ? undefined : createStateServerAccess({ url: iacUrl, ca: iacCa }, config['iac-account']),
+      iacUrl === undefined
+        ? undefined
+        : createStateServerAccess({ url: iacUrl, ca: iacCa }, config['iac-account']),
     onExchange: metrics.onExchange,
     log,
   });

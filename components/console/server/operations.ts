@@ -37,17 +37,30 @@ function parseOperationRequest(body: Record<string, unknown>): OperationRequest 
     isText(nameSuffix) &&
     /^[a-z0-9]{5,8}$/.test(nameSuffix);
   if (isValid) return body as unknown as OperationRequest;
-  throw new HttpError(400, 'BadRequest', 'The request needs object, operation, inputs and nameSuffix. Reload the page.');
+  throw new HttpError(
+    400,
+    'BadRequest',
+    'The request needs object, operation, inputs and nameSuffix. Reload the page.',
+  );
 }
 
 /** The browser only selects an operation. What is written comes from the view of the object as it is now. */
-async function resolveWrite(user: UserContext, object: KubeObject, request: OperationRequest): Promise<ViewWrite> {
+async function resolveWrite(
+  user: UserContext,
+  object: KubeObject,
+  request: OperationRequest,
+): Promise<ViewWrite> {
   const { operation: seen, inputs } = request;
   const { operations } = await loadView(user, object);
   const offered = operations.find(({ id, step }) => id === seen.id && step === seen.step);
   // The write holds what the user decided on, such as the digest of a Terraform plan or the round of a failure.
-  if (object.metadata.uid !== request.object.uid || offered === undefined || !sameJson(offered.write, seen.write)) {
-    const message = 'The object has changed, so nothing was sent. Close this dialog and review its current state.';
+  if (
+    object.metadata.uid !== request.object.uid ||
+    offered === undefined ||
+    !sameJson(offered.write, seen.write)
+  ) {
+    const message =
+      'The object has changed, so nothing was sent. Close this dialog and review its current state.';
     throw new HttpError(409, 'NoLongerOffered', message);
   }
   const invalid = findInvalidInput(offered.inputs, inputs);
@@ -70,20 +83,36 @@ async function createObject(
   const { collection: path } = await user.kinds.locate(user.api, created);
   const { metadata } = object as { metadata?: object };
   try {
-    await sendOnce(user, { method: 'POST', path, body: { ...object, metadata: { ...metadata, name: created.name, namespace } } });
+    await sendOnce(user, {
+      method: 'POST',
+      path,
+      body: { ...object, metadata: { ...metadata, name: created.name, namespace } },
+    });
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
-    throw new HttpError(409, 'AlreadyCreated', `"${created.name}" exists already, so nothing was created. Open it from its list.`);
+    throw new HttpError(
+      409,
+      'AlreadyCreated',
+      `"${created.name}" exists already, so nothing was created. Open it from its list.`,
+    );
   }
   return { created };
 }
 
 async function sendOnce({ api }: UserContext, request: RawRequest): Promise<void> {
   try {
-    await api.json({ ...request, query: { fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' }, once: true });
+    await api.json({
+      ...request,
+      query: { fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' },
+      once: true,
+    });
   } catch (error) {
     if (!(error instanceof KubeError) || (error.code !== 0 && error.code !== 504)) throw error;
     const advice = 'Check the page before you try again.';
-    throw new HttpError(502, 'OutcomeUnknown', `It is not known whether the request took effect. ${advice} ${error.message}`);
+    throw new HttpError(
+      502,
+      'OutcomeUnknown',
+      `It is not known whether the request took effect. ${advice} ${error.message}`,
+    );
   }
 }

@@ -4,13 +4,24 @@ import { isConfidentialUrl, isLoopbackHost } from '../../../runtime/loopback.js'
 import { group, optional, setting } from '../../../runtime/options/option.js';
 import type { ComponentDefinition, OptionValues } from '../../../runtime/options/option.js';
 import { probeOptions } from '../../../runtime/options/shared.js';
-import { host, listOf, matching, oneOf, path, port, text, valueType } from '../../../runtime/options/types.js';
+import {
+  host,
+  listOf,
+  matching,
+  oneOf,
+  path,
+  port,
+  text,
+  valueType,
+} from '../../../runtime/options/types.js';
 import { SIGN_IN_METHODS } from '../protocol.js';
 
 const SEE = 'operate/console.md';
 
 const urlType = (form: string, accepts: (url: URL) => boolean) =>
-  valueType<string>('url', form, (value) => (URL.canParse(value) && accepts(new URL(value)) ? value : undefined));
+  valueType<string>('url', form, (value) =>
+    URL.canParse(value) && accepts(new URL(value)) ? value : undefined,
+  );
 
 const confidentialUrl = urlType('an https URL, or an http URL on loopback', isConfidentialUrl);
 
@@ -23,14 +34,19 @@ const OPTIONS = {
         'an https URL without a path, or an http URL on loopback',
         (url) => isConfidentialUrl(url) && url.href === `${url.origin}/`,
       ),
-      { description: 'address that users open; other hosts are rejected', otherwise: 'the listener', see: SEE },
+      {
+        description: 'address that users open; other hosts are rejected',
+        otherwise: 'the listener',
+        see: SEE,
+      },
     ),
     host: setting(host, '127.0.0.1', { description: 'address to listen on for HTTP; use :: in a pod' }),
     port: setting(port, '8480', { description: 'port to listen on' }),
   }),
   ...group('Cluster', {
     kubeconfig: optional(path, {
-      description: 'kubeconfig with the address and CA of the API server; only sign-in links use its credentials',
+      description:
+        'kubeconfig with the address and CA of the API server; only sign-in links use its credentials',
       otherwise: "the pod's API server",
     }),
     'api-ca': optional(path, { description: "file with the CA of the pod's API server" }),
@@ -38,12 +54,19 @@ const OPTIONS = {
       description: 'name of the cluster, which every page shows',
       otherwise: "the kubeconfig's context, or the host of --url",
     }),
-    'flow-groups': setting(listOf(matching('group', 'an API group with a dot', /^[a-z0-9-]+(\.[a-z0-9-]+)+$/)), '', {
-      description: 'API groups of task-flow operators, whose kinds the console shows',
-    }),
+    'flow-groups': setting(
+      listOf(matching('group', 'an API group with a dot', /^[a-z0-9-]+(\.[a-z0-9-]+)+$/)),
+      '',
+      {
+        description: 'API groups of task-flow operators, whose kinds the console shows',
+      },
+    ),
   }),
   ...group('Sign-in', {
-    'sign-in': setting(listOf(oneOf(...SIGN_IN_METHODS)), 'token', { description: 'ways to sign in', see: SEE }),
+    'sign-in': setting(listOf(oneOf(...SIGN_IN_METHODS)), 'token', {
+      description: 'ways to sign in',
+      see: SEE,
+    }),
     'session-key': optional(path, {
       description: 'file with at least 32 random characters that encrypt sessions; the same for all replicas',
       otherwise: 'a random key, on loopback only',
@@ -55,7 +78,10 @@ const OPTIONS = {
       otherwise: 'a public client',
     }),
     'oidc-scopes': setting(listOf(text), 'openid,email,profile', { description: 'OIDC scopes to request' }),
-    'oidc-ca': optional(path, { description: "file with the issuer's CA", otherwise: 'the system trust store' }),
+    'oidc-ca': optional(path, {
+      description: "file with the issuer's CA",
+      otherwise: 'the system trust store',
+    }),
   }),
   ...group('Related services', {
     'iac-server-url': optional(confidentialUrl, {
@@ -74,7 +100,11 @@ const OPTIONS = {
       { description: "address of Temporal's Web UI, which runs link to" },
     ),
   }),
-  ...group('Probes and logging', { 'health-host': healthHost, 'health-port': healthPort, 'log-level': logLevel }),
+  ...group('Probes and logging', {
+    'health-host': healthHost,
+    'health-port': healthPort,
+    'log-level': logLevel,
+  }),
 };
 
 export type ConsoleConfig = OptionValues<typeof OPTIONS>;
@@ -85,15 +115,22 @@ function checkConfig(config: ConsoleConfig): string[] {
     isLoopbackHost(config.host) && (config.url === undefined || isLoopbackHost(new URL(config.url).hostname));
   const rules: [isViolated: boolean, problem: string][] = [
     [methods.length === 0, `--sign-in is empty: set one or more of ${SIGN_IN_METHODS.join(', ')}`],
-    [!isLocal && config.url === undefined, `--host is ${config.host}: set --url to the address that users open`],
-    [!isLocal && config['session-key'] === undefined, '--session-key is missing: it is optional only on loopback'],
+    [
+      !isLocal && config.url === undefined,
+      `--host is ${config.host}: set --url to the address that users open`,
+    ],
+    [
+      !isLocal && config['session-key'] === undefined,
+      '--session-key is missing: it is optional only on loopback',
+    ],
     [methods.includes('link') && !isLocal, '--sign-in has link, which needs a loopback --host and --url'],
     [
       methods.includes('link') && (config.kubeconfig === undefined || config['session-key'] === undefined),
       '--sign-in has link: set --kubeconfig and --session-key',
     ],
     [
-      methods.includes('oidc') && (config['oidc-issuer'] === undefined || config['oidc-client-id'] === undefined),
+      methods.includes('oidc') &&
+        (config['oidc-issuer'] === undefined || config['oidc-client-id'] === undefined),
       '--sign-in has oidc: set --oidc-issuer and --oidc-client-id',
     ],
     [

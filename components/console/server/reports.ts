@@ -8,8 +8,15 @@ import { notFound, type Exchange } from './http.js';
 /** Whoever may create a DRReport chooses its HTML, so it gets no scripts, no requests and no origin (O10.11). */
 const REPORT_POLICY = "sandbox; default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'";
 
-export async function sendReportFile({ api, kinds }: UserContext, { response, query }: Exchange): Promise<void> {
-  const [namespace, name, file] = [query.get('namespace') ?? '', query.get('name') ?? '', query.get('file') ?? ''];
+export async function sendReportFile(
+  { api, kinds }: UserContext,
+  { response, query }: Exchange,
+): Promise<void> {
+  const [namespace, name, file] = [
+    query.get('namespace') ?? '',
+    query.get('name') ?? '',
+    query.get('file') ?? '',
+  ];
   if (name === '') throw notFound('The address lacks the name of a report.');
   const { collection } = await kinds.locate(api, { ...REPORT_KIND_NAME, namespace, name });
   const files = unpackReport(await api.json<DRReport>({ method: 'GET', path: `${collection}/${name}` }));

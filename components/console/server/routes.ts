@@ -73,7 +73,13 @@ function signOut({ sessions }: ConsoleContext, exchange: Exchange): object {
   return {};
 }
 
-async function describeSession({ api, session, kinds, clusterName, defaultNamespace }: UserContext): Promise<SessionInfo> {
+async function describeSession({
+  api,
+  session,
+  kinds,
+  clusterName,
+  defaultNamespace,
+}: UserContext): Promise<SessionInfo> {
   const [identity, installed] = await Promise.all([reviewIdentity(api), kinds.list(api)]);
   return {
     ...identity,

@@ -68,7 +68,10 @@ export async function serveConsole(settings: ConsoleSettings): Promise<RunningCo
     log: settings.log,
     now,
   };
-  server.on('request', createRouter(context, assets, oidc && createOidcFlow(context, { settings: oidc, cipher })));
+  server.on(
+    'request',
+    createRouter(context, assets, oidc && createOidcFlow(context, { settings: oidc, cipher })),
+  );
   return {
     url: url.origin,
     close: () =>

@@ -15,7 +15,12 @@ interface Code {
  * @param options.key the content of the console's `--session-key`
  * @param options.path the page to open
  */
-export function createSignInLink(options: { url: string; key: string; path?: string | undefined; now?: number }): string {
+export function createSignInLink(options: {
+  url: string;
+  key: string;
+  path?: string | undefined;
+  now?: number;
+}): string {
   const { url, key, path = '/', now = Date.now() } = options;
   const code: Code = { id: randomUUID().slice(0, 13), issued: now };
   return `${new URL(path, url).href}#code=${createCipher(key).seal('link', code)}`;

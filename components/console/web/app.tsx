@@ -21,7 +21,11 @@ export function App(): ReactNode {
   }, [language]);
   switch (state.kind) {
     case 'loading':
-      return <Splash>{state.problem === undefined ? <Loading /> : <ProblemNotice problem={state.problem} isRetried />}</Splash>;
+      return (
+        <Splash>
+          {state.problem === undefined ? <Loading /> : <ProblemNotice problem={state.problem} isRetried />}
+        </Splash>
+      );
     case 'signedOut':
       return <SignInPage problem={state.problem} />;
     case 'signedIn':
@@ -44,9 +48,13 @@ function Pages(): ReactNode {
       <Route path="/" component={OverviewPage} />
       <Route path="/approvals" component={ApprovalsPage} />
       <Route path="/account" component={AccountPage} />
-      <Route path="/lists/:group/:plural">{({ group, plural }) => <ListPage key={group + plural} group={group} plural={plural} />}</Route>
+      <Route path="/lists/:group/:plural">
+        {({ group, plural }) => <ListPage key={group + plural} group={group} plural={plural} />}
+      </Route>
       <Route path="/objects/:group/:plural/:namespace/:name/:tab?">
-        {({ tab, ...address }) => <ObjectPage key={Object.values(address).join('/')} {...address} tab={tab} />}
+        {({ tab, ...address }) => (
+          <ObjectPage key={Object.values(address).join('/')} {...address} tab={tab} />
+        )}
       </Route>
       <Route>
         <Empty title={t.noSuchPage} />

@@ -101,9 +101,14 @@ export function resolveOwnPage(path: string, url: URL): string {
 function createDiscovery(settings: OidcSettings): () => Promise<client.Configuration> {
   const { clientId, clientSecret, ca } = settings;
   const issuer = new URL(settings.issuer);
-  const proxy = findEnvironmentProxy({ host: unbracketedHost(issuer), port: Number(issuer.port) || 443 }, process.env);
+  const proxy = findEnvironmentProxy(
+    { host: unbracketedHost(issuer), port: Number(issuer.port) || 443 },
+    process.env,
+  );
   const dispatcher =
-    proxy === undefined ? new Agent({ connect: { ca } }) : new ProxyAgent({ uri: proxy.href, requestTls: { ca } });
+    proxy === undefined
+      ? new Agent({ connect: { ca } })
+      : new ProxyAgent({ uri: proxy.href, requestTls: { ca } });
   const authentication = clientSecret === undefined ? client.None() : client.ClientSecretBasic(clientSecret);
   return () =>
     client
@@ -114,11 +119,19 @@ function createDiscovery(settings: OidcSettings): () => Promise<client.Configura
           fetch(target, { ...init, dispatcher })) as client.CustomFetch,
       })
       .catch((error: unknown) => {
-        throw new HttpError(503, 'IssuerUnavailable', `cannot read the issuer's metadata: ${describeError(error)}`);
+        throw new HttpError(
+          503,
+          'IssuerUnavailable',
+          `cannot read the issuer's metadata: ${describeError(error)}`,
+        );
       });
 }
 
-async function exchangeCode(configuration: client.Configuration, callback: URL, attempt: Attempt): Promise<string> {
+async function exchangeCode(
+  configuration: client.Configuration,
+  callback: URL,
+  attempt: Attempt,
+): Promise<string> {
   try {
     const { id_token: token = '' } = await client.authorizationCodeGrant(configuration, callback, {
       pkceCodeVerifier: attempt.verifier,

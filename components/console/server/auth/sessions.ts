@@ -36,7 +36,15 @@ const EXTEND_AFTER_MS = 60_000;
 
 const endOf = ({ expires, lastUsed }: Session): number => Math.min(expires, lastUsed + IDLE_MS);
 
-export function createSessions({ url, cipher, now }: { url: URL; cipher: Cipher; now: () => number }): Sessions {
+export function createSessions({
+  url,
+  cipher,
+  now,
+}: {
+  url: URL;
+  cipher: Cipher;
+  now: () => number;
+}): Sessions {
   const cookie = defineCookie(url, 'session', 'Strict');
   const signedOut = new Map<string, number>();
   const listeners = new Map<() => void, string>();
@@ -46,7 +54,8 @@ export function createSessions({ url, cipher, now }: { url: URL; cipher: Cipher;
     store,
     prepare(credential, user) {
       const expires = Math.min(now() + LIFETIME_MS, readExpiry(credential));
-      if (expires <= now()) throw new HttpError(401, 'TokenExpired', 'The token has expired. Create a new one.');
+      if (expires <= now())
+        throw new HttpError(401, 'TokenExpired', 'The token has expired. Create a new one.');
       const session = { id: randomUUID(), user, credential, expires, lastUsed: now() };
       if (cookie.fits(cipher.seal('session', session))) return session;
       const advice = 'Use a token with fewer claims or groups, or run "drover console" with your kubeconfig.';

@@ -13,7 +13,11 @@ const LINK_PROBLEMS = {
 } as const;
 
 /** Starts a session if the API server accepts the credential. */
-export async function startSession(context: ConsoleContext, exchange: Exchange, credential: Credential): Promise<void> {
+export async function startSession(
+  context: ConsoleContext,
+  exchange: Exchange,
+  credential: Credential,
+): Promise<void> {
   // An expired or oversized token gets its own message, which the API server's would not be.
   context.sessions.prepare(credential, '');
   const { user } = await reviewIdentity(context.connect(credential)).catch((error: unknown) => {
@@ -26,7 +30,8 @@ export async function startSession(context: ConsoleContext, exchange: Exchange, 
 }
 
 function requireMethod({ methods }: ConsoleContext, method: SignInMethod): void {
-  if (!methods.includes(method)) throw notFound(`This console does not offer the sign-in method "${method}".`);
+  if (!methods.includes(method))
+    throw notFound(`This console does not offer the sign-in method "${method}".`);
 }
 
 export async function signInWithToken(context: ConsoleContext, exchange: Exchange): Promise<object> {

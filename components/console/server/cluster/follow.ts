@@ -68,7 +68,8 @@ export async function* followCollection<Page, Changed, T>(
       yield { kind: 'all', items: step.state.items.splice(0) };
     } else if (step.kind === 'failed') {
       // A broken watch alone proves no outage. The read that follows decides.
-      if (step.during === 'read' && step.error instanceof KubeError) yield { kind: 'unavailable', message: step.error.message };
+      if (step.during === 'read' && step.error instanceof KubeError)
+        yield { kind: 'unavailable', message: step.error.message };
     } else if (step.event.type !== 'BOOKMARK') {
       const kind = step.event.type === 'DELETED' ? 'deleted' : 'set';
       for (const item of fromEvent(step.event.object)) yield { kind, item };
@@ -77,9 +78,19 @@ export async function* followCollection<Page, Changed, T>(
 }
 
 /** Follows one object. Like `kubectl get --watch`, this needs the verbs `list` and `watch`. */
-export const followObject = <T>(api: Transport, collection: string, name: string, signal: AbortSignal): AsyncGenerator<Change<T>> =>
+export const followObject = <T>(
+  api: Transport,
+  collection: string,
+  name: string,
+  signal: AbortSignal,
+): AsyncGenerator<Change<T>> =>
   followCollection<{ items: T[] }, T, T>(
     api,
-    { path: collection, fieldSelector: `metadata.name=${name}`, fromPage: ({ items }) => items, fromEvent: (object) => [object] },
+    {
+      path: collection,
+      fieldSelector: `metadata.name=${name}`,
+      fromPage: ({ items }) => items,
+      fromEvent: (object) => [object],
+    },
     signal,
   );

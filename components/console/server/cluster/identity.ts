@@ -12,7 +12,9 @@ export async function reviewIdentity(api: Transport): Promise<{ user: string; gr
 }
 
 export async function reviewRules(api: Transport, namespace: string): Promise<AccessRules> {
-  const { status } = await api.json<{ status: { resourceRules: AccessRules['rules'] | null; incomplete: boolean } }>({
+  const { status } = await api.json<{
+    status: { resourceRules: AccessRules['rules'] | null; incomplete: boolean };
+  }>({
     method: 'POST',
     path: '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews',
     body: { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectRulesReview', spec: { namespace } },

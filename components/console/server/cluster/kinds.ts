@@ -40,9 +40,12 @@ export function createKindCatalog(flowGroups: readonly string[], now: () => numb
     async locate(api, { group, plural, namespace, name }) {
       const kind = (await list(api)).find((each) => each.group === group && each.plural === plural);
       if (kind === undefined)
-        throw notFound(`The console does not show ${plural}.${group}, or its CRD is not installed. Use kubectl.`);
+        throw notFound(
+          `The console does not show ${plural}.${group}, or its CRD is not installed. Use kubectl.`,
+        );
       const invalid = [namespace, name].find((each) => each !== undefined && each !== '' && !NAME.test(each));
-      if (invalid !== undefined) throw notFound(`${JSON.stringify(invalid)} is not a valid name. Correct the address.`);
+      if (invalid !== undefined)
+        throw notFound(`${JSON.stringify(invalid)} is not a valid name. Correct the address.`);
       const scope = kind.isNamespaced && namespace ? `/namespaces/${namespace}` : '';
       if (kind.isNamespaced && scope === '' && name !== '') throw notFound('The address lacks a namespace.');
       return { kind, collection: `/apis/${group}/${kind.version}${scope}/${plural}` };
@@ -69,7 +72,15 @@ async function discoverKinds(api: Transport, flowGroups: readonly string[]): Pro
       const { version } = own[0] ?? preferredVersion;
       return (await listResources(api, `/apis/${group}/${version}`))
         .filter(({ name }) => (isTaskFlow ? !name.includes('/') : own.some(({ plural }) => plural === name)))
-        .map(({ name, kind, namespaced }) => ({ group, version, kind, plural: name, isNamespaced: namespaced, isTaskFlow, isRescue: isTaskFlow && isRescueKind(kind) }));
+        .map(({ name, kind, namespaced }) => ({
+          group,
+          version,
+          kind,
+          plural: name,
+          isNamespaced: namespaced,
+          isTaskFlow,
+          isRescue: isTaskFlow && isRescueKind({ kind }),
+        }));
     }),
   );
   return found.flat();

@@ -1,11 +1,14 @@
 import type { ViewModel } from '../../../../api/core/view-model.js';
 import { buildView, findResultConfigMapName } from '../../../../api/view-models.js';
-import { isNotFound, KubeError } from '../../../../kube/error.js';
+import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { UserContext } from '../context.js';
 
 /** Builds the user's view of an object, with what its system needs besides the object. */
-export async function loadView({ api, kinds, session, flowGroups }: UserContext, object: KubeObject): Promise<ViewModel> {
+export async function loadView(
+  { api, kinds, session, flowGroups }: UserContext,
+  object: KubeObject,
+): Promise<ViewModel> {
   const flowKinds = (await kinds.list(api)).filter(({ isTaskFlow }) => isTaskFlow);
   const options = { user: session.user, flowGroups, flowKinds };
   const name = findResultConfigMapName(object);
@@ -17,8 +20,12 @@ export async function loadView({ api, kinds, session, flowGroups }: UserContext,
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     const view = buildView(object, options);
-    if (isNotFound(error)) return view;
-    const problem = { subject: 'The results by cluster are not shown', tone: 'warning', message: error.message } as const;
+    if (error.code === 404) return view;
+    const problem = {
+      subject: 'The results by cluster are not shown',
+      tone: 'warning',
+      message: error.message,
+    } as const;
     return { ...view, problems: [...view.problems, problem] };
   }
 }

@@ -18,12 +18,18 @@ interface CoreEvent {
 
 function toRow(event: CoreEvent): [string, EventRow] {
   const { metadata, involvedObject, type = 'Normal', reason = '', message = '', series } = event;
-  const time = series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? metadata.creationTimestamp;
+  const time =
+    series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? metadata.creationTimestamp;
   const count = series?.count ?? event.count ?? 1;
   return [metadata.uid ?? '', { regarding: involvedObject.uid, type, reason, message, count, time }];
 }
 
-export async function* streamEvents({ user, topic, location, signal }: TopicRequest): AsyncGenerator<TopicMessage> {
+export async function* streamEvents({
+  user,
+  topic,
+  location,
+  signal,
+}: TopicRequest): AsyncGenerator<TopicMessage> {
   const collection = {
     // Kubernetes keeps the Events of cluster-scoped objects in the default namespace.
     path: `/api/v1/namespaces/${topic.namespace ?? 'default'}/events`,

@@ -25,9 +25,14 @@ export async function* streamList({ user, location, signal }: TopicRequest): Asy
         index === 0 || type === 'date' ? [] : [{ name, isWide: priority > 0, index }],
       );
     return (rows ?? []).map(({ cells, object: { metadata } }) => {
-      const texts = columns.map(({ name, index }) => [name, cutText(String(cells[index] ?? ''), MAX_CELL_CHARACTERS, '…')] as const);
+      const texts = columns.map(
+        ({ name, index }) => [name, cutText(String(cells[index] ?? ''), MAX_CELL_CHARACTERS, '…')] as const,
+      );
       const { uid = '', name, namespace, creationTimestamp: created } = metadata;
-      return [uid, { name, namespace, created, cells: Object.fromEntries(texts.filter(([, text]) => text !== '')) }];
+      return [
+        uid,
+        { name, namespace, created, cells: Object.fromEntries(texts.filter(([, text]) => text !== '')) },
+      ];
     });
   }
 

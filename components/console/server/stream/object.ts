@@ -7,7 +7,12 @@ import { loadView } from '../cluster/view.js';
 import type { UserContext } from '../context.js';
 import type { TopicRequest } from './source.js';
 
-export async function* streamObject({ user, topic, location, signal }: TopicRequest): AsyncGenerator<TopicMessage> {
+export async function* streamObject({
+  user,
+  topic,
+  location,
+  signal,
+}: TopicRequest): AsyncGenerator<TopicMessage> {
   let sent: ObjectState | undefined;
   for await (const change of followObject<KubeObject>(user.api, location.collection, topic.name, signal)) {
     if (change.kind === 'unavailable') {

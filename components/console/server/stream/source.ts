@@ -19,7 +19,10 @@ export function toRowMessage<Row>(change: Change<[uid: string, row: Row]>, rest:
     case 'all':
       return { type: 'snapshot', state: { ...rest, rows: Object.fromEntries(change.items.splice(0)) } };
     case 'set':
-      return { type: 'patch', operations: [{ op: 'add', path: `/rows/${change.item[0]}`, value: change.item[1] }] };
+      return {
+        type: 'patch',
+        operations: [{ op: 'add', path: `/rows/${change.item[0]}`, value: change.item[1] }],
+      };
     case 'deleted':
       return { type: 'patch', operations: [{ op: 'remove', path: `/rows/${change.item[0]}` }] };
     case 'unavailable':

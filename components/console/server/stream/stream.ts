@@ -29,7 +29,11 @@ export function createStreamHandler(): (user: UserContext, exchange: Exchange) =
   return async (user, { response, query }) => {
     const names = [...new Set(query.getAll('topic'))];
     if (names.length > MAX_TOPICS)
-      throw new HttpError(400, 'BadRequest', `A stream has at most ${MAX_TOPICS} topics, not ${names.length}.`);
+      throw new HttpError(
+        400,
+        'BadRequest',
+        `A stream has at most ${MAX_TOPICS} topics, not ${names.length}.`,
+      );
     if ([...open.values()].filter((id) => id === user.session.id).length >= MAX_STREAMS_PER_SESSION) {
       const message = `You have ${MAX_STREAMS_PER_SESSION} live pages open. Close one, and this page loads by itself.`;
       throw new HttpError(429, 'TooManyPages', message);
@@ -43,7 +47,10 @@ export function createStreamHandler(): (user: UserContext, exchange: Exchange) =
     const ping = (): void => void response.write(formatMessage({ type: 'ping', now: user.api.now() }));
     const timer = setInterval(ping, PING_MS);
     ping();
-    await Promise.all([once(stop.signal, 'abort'), ...names.map((name) => pump(user, name, { response, stop, ping }))]);
+    await Promise.all([
+      once(stop.signal, 'abort'),
+      ...names.map((name) => pump(user, name, { response, stop, ping })),
+    ]);
     clearInterval(timer);
     forgetSession();
     open.delete(response);
@@ -62,7 +69,8 @@ interface Connection {
 /** Sends the messages of one topic until it or the stream ends. Never rejects. */
 async function pump(user: UserContext, name: string, { response, stop, ping }: Connection): Promise<void> {
   const { signal } = stop;
-  const write = (message: TopicMessage): boolean => response.write(formatMessage({ ...message, topic: name }));
+  const write = (message: TopicMessage): boolean =>
+    response.write(formatMessage({ ...message, topic: name }));
   try {
     const topic = parseTopic(name);
     const location: Location = await user.kinds.locate(user.api, topic);
@@ -85,5 +93,11 @@ function parseTopic(text: string): Topic {
   const [type = '', group = '', plural = '', namespace = '', name = '', ...rest] = text.split('/');
   if (!Object.hasOwn(SOURCES, type) || rest.length > 0 || (name === '') !== (type === 'list'))
     throw new HttpError(404, 'NotFound', `${JSON.stringify(text)} is not a topic. Correct the address.`);
-  return { type: type as TopicType, group, plural, namespace: namespace === '' ? undefined : namespace, name };
+  return {
+    type: type as TopicType,
+    group,
+    plural,
+    namespace: namespace === '' ? undefined : namespace,
+    name,
+  };
 }

@@ -22,7 +22,8 @@ export const createStateServerAccess =
   (server: Pick<StateServerAccess, 'url' | 'ca'>, account: string | undefined): StateServerResolver =>
   async (credential, api) => {
     if (credential.method !== 'link') return { ...server, token: credential.token };
-    if (account === undefined) throw new Error('a sign-in link has no token; start the console with --iac-account');
+    if (account === undefined)
+      throw new Error('a sign-in link has no token; start the console with --iac-account');
     const [namespace, name] = account.split('/');
     const { status } = await api.json<{ status: { token: string } }>({
       method: 'POST',

@@ -7,7 +7,11 @@ import { escapeControls } from '../../../../api/terraform/plan-text.js';
 import { isTerminalRunPhase } from '../../../../api/terraform/run-ends.js';
 import { RUNS_PATH } from '../../../../api/terraform/run-pin.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
-import { openServerRequests, ServerRefused, ServerUnavailable } from '../../../terraform/shared/server-requests.js';
+import {
+  openServerRequests,
+  ServerRefused,
+  ServerUnavailable,
+} from '../../../terraform/shared/server-requests.js';
 import type { LogLine, LogState, PlanTextState, TopicMessage } from '../../protocol.js';
 import { followObject } from '../cluster/follow.js';
 import { HttpError, notFound } from '../http.js';
@@ -24,22 +28,39 @@ interface StateServer {
 }
 
 /** @param command the `drover tf` command that shows the same, for a user whom the console cannot serve */
-async function openStateServer({ user, topic, location }: TopicRequest, command: string): Promise<StateServer> {
+async function openStateServer(
+  { user, topic, location }: TopicRequest,
+  command: string,
+): Promise<StateServer> {
   if (topic.group !== TERRAFORM_GROUP || location.kind.kind !== 'TerraformRun')
     throw notFound('Only a Terraform run has a plan and a log.');
   const refuse = (cause: string): HttpError =>
-    new HttpError(403, 'NoStateServerAccess', `${cause}. Run: drover tf ${command} ${topic.name} -n ${topic.namespace}`);
+    new HttpError(
+      403,
+      'NoStateServerAccess',
+      `${cause}. Run: drover tf ${command} ${topic.name} -n ${topic.namespace}`,
+    );
   if (user.stateServer === undefined) throw refuse('The console has no --iac-server-url');
-  const { url, ca, token, identity } = await user.stateServer(user.session.credential, user.api).catch((error: unknown) => {
-    throw refuse(`The console has no token for drover-server: ${errorMessage(error)}`);
+  const { url, ca, token, identity } = await user
+    .stateServer(user.session.credential, user.api)
+    .catch((error: unknown) => {
+      throw refuse(`The console has no token for drover-server: ${errorMessage(error)}`);
+    });
+  const requests = await openServerRequests({
+    server: { url, ca },
+    token: { kind: 'text', text: token },
+    path: '/',
+    digestHeader: '',
   });
-  const requests = await openServerRequests({ server: { url, ca }, token: { kind: 'text', text: token }, path: '/', digestHeader: '' });
   const read: StateServer['read'] = (path) =>
     requests.bytes(path, MAX_RESPONSE_BYTES).catch((error: unknown) => {
       if (error instanceof ServerUnavailable) throw refuse(`drover-server is unavailable: ${error.message}`);
       if (!(error instanceof ServerRefused)) throw error;
       if (error.status === 404) return undefined;
-      const hint = error.status === 401 && identity === undefined ? " (it accepts your token only with --log-api-tokens)" : '';
+      const hint =
+        error.status === 401 && identity === undefined
+          ? ' (it accepts your token only with --log-api-tokens)'
+          : '';
       throw refuse(`drover-server refused the request${hint}: ${error.message}`);
     });
   return { read, identity, close: () => requests.close() };
@@ -50,7 +71,12 @@ export async function* streamPlanText(request: TopicRequest): AsyncGenerator<Top
   const { read, identity, close } = await openStateServer(request, 'show');
   try {
     let sent: string | undefined;
-    for await (const change of followObject<TerraformRun>(user.api, location.collection, topic.name, signal)) {
+    for await (const change of followObject<TerraformRun>(
+      user.api,
+      location.collection,
+      topic.name,
+      signal,
+    )) {
       const run = change.kind === 'all' ? change.items[0] : change.kind === 'set' ? change.item : undefined;
       const digest = run?.status?.planDigest ?? '';
       if (run === undefined || digest === sent) continue;
@@ -72,12 +98,17 @@ export async function* streamLog(request: TopicRequest): AsyncGenerator<TopicMes
   try {
     let run = await readRun();
     const reader = createLogReader(read, run.metadata.uid ?? '');
-    const readLines = async (): Promise<LogLine[]> => (await reader.read(isTerminalRunPhase(run.status?.phase))).flatMap(toLines);
+    const readLines = async (): Promise<LogLine[]> =>
+      (await reader.read(isTerminalRunPhase(run.status?.phase))).flatMap(toLines);
     yield { type: 'snapshot', state: { lines: await readLines(), identity } };
     while (!isTerminalRunPhase(run.status?.phase)) {
       await sleep(POLL_MS, undefined, { signal });
       run = await readRun();
-      const operations = (await readLines()).map((value) => ({ op: 'add' as const, path: '/lines/-', value }));
+      const operations = (await readLines()).map((value) => ({
+        op: 'add' as const,
+        path: '/lines/-',
+        value,
+      }));
       if (operations.length > 0) yield { type: 'patch', operations };
     }
   } finally {

@@ -23,7 +23,14 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 export const CHINESE: Dictionary = {
   term: (text) => lookUp(CHINESE_TERMS, text) ?? ENGLISH.term(text),
   problem: (problem) => lookUp(PROBLEMS, problem.reason) ?? ENGLISH.problem(problem),
-  tones: { idle: '未开始', running: '运行中', waiting: '等待中', success: '成功', warning: '需要关注', failure: '失败' },
+  tones: {
+    idle: '未开始',
+    running: '运行中',
+    waiting: '等待中',
+    success: '成功',
+    warning: '需要关注',
+    failure: '失败',
+  },
 
   overview: '概览',
   approvals: '审批',

@@ -29,12 +29,16 @@ const TERMS: Readonly<Record<string, string>> = {
 
 /** An OIDC sign-in reports only its reason, so that a crafted address cannot put words on the page. */
 const OIDC_PROBLEMS: Readonly<Record<string, string>> = {
-  IssuerUnavailable: 'The identity provider does not respond. Try again, or run "drover console" with your kubeconfig.',
+  IssuerUnavailable:
+    'The identity provider does not respond. Try again, or run "drover console" with your kubeconfig.',
   IssuerRefused: "The identity provider did not sign you in. Try again; the console's log has the cause.",
   SignInExpired: 'The sign-in took too long, or was started in another browser. Try again.',
-  TokenRejected: "The API server does not accept your identity provider's token. An administrator must configure it to trust the issuer and the client ID.",
-  TokenTooLarge: 'Your ID token does not fit in a cookie of 4 KiB. Ask for fewer groups in it, or run "drover console".',
-  TokenExpired: 'The ID token has expired already. Check the clocks of the console and the identity provider.',
+  TokenRejected:
+    "The API server does not accept your identity provider's token. An administrator must configure it to trust the issuer and the client ID.",
+  TokenTooLarge:
+    'Your ID token does not fit in a cookie of 4 KiB. Ask for fewer groups in it, or run "drover console".',
+  TokenExpired:
+    'The ID token has expired already. Check the clocks of the console and the identity provider.',
   ClusterUnavailable: 'The API server is unavailable. Try again when it is back.',
 };
 
@@ -42,15 +46,28 @@ export const ENGLISH = {
   /** Translates a label or a phase that the server sent. An unknown one is shown as it is. */
   term: (text: string): string => lookUp(TERMS, text) ?? text,
   problem: ({ reason, message }: Problem): string =>
-    message || (lookUp(OIDC_PROBLEMS, reason) ?? "The sign-in failed. Try again; the console's log has the cause."),
-  tones: { idle: 'Not started', running: 'Running', waiting: 'Waiting', success: 'Succeeded', warning: 'Needs attention', failure: 'Failed' } satisfies Record<Tone, string>,
+    message ||
+    (lookUp(OIDC_PROBLEMS, reason) ?? "The sign-in failed. Try again; the console's log has the cause."),
+  tones: {
+    idle: 'Not started',
+    running: 'Running',
+    waiting: 'Waiting',
+    success: 'Succeeded',
+    warning: 'Needs attention',
+    failure: 'Failed',
+  } satisfies Record<Tone, string>,
 
   overview: 'Overview',
   approvals: 'Approvals',
   account: 'Account',
   navigation: 'Pages',
   skipToContent: 'Skip to content',
-  sections: { recovery: 'Disaster recovery', terraform: 'Terraform', clusters: 'Clusters', operators: 'Operators' },
+  sections: {
+    recovery: 'Disaster recovery',
+    terraform: 'Terraform',
+    clusters: 'Clusters',
+    operators: 'Operators',
+  },
   cluster: 'Cluster',
   namespace: 'Namespace',
   allNamespaces: 'All namespaces',
@@ -70,7 +87,8 @@ export const ENGLISH = {
   chooseNamespace: 'If you have access to single namespaces, enter one at the top of the page.',
   showNamespace: (name: string): string => `Show namespace ${name}`,
   noSuchPage: 'This page does not exist',
-  notInstalled: (resource: string): string => `The console does not show ${resource}, or its CRD is not installed.`,
+  notInstalled: (resource: string): string =>
+    `The console does not show ${resource}, or its CRD is not installed.`,
   gone: (name: string): string => `${name} does not exist`,
   goneHint: 'It was deleted, or the address is wrong. It appears here if it is created.',
   crashed: 'The page cannot show this data. Read it with drover describe or kubectl.',
@@ -110,7 +128,8 @@ export const ENGLISH = {
   verbs: 'Verbs',
   noVerbs: 'none',
   onlyFor: (names: string): string => `only ${names}`,
-  incompleteRules: 'The cluster cannot list all permissions, so every button is enabled and the API server decides.',
+  incompleteRules:
+    'The cluster cannot list all permissions, so every button is enabled and the API server decides.',
 
   deleting: 'Being deleted',
   decisionNeeded: 'Decision needed',
@@ -171,9 +190,12 @@ export const ENGLISH = {
   parameterName: 'Parameter',
   parameterValue: 'Value',
   sending: 'Sending…',
-  noLongerOffered: 'The object has changed, and this is no longer possible as shown. Nothing was sent. Close this dialog and review the page.',
-  outcomeUnknown: 'The connection was lost, so it is not known whether the request took effect. Check the page before you try again.',
-  accepted: (label: string): string => `${label}: the API server accepted the request. Its result appears on this page or in Events.`,
+  noLongerOffered:
+    'The object has changed, and this is no longer possible as shown. Nothing was sent. Close this dialog and review the page.',
+  outcomeUnknown:
+    'The connection was lost, so it is not known whether the request took effect. Check the page before you try again.',
+  accepted: (label: string): string =>
+    `${label}: the API server accepted the request. Its result appears on this page or in Events.`,
 };
 
 export type Dictionary = typeof ENGLISH;

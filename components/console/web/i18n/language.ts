@@ -7,6 +7,7 @@ export type Language = 'en' | 'zh-CN';
 const preference = createPreference('language');
 export const selectLanguage: (language: Language) => void = preference.set;
 
-export const useLanguage = (): Language => ((useStore(preference) ?? navigator.language).startsWith('zh') ? 'zh-CN' : 'en');
+export const useLanguage = (): Language =>
+  (useStore(preference) ?? navigator.language).startsWith('zh') ? 'zh-CN' : 'en';
 
 export const useText = (): Dictionary => (useLanguage() === 'en' ? ENGLISH : CHINESE);

@@ -25,35 +25,68 @@ interface Props {
 export function ListTable({ kind, state, showsNamespace, where }: Props): ReactNode {
   const t = useText();
   const [filter, setFilter] = useState('');
-  const all = useMemo(() => toRows(kind, state), [kind, state]).filter(({ cells }) => where === undefined || cells[where.column] === where.value);
+  const all = useMemo(() => toRows(kind, state), [kind, state]).filter(
+    ({ cells }) => where === undefined || cells[where.column] === where.value,
+  );
   const rows = all.filter((row) => matches(row, filter));
   const { setScroller, visible, before, after } = useWindowed(rows, ROW_HEIGHT);
   if (all.length === 0) return <Empty title={t.emptyList}>{t.emptyListHint(kind.kind)}</Empty>;
   const phaseColumn = findPhaseColumn(state);
   const columns = state.columns
-    .filter(({ name, isWide }) => (!isWide || WIDE_COLUMNS.has(name)) && name !== phaseColumn && name !== where?.column)
+    .filter(
+      ({ name, isWide }) =>
+        (!isWide || WIDE_COLUMNS.has(name)) && name !== phaseColumn && name !== where?.column,
+    )
     .map(({ name }) => name)
     .filter((name) => all.some(({ cells }) => cells[name] !== undefined));
-  const headings = [t.name, ...(phaseColumn === undefined ? [] : [t.term('Status')]), ...(showsNamespace ? [t.namespace] : []), ...columns.map(t.term), t.created];
+  const headings = [
+    t.name,
+    ...(phaseColumn === undefined ? [] : [t.term('Status')]),
+    ...(showsNamespace ? [t.namespace] : []),
+    ...columns.map(t.term),
+    t.created,
+  ];
   return (
     <>
       <div className="toolbar">
-        <input type="search" aria-label={t.filter} placeholder={t.filter} value={filter} onChange={({ target }) => setFilter(target.value)} />
+        <input
+          type="search"
+          aria-label={t.filter}
+          placeholder={t.filter}
+          value={filter}
+          onChange={({ target }) => setFilter(target.value)}
+        />
         <span className="muted">{t.rowCount(rows.length, all.length)}</span>
       </div>
       <div className="scroll list" ref={setScroller}>
         <table aria-rowcount={rows.length + 1}>
           <thead>
-            <tr>{headings.map((heading, index) => <th key={index}>{heading}</th>)}</tr>
+            <tr>
+              {headings.map((heading, index) => (
+                <th key={index}>{heading}</th>
+              ))}
+            </tr>
           </thead>
           <tbody>
             <tr aria-hidden style={{ height: before }} />
             {visible.map(([row, index]) => (
               <tr key={row.uid} aria-rowindex={index + 2}>
-                <td><Link href={row.path} title={row.name}>{row.name}</Link></td>
-                {phaseColumn !== undefined && <td><Status tone={row.tone} phase={row.phase} /></td>}
+                <td>
+                  <Link href={row.path} title={row.name}>
+                    {row.name}
+                  </Link>
+                </td>
+                {phaseColumn !== undefined && (
+                  <td>
+                    <Status tone={row.tone} phase={row.phase} />
+                  </td>
+                )}
                 {showsNamespace && <td>{row.namespace}</td>}
-                {columns.map((name) => <td key={name} title={row.cells[name]}><Value text={row.cells[name] ?? ''} /></td>)}
+                {columns.map((name) => (
+                  <td key={name} title={row.cells[name]}>
+                    <Value text={row.cells[name] ?? ''} />
+                  </td>
+                ))}
                 <td className="muted">{row.created !== undefined && <RelativeTime at={row.created} />}</td>
               </tr>
             ))}
@@ -69,5 +102,8 @@ export function ListTable({ kind, state, showsNamespace, where }: Props): ReactN
 function matches({ name, namespace, phase, cells }: Row, filter: string): boolean {
   if (filter === '') return true;
   const text = [name, namespace, phase, ...Object.values(cells)].join(' ').toLowerCase();
-  return filter.toLowerCase().split(/\s+/).every((word) => text.includes(word));
+  return filter
+    .toLowerCase()
+    .split(/\s+/)
+    .every((word) => text.includes(word));
 }

@@ -18,7 +18,9 @@ export function ListRefusal({ problem, lead }: { problem: Problem; lead?: string
         <p>
           {t.chooseNamespace}{' '}
           {defaultNamespace !== undefined && (
-            <button type="button" className="link" onClick={() => selectNamespace(defaultNamespace)}>{t.showNamespace(defaultNamespace)}</button>
+            <button type="button" className="link" onClick={() => selectNamespace(defaultNamespace)}>
+              {t.showNamespace(defaultNamespace)}
+            </button>
           )}
         </p>
       )}
@@ -29,5 +31,12 @@ export function ListRefusal({ problem, lead }: { problem: Problem; lead?: string
 export function IncompleteNotice({ refused }: Pick<CombinedRows, 'refused'>): ReactNode {
   const t = useText();
   const [first] = refused;
-  return first && <ListRefusal problem={first.problem} lead={t.incomplete(refused.map(({ kind }) => t.term(kind.kind)).join(', '))} />;
+  return (
+    first && (
+      <ListRefusal
+        problem={first.problem}
+        lead={t.incomplete(refused.map(({ kind }) => t.term(kind.kind)).join(', '))}
+      />
+    )
+  );
 }

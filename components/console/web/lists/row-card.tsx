@@ -10,7 +10,16 @@ import type { Row } from './rows.js';
 const FIRST_ROWS = 8;
 const MORE_ROWS = 50;
 /** The cells that say most about a row, if it has them. */
-const SUMMARY_COLUMNS = ['Plan', 'Workspace', 'Run-Mode', 'Waiting', 'Progress', 'desiredState', 'progression', 'Stage'];
+const SUMMARY_COLUMNS = [
+  'Plan',
+  'Workspace',
+  'Run-Mode',
+  'Waiting',
+  'Progress',
+  'desiredState',
+  'progression',
+  'Stage',
+];
 
 interface Props {
   title: string;
@@ -28,10 +37,14 @@ export function RowCard({ title, rows, isLoading, empty }: Props): ReactNode {
   return (
     <Card title={title} aside={<span className="count">{rows.length}</span>}>
       <ul className="rows">
-        {rows.slice(0, limit).map((row) => <RowItem key={row.uid} row={row} />)}
+        {rows.slice(0, limit).map((row) => (
+          <RowItem key={row.uid} row={row} />
+        ))}
         {rows.length > limit && (
           <li>
-            <button type="button" className="link" onClick={() => setLimit(limit + MORE_ROWS)}>{t.more(rows.length - limit)}</button>
+            <button type="button" className="link" onClick={() => setLimit(limit + MORE_ROWS)}>
+              {t.more(rows.length - limit)}
+            </button>
           </li>
         )}
       </ul>
@@ -39,9 +52,15 @@ export function RowCard({ title, rows, isLoading, empty }: Props): ReactNode {
   );
 }
 
-function RowItem({ row: { kind, name, namespace, path, tone, phase, cells, created } }: { row: Row }): ReactNode {
+function RowItem({
+  row: { kind, name, namespace, path, tone, phase, cells, created },
+}: {
+  row: Row;
+}): ReactNode {
   const t = useText();
-  const summary = [kind.kind, namespace, ...SUMMARY_COLUMNS.map((column) => cells[column])].filter((text) => text !== undefined);
+  const summary = [kind.kind, namespace, ...SUMMARY_COLUMNS.map((column) => cells[column])].filter(
+    (text) => text !== undefined,
+  );
   const time = kind.kind === 'DRPlan' ? undefined : (cells.Next ?? created);
   return (
     <li>

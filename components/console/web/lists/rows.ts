@@ -19,7 +19,10 @@ export const findPhaseColumn = ({ columns }: Pick<ListState, 'columns'>): string
 /** The first match decides. An unknown phase is neutral. */
 const TONES: readonly (readonly [RegExp, Tone])[] = [
   [/^(apply_pending|WaitForUser|needs_reconcile)$/, 'waiting'],
-  [/^(Succeeded|Ready|Executed|Completed|Deployed|FailedOver|Relocated|Available|True|applied|planned_and_finished|success)$/, 'success'],
+  [
+    /^(Succeeded|Ready|Executed|Completed|Deployed|FailedOver|Relocated|Available|True|applied|planned_and_finished|success)$/,
+    'success',
+  ],
   [/fail(ed)?$|^(Invalid|errored|apply_unknown)$/i, 'failure'],
   [/^(cancell?ed|discarded|False|partial.*)$/i, 'warning'],
   [/^pending$/i, 'idle'],
@@ -31,7 +34,9 @@ function toneOf({ isTaskFlow }: ConsoleKind, phase: string, cells: ListRow['cell
   if (phase === 'Ready' && cells['Recovery-Ready'] === 'False') return 'failure';
   // Operators use this word for an object at rest, and name the flow while one runs.
   if (isTaskFlow && phase === 'running') return 'success';
-  return TONES.find(([pattern]) => pattern.test(phase))?.[1] ?? (isTaskFlow && phase !== '' ? 'running' : 'idle');
+  return (
+    TONES.find(([pattern]) => pattern.test(phase))?.[1] ?? (isTaskFlow && phase !== '' ? 'running' : 'idle')
+  );
 }
 
 function describePhase(column: string | undefined, cells: ListRow['cells']): string {

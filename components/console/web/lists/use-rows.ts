@@ -9,7 +9,10 @@ export interface CombinedRows {
   refused: { kind: ConsoleKind; problem: Problem }[];
 }
 
-export const listTopic = ({ group, plural, isNamespaced }: ConsoleKind, namespace: string | undefined): Topic<'list'> => ({
+export const listTopic = (
+  { group, plural, isNamespaced }: ConsoleKind,
+  namespace: string | undefined,
+): Topic<'list'> => ({
   type: 'list',
   group,
   plural,
@@ -24,6 +27,8 @@ export function useCombinedRows(kinds: readonly ConsoleKind[]): CombinedRows {
   return {
     rows: lists.flatMap((live, index) => (live.status === 'ready' ? toRows(kinds[index]!, live.state) : [])),
     isLoading: lists.some(({ status }) => status === 'loading'),
-    refused: lists.flatMap((live, index) => (live.status === 'refused' ? { kind: kinds[index]!, problem: live.problem } : [])),
+    refused: lists.flatMap((live, index) =>
+      live.status === 'refused' ? { kind: kinds[index]!, problem: live.problem } : [],
+    ),
   };
 }

@@ -17,17 +17,29 @@ const FIRST_ITEMS = 3;
 const STOPPING = new Set(['pause', 'cancel', 'interrupt', 'kill']);
 
 /** Splits the operations into those that answer a wait and those of the whole object. A step shows the rest. */
-export function placeOperations({ operations, waits }: ObjectState): { answersTo: (wait: ViewWait) => OfferedOperation[]; general: OfferedOperation[] } {
+export function placeOperations({ operations, waits }: ObjectState): {
+  answersTo: (wait: ViewWait) => OfferedOperation[];
+  general: OfferedOperation[];
+} {
   const answersTo = (wait: ViewWait): OfferedOperation[] =>
     operations.filter(({ id, step }) => step === wait.step && (step !== undefined || !STOPPING.has(id)));
   const answers = new Set(waits.flatMap(answersTo));
-  return { answersTo, general: operations.filter((operation) => operation.step === undefined && !answers.has(operation)) };
+  return {
+    answersTo,
+    general: operations.filter((operation) => operation.step === undefined && !answers.has(operation)),
+  };
 }
 
 const belongsTo = ({ step }: ViewProblem, wait: ViewWait): boolean =>
   wait.step !== undefined && `${step}/`.startsWith(`${wait.step}/`);
 
-function FirstItems<T>({ items, render }: { items: readonly T[]; render: (item: T, index: number) => ReactNode }): ReactNode {
+function FirstItems<T>({
+  items,
+  render,
+}: {
+  items: readonly T[];
+  render: (item: T, index: number) => ReactNode;
+}): ReactNode {
   const t = useText();
   const [isWhole, setWhole] = useState(false);
   return (
@@ -35,7 +47,9 @@ function FirstItems<T>({ items, render }: { items: readonly T[]; render: (item: 
       {(isWhole ? items : items.slice(0, FIRST_ITEMS)).map(render)}
       {items.length > FIRST_ITEMS && (
         <p>
-          <button type="button" className="link" onClick={() => setWhole(!isWhole)}>{isWhole ? t.showLess : t.more(items.length - FIRST_ITEMS)}</button>
+          <button type="button" className="link" onClick={() => setWhole(!isWhole)}>
+            {isWhole ? t.showLess : t.more(items.length - FIRST_ITEMS)}
+          </button>
         </p>
       )}
     </>
@@ -43,7 +57,10 @@ function FirstItems<T>({ items, render }: { items: readonly T[]; render: (item: 
 }
 
 export const Decisions = (): ReactNode => (
-  <FirstItems items={useObject().view.waits} render={(wait, index) => <Decision key={`${wait.step ?? index}${wait.kind}`} wait={wait} />} />
+  <FirstItems
+    items={useObject().view.waits}
+    render={(wait, index) => <Decision key={`${wait.step ?? index}${wait.kind}`} wait={wait} />}
+  />
 );
 
 function Decision({ wait }: { wait: ViewWait }): ReactNode {
@@ -56,10 +73,23 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
         <h2>
           <StatusIcon tone="waiting" /> {t.decisionNeeded}
           {wait.since !== undefined && <small>{t.waitingFor(formatElapsed(now - toMs(wait.since)))}</small>}
-          {wait.until !== undefined && <small>{t.until} <Time at={wait.until} /></small>}
+          {wait.until !== undefined && (
+            <small>
+              {t.until} <Time at={wait.until} />
+            </small>
+          )}
         </h2>
-        <p className="sentence"><LongText text={wait.message} /></p>
-        <FirstItems items={view.problems.filter((problem) => belongsTo(problem, wait))} render={(problem, index) => <p key={index} className="cause"><ProblemText problem={problem} /></p>} />
+        <p className="sentence">
+          <LongText text={wait.message} />
+        </p>
+        <FirstItems
+          items={view.problems.filter((problem) => belongsTo(problem, wait))}
+          render={(problem, index) => (
+            <p key={index} className="cause">
+              <ProblemText problem={problem} />
+            </p>
+          )}
+        />
       </div>
       <OperationButtons operations={placeOperations(view).answersTo(wait)} hasPrimary />
     </section>
@@ -68,7 +98,9 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
 
 const ProblemText = ({ problem: { subject, reason, message } }: { problem: ViewProblem }): ReactNode => (
   <>
-    <strong><LongText text={subject} /></strong>
+    <strong>
+      <LongText text={subject} />
+    </strong>
     {reason !== undefined && <code>{reason}</code>} <LongText text={message} />
   </>
 );
@@ -78,7 +110,11 @@ export function Problems(): ReactNode {
   return (
     <FirstItems
       items={problems.filter((problem) => !waits.some((wait) => belongsTo(problem, wait)))}
-      render={(problem, index) => <Notice key={index} tone={problem.tone}><ProblemText problem={problem} /></Notice>}
+      render={(problem, index) => (
+        <Notice key={index} tone={problem.tone}>
+          <ProblemText problem={problem} />
+        </Notice>
+      )}
     />
   );
 }

@@ -18,19 +18,31 @@ export function Durations(): ReactNode {
   const longest = 1.05 * Math.max(1, toLength(target), ...runs.map(({ measured }) => toLength(measured)));
   const percent = (duration: string | undefined): string => `${(100 * toLength(duration)) / longest}%`;
   return (
-    <Card title={t.recoveryTimes} aside={target !== undefined && <span className="legend deadline">{t.ofTarget(formatGoDuration(target))}</span>}>
+    <Card
+      title={t.recoveryTimes}
+      aside={
+        target !== undefined && (
+          <span className="legend deadline">{t.ofTarget(formatGoDuration(target))}</span>
+        )
+      }
+    >
       <ul className="durations">
         {runs.map(({ link, time, measured, tone }) => (
           <li key={link.name} className={tone}>
             <span className="status">
               <StatusIcon tone={tone} label={t.tones[tone]} />
-              <span><ObjectLink link={link} from={address} /> <small>{time !== undefined && <RelativeTime at={time} />}</small></span>
+              <span>
+                <ObjectLink link={link} from={address} />{' '}
+                <small>{time !== undefined && <RelativeTime at={time} />}</small>
+              </span>
             </span>
             <span className="track">
               {measured !== undefined && <i className="bar" style={{ width: percent(measured) }} />}
               {target !== undefined && <i className="deadline" style={{ left: percent(target) }} />}
             </span>
-            <span className="length">{measured === undefined ? t.notRecovered : formatGoDuration(measured)}</span>
+            <span className="length">
+              {measured === undefined ? t.notRecovered : formatGoDuration(measured)}
+            </span>
           </li>
         ))}
       </ul>

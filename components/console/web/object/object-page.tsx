@@ -27,7 +27,8 @@ interface Props extends ObjectAddress {
 export function ObjectPage({ tab, namespace, ...rest }: Props): ReactNode {
   const t = useText();
   const kind = useKind(rest.group, rest.plural);
-  if (kind === undefined) return <Empty title={t.noSuchPage}>{t.notInstalled(`${rest.plural}.${rest.group}`)}</Empty>;
+  if (kind === undefined)
+    return <Empty title={t.noSuchPage}>{t.notInstalled(`${rest.plural}.${rest.group}`)}</Empty>;
   const address = { ...rest, namespace: namespace === NO_NAMESPACE ? undefined : namespace };
   return (
     <>
@@ -40,7 +41,15 @@ export function ObjectPage({ tab, namespace, ...rest }: Props): ReactNode {
   );
 }
 
-function LiveObject({ kind, address, tab }: { kind: ConsoleKind; address: ObjectAddress; tab: string | undefined }): ReactNode {
+function LiveObject({
+  kind,
+  address,
+  tab,
+}: {
+  kind: ConsoleKind;
+  address: ObjectAddress;
+  tab: string | undefined;
+}): ReactNode {
   const t = useText();
   const [, navigate] = useLocation();
   const live = useLive({ ...address, type: 'object' });
@@ -63,7 +72,8 @@ function LiveObject({ kind, address, tab }: { kind: ConsoleKind; address: Object
             ...{ kind, address, view },
             access: reply?.ok === true ? reply.value : undefined,
             isLive: live.outage === undefined,
-            openDialog: (operation) => setDialog({ operation, uid: view.uid, auditLength: view.audit.length }),
+            openDialog: (operation) =>
+              setDialog({ operation, uid: view.uid, auditLength: view.audit.length }),
           }}
         >
           <Heading />
@@ -72,7 +82,9 @@ function LiveObject({ kind, address, tab }: { kind: ConsoleKind; address: Object
           <Problems />
           <Summary />
           <Tabs selected={tab} />
-          {dialog !== undefined && <OperationDialog {...dialog} onSent={onSent} onClose={() => setDialog(undefined)} />}
+          {dialog !== undefined && (
+            <OperationDialog {...dialog} onSent={onSent} onClose={() => setDialog(undefined)} />
+          )}
         </ObjectContext>
       )}
     </WhenReady>

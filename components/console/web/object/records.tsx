@@ -17,19 +17,30 @@ export function ViewTablePanel({ table: { title, columns, rows, note } }: { tabl
   const cells = rows.map(({ cells: [first = '', ...rest], tone, link, url = '' }) => [
     <span key="first" className="status">
       {tone !== undefined && <StatusIcon tone={tone} label={t.tones[tone]} />}
-      {link === undefined ? <ExternalLink url={url}><Value text={first} /></ExternalLink> : <ObjectLink link={link} from={address} />}
+      {link === undefined ? (
+        <ExternalLink url={url}>
+          <Value text={first} />
+        </ExternalLink>
+      ) : (
+        <ObjectLink link={link} from={address} />
+      )}
     </span>,
     ...rest.map((text, index) => <Value key={index} text={text} />),
   ]);
   return (
     <Card>
-      {rows.length === 0 ? <Empty>{t.noRows}</Empty> : <Table label={t.term(title)} columns={columns.map(t.term)} rows={cells} />}
+      {rows.length === 0 ? (
+        <Empty>{t.noRows}</Empty>
+      ) : (
+        <Table label={t.term(title)} columns={columns.map(t.term)} rows={cells} />
+      )}
       {note !== undefined && <p className="footnote">{note}</p>}
     </Card>
   );
 }
 
-export const describeOutcome = ({ refusal, message }: AuditEntry): string => [refusal, message].filter(Boolean).join(': ');
+export const describeOutcome = ({ refusal, message }: AuditEntry): string =>
+  [refusal, message].filter(Boolean).join(': ');
 
 export function AuditTrail(): ReactNode {
   const t = useText();
@@ -37,17 +48,36 @@ export function AuditTrail(): ReactNode {
   const names = new Map(steps.map(({ id, name }) => [id, name]));
   const rows = audit.map((entry) => [
     entry.time !== undefined && <Time at={entry.time} />,
-    <>{entry.user} {!entry.verified && <Status tone="warning" phase={t.unverified} />}</>,
+    <>
+      {entry.user} {!entry.verified && <Status tone="warning" phase={t.unverified} />}
+    </>,
     <>
       <strong>{entry.verb}</strong> {names.get(entry.step ?? '') ?? entry.step}{' '}
-      {entry.params !== undefined && <code><LongText text={JSON.stringify(entry.params)} /></code>}
+      {entry.params !== undefined && (
+        <code>
+          <LongText text={JSON.stringify(entry.params)} />
+        </code>
+      )}
     </>,
     <LongText key="comment" text={entry.comment ?? ''} />,
     <>
-      <Status tone={entry.result === 'Applied' ? 'success' : 'failure'} phase={entry.result} /> <LongText text={describeOutcome(entry)} />
+      <Status tone={entry.result === 'Applied' ? 'success' : 'failure'} phase={entry.result} />{' '}
+      <LongText text={describeOutcome(entry)} />
     </>,
   ]);
-  return <Card>{rows.length === 0 ? <Empty>{t.noAudit}</Empty> : <Table label={t.audit} columns={[t.time, t.user, t.request, t.term('reason'), t.result]} rows={rows} />}</Card>;
+  return (
+    <Card>
+      {rows.length === 0 ? (
+        <Empty>{t.noAudit}</Empty>
+      ) : (
+        <Table
+          label={t.audit}
+          columns={[t.time, t.user, t.request, t.term('reason'), t.result]}
+          rows={rows}
+        />
+      )}
+    </Card>
+  );
 }
 
 export function Events(): ReactNode {
@@ -62,10 +92,17 @@ export function Events(): ReactNode {
             .sort((a, b) => compare(b.time ?? '', a.time ?? ''))
             .map(({ time, type, reason, message, count }) => [
               time !== undefined && <Time at={time} />,
-              <>{type === 'Warning' ? <Status tone="warning" phase={reason} /> : reason} {count > 1 && <span className="count">×{count}</span>}</>,
+              <>
+                {type === 'Warning' ? <Status tone="warning" phase={reason} /> : reason}{' '}
+                {count > 1 && <span className="count">×{count}</span>}
+              </>,
               <LongText key="message" text={message} />,
             ]);
-          return rows.length === 0 ? <Empty>{t.noEvents}</Empty> : <Table label={t.events} columns={[t.time, t.term('reason'), t.message]} rows={rows} />;
+          return rows.length === 0 ? (
+            <Empty>{t.noEvents}</Empty>
+          ) : (
+            <Table label={t.events} columns={[t.time, t.term('reason'), t.message]} rows={rows} />
+          );
         }}
       </WhenReady>
     </Card>

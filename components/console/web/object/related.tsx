@@ -16,7 +16,9 @@ export function RelatedList({ kind, column }: { kind: ConsoleKind; column: strin
   return (
     <Card>
       <WhenReady live={useLive(listTopic(kind, namespace))}>
-        {(state) => <ListTable kind={kind} state={state} showsNamespace={false} where={{ column, value: name }} />}
+        {(state) => (
+          <ListTable kind={kind} state={state} showsNamespace={false} where={{ column, value: name }} />
+        )}
       </WhenReady>
     </Card>
   );
@@ -30,7 +32,9 @@ export function ReportOfRun({ kind }: { kind: ConsoleKind }): ReactNode {
       <WhenReady live={useLive(listTopic(kind, address.namespace))}>
         {({ rows }) => {
           // Reports outlive their runs, so only the UID in the name rules out an earlier run with the same name.
-          const report = Object.values(rows).find(({ name, cells }) => cells.Execution === address.name && name.endsWith(view.uid.slice(0, 8)));
+          const report = Object.values(rows).find(
+            ({ name, cells }) => cells.Execution === address.name && name.endsWith(view.uid.slice(0, 8)),
+          );
           return report === undefined ? <Empty>{t.noReport}</Empty> : <ReportFiles name={report.name} />;
         }}
       </WhenReady>
@@ -41,13 +45,26 @@ export function ReportOfRun({ kind }: { kind: ConsoleKind }): ReactNode {
 export function ReportFiles({ name }: { name: string }): ReactNode {
   const t = useText();
   const { namespace = '' } = useObject().address;
-  const pathOf = (file: string): string => `/api/report?${new URLSearchParams({ namespace, name, file }).toString()}`;
+  const pathOf = (file: string): string =>
+    `/api/report?${new URLSearchParams({ namespace, name, file }).toString()}`;
   return (
     <div className="fields padded">
-      <p><a className="button primary" href={pathOf('report.html')} target="_blank" rel="noreferrer">{t.openReport}</a></p>
+      <p>
+        <a className="button primary" href={pathOf('report.html')} target="_blank" rel="noreferrer">
+          {t.openReport}
+        </a>
+      </p>
       <p>{t.verifyReport}</p>
-      <p className="urls">{REPORT_FILES.map((file) => <a key={file} href={`${pathOf(file)}&download`} download>{file}</a>)}</p>
-      <pre className="command">{'drover report key > drover.pem\ndrover report verify DIRECTORY --key drover.pem'}</pre>
+      <p className="urls">
+        {REPORT_FILES.map((file) => (
+          <a key={file} href={`${pathOf(file)}&download`} download>
+            {file}
+          </a>
+        ))}
+      </p>
+      <pre className="command">
+        {'drover report key > drover.pem\ndrover report verify DIRECTORY --key drover.pem'}
+      </pre>
     </div>
   );
 }

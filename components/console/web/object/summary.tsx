@@ -11,21 +11,47 @@ import { ExternalLink, ObjectLink, Value } from '../ui/text.js';
 import { formatElapsed } from '../ui/time.js';
 import { useObject } from './context.js';
 
-const CLOCK_TONES: Readonly<Record<string, Tone>> = { OnTrack: 'running', AtRisk: 'warning', Met: 'success', Missed: 'failure' };
+const CLOCK_TONES: Readonly<Record<string, Tone>> = {
+  OnTrack: 'running',
+  AtRisk: 'warning',
+  Met: 'success',
+  Missed: 'failure',
+};
 
 export function Summary(): ReactNode {
   const t = useText();
   const { view, address } = useObject();
-  const urls = [...(view.urls ?? []), ...(view.temporalUrl === undefined ? [] : [{ label: t.temporal, url: view.temporalUrl }])];
+  const urls = [
+    ...(view.urls ?? []),
+    ...(view.temporalUrl === undefined ? [] : [{ label: t.temporal, url: view.temporalUrl }]),
+  ];
   const facts = [
-    ...view.links.map((link) => [t.term(link.label), <ObjectLink key="link" link={link} from={address} />] as const),
+    ...view.links.map(
+      (link) => [t.term(link.label), <ObjectLink key="link" link={link} from={address} />] as const,
+    ),
     ...view.facts.map(({ label, value }) => [t.term(label), <Value key="value" text={value} />] as const),
   ];
   return (
     <div className="summary">
-      {view.clock !== undefined && <Clock clock={view.clock} isRunning={['running', 'waiting', 'idle'].includes(view.tone) || view.phase === 'Running'} />}
+      {view.clock !== undefined && (
+        <Clock
+          clock={view.clock}
+          isRunning={['running', 'waiting', 'idle'].includes(view.tone) || view.phase === 'Running'}
+        />
+      )}
       {facts.length + urls.length > 0 && (
-        <Card title={t.details} aside={<span className="urls">{urls.map(({ label, url }, index) => <span key={index}><ExternalLink url={url}>{t.term(label)}</ExternalLink></span>)}</span>}>
+        <Card
+          title={t.details}
+          aside={
+            <span className="urls">
+              {urls.map(({ label, url }, index) => (
+                <span key={index}>
+                  <ExternalLink url={url}>{t.term(label)}</ExternalLink>
+                </span>
+              ))}
+            </span>
+          }
+        >
           <Facts facts={facts} />
         </Card>
       )}
@@ -39,21 +65,31 @@ function Clock({ clock, isRunning }: { clock: ViewClock; isRunning: boolean }): 
   const now = useNow(isTicking ? 1000 : undefined);
   const target = formatGoDuration(clock.target);
   const targetMs = parseDuration(clock.target) ?? NaN;
-  const elapsedMs = isTicking ? Math.floor((now - toMs(clock.start)) / 1000) * 1000 : parseDuration(clock.measured ?? '');
+  const elapsedMs = isTicking
+    ? Math.floor((now - toMs(clock.start)) / 1000) * 1000
+    : parseDuration(clock.measured ?? '');
   const leftMs = targetMs - (elapsedMs ?? 0);
   const tone = CLOCK_TONES[clock.state] ?? 'idle';
   const [figure, note] = isTicking
-    ? [(leftMs < 0 ? t.timeOver : t.timeLeft)(formatElapsed(Math.abs(leftMs))), t.elapsedOf(formatElapsed(elapsedMs ?? 0), target)]
+    ? [
+        (leftMs < 0 ? t.timeOver : t.timeLeft)(formatElapsed(Math.abs(leftMs))),
+        t.elapsedOf(formatElapsed(elapsedMs ?? 0), target),
+      ]
     : clock.measured !== undefined
       ? [formatGoDuration(clock.measured), t.ofTarget(target)]
       : isRunning
         ? [target, t.clockNotStarted]
         : [t.notRecovered, t.ofTarget(target)];
   return (
-    <Card title={t.recoveryTime} aside={(isRunning || tone !== 'running') && <Status tone={tone} phase={clock.state} />}>
+    <Card
+      title={t.recoveryTime}
+      aside={(isRunning || tone !== 'running') && <Status tone={tone} phase={clock.state} />}
+    >
       <div className={`clock ${tone}`} role="timer">
         <b>{figure}</b>
-        <div className="meter"><i style={{ width: `${Math.min(100, (100 * (elapsedMs ?? 0)) / targetMs)}%` }} /></div>
+        <div className="meter">
+          <i style={{ width: `${Math.min(100, (100 * (elapsedMs ?? 0)) / targetMs)}%` }} />
+        </div>
         <span className="muted">{note}</span>
       </div>
     </Card>

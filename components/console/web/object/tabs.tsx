@@ -34,19 +34,53 @@ function useTabs(): Tab[] {
   const { kinds } = useSession();
   const { view, kind, address } = useObject();
   const own = kind.isTaskFlow ? '' : kind.kind;
-  const findKind = (wanted: string) => kinds.find((each) => each.kind === wanted && each.group === kind.group);
+  const findKind = (wanted: string) =>
+    kinds.find((each) => each.kind === wanted && each.group === kind.group);
   const reports = own === 'DRPlanExecution' ? findKind('DRReport') : undefined;
   const tabs: (Tab | false | undefined)[] = [
-    view.steps.length > 0 && { id: 'progress', title: own === 'DRPlan' ? t.stages : t.progress, content: <><Progress /><Durations /></> },
-    own === 'DRReport' && { id: 'report', title: t.report, content: <Card><ReportFiles name={address.name} /></Card> },
+    view.steps.length > 0 && {
+      id: 'progress',
+      title: own === 'DRPlan' ? t.stages : t.progress,
+      content: (
+        <>
+          <Progress />
+          <Durations />
+        </>
+      ),
+    },
+    own === 'DRReport' && {
+      id: 'report',
+      title: t.report,
+      content: (
+        <Card>
+          <ReportFiles name={address.name} />
+        </Card>
+      ),
+    },
     own === 'TerraformRun' && { id: 'plan', title: t.planText, content: <PlanPanel /> },
-    ...(view.tables ?? []).map((table) => ({ id: table.id, title: t.term(table.title), count: table.rows.length, content: <ViewTablePanel table={table} /> })),
+    ...(view.tables ?? []).map((table) => ({
+      id: table.id,
+      title: t.term(table.title),
+      count: table.rows.length,
+      content: <ViewTablePanel table={table} />,
+    })),
     own === 'TerraformRun' && { id: 'log', title: t.log, content: <LogPanel /> },
     ...(RELATED[own] ?? []).map(({ id, column, kind: name }) => {
       const related = findKind(name);
-      return related && { id, title: t.term(name), content: <RelatedList key={id} kind={related} column={column} /> };
+      return (
+        related && {
+          id,
+          title: t.term(name),
+          content: <RelatedList key={id} kind={related} column={column} />,
+        }
+      );
     }),
-    (view.audit.length > 0 || own === 'DRPlanExecution') && { id: 'audit', title: t.audit, count: view.audit.length, content: <AuditTrail /> },
+    (view.audit.length > 0 || own === 'DRPlanExecution') && {
+      id: 'audit',
+      title: t.audit,
+      count: view.audit.length,
+      content: <AuditTrail />,
+    },
     { id: 'events', title: t.events, content: <Events /> },
     reports && { id: 'report', title: t.report, content: <ReportOfRun kind={reports} /> },
   ];
@@ -64,7 +98,12 @@ export function Tabs({ selected }: { selected: string | undefined }): ReactNode 
     <>
       <nav className="tabs" aria-label={t.tabs}>
         {tabs.map(({ id, title, count = 0 }) => (
-          <Link key={id} href={consolePath(address, id)} replace aria-current={id === current.id ? 'page' : undefined}>
+          <Link
+            key={id}
+            href={consolePath(address, id)}
+            replace
+            aria-current={id === current.id ? 'page' : undefined}
+          >
             {title} {count > 0 && <span className="count">{count}</span>}
           </Link>
         ))}

@@ -26,7 +26,15 @@ const PLAN_STYLES: readonly (readonly [RegExp, Line['style']])[] = [
   [/^ *~ /, 'warning'],
 ];
 
-function Lines({ label, lines, followsEnd = false }: { label: string; lines: readonly Line[]; followsEnd?: boolean }): ReactNode {
+function Lines({
+  label,
+  lines,
+  followsEnd = false,
+}: {
+  label: string;
+  lines: readonly Line[];
+  followsEnd?: boolean;
+}): ReactNode {
   const { setScroller, visible, before, after, scrollTo } = useWindowed(lines, LINE_HEIGHT, MAX_WHOLE_LINES);
   const isAtEnd = useRef(followsEnd);
   const shown = useRef(0);
@@ -46,7 +54,11 @@ function Lines({ label, lines, followsEnd = false }: { label: string; lines: rea
       }}
     >
       <div style={{ paddingTop: before, paddingBottom: after }}>
-        {visible.map(([{ text, style }, index]) => <div key={index} className={style}>{text}</div>)}
+        {visible.map(([{ text, style }, index]) => (
+          <div key={index} className={style}>
+            {text}
+          </div>
+        ))}
       </div>
     </div>
   );
@@ -60,7 +72,9 @@ function ReadAs({ identity }: { identity: string | undefined }): ReactNode {
 export function PlanPanel(): ReactNode {
   return (
     <Card>
-      <WhenReady live={useLive({ ...useObject().address, type: 'plan' })}>{(state) => <PlanText {...state} />}</WhenReady>
+      <WhenReady live={useLive({ ...useObject().address, type: 'plan' })}>
+        {(state) => <PlanText {...state} />}
+      </WhenReady>
     </Card>
   );
 }
@@ -68,7 +82,10 @@ export function PlanPanel(): ReactNode {
 function PlanText({ plan, identity }: PlanTextState): ReactNode {
   const t = useText();
   const lines = useMemo(
-    () => (plan?.text ?? '').split('\n').map((text) => ({ text, style: PLAN_STYLES.find(([pattern]) => pattern.test(text))?.[1] })),
+    () =>
+      (plan?.text ?? '')
+        .split('\n')
+        .map((text) => ({ text, style: PLAN_STYLES.find(([pattern]) => pattern.test(text))?.[1] })),
     [plan],
   );
   if (plan === undefined) return <Empty>{t.noPlanText}</Empty>;
@@ -86,7 +103,9 @@ const LOG_STYLES = { info: undefined, warning: 'warning', error: 'failure' } as 
 
 const toLogLines = (lines: readonly LogLine[]): Line[] =>
   lines.flatMap(({ operation, level, text }, index): Line[] => [
-    ...(operation === lines[index - 1]?.operation ? [] : [{ text: `${operation}:`, style: 'heading' as const }]),
+    ...(operation === lines[index - 1]?.operation
+      ? []
+      : [{ text: `${operation}:`, style: 'heading' as const }]),
     { text, style: LOG_STYLES[level] },
   ]);
 
@@ -97,7 +116,11 @@ export function LogPanel(): ReactNode {
       <WhenReady live={useLive({ ...useObject().address, type: 'log' })}>
         {({ lines, identity }) => (
           <>
-            {lines.length === 0 ? <Empty>{t.noLog}</Empty> : <Lines label={t.log} lines={toLogLines(lines)} followsEnd />}
+            {lines.length === 0 ? (
+              <Empty>{t.noLog}</Empty>
+            ) : (
+              <Lines label={t.log} lines={toLogLines(lines)} followsEnd />
+            )}
             <ReadAs identity={identity} />
           </>
         )}

@@ -9,13 +9,22 @@ import { useObject } from '../object/context.js';
  *
  * @param props.hasPrimary whether the first operation is the expected next step
  */
-export function OperationButtons({ operations, hasPrimary = false }: { operations: readonly OfferedOperation[]; hasPrimary?: boolean }): ReactNode {
+export function OperationButtons({
+  operations,
+  hasPrimary = false,
+}: {
+  operations: readonly OfferedOperation[];
+  hasPrimary?: boolean;
+}): ReactNode {
   const t = useText();
   const { access, isLive, openDialog } = useObject();
   if (operations.length === 0) return undefined;
   const obstacles = operations.map(({ permissions }) => {
     const [missing] = access === undefined ? [] : findMissingPermissions(access, permissions);
-    return missing && t.missing(missing.verbs.join(t.or), [missing.resource, missing.name].filter(Boolean).join('/'));
+    return (
+      missing &&
+      t.missing(missing.verbs.join(t.or), [missing.resource, missing.name].filter(Boolean).join('/'))
+    );
   });
   return (
     <div className="operations" aria-busy={access === undefined}>

@@ -26,11 +26,19 @@ type Attempt =
   /** Something may have been written. */
   | { kind: 'final'; problem: Problem };
 
-const FINAL_REASONS = new Set([UNREACHABLE.reason, 'OutcomeUnknown', 'AlreadyCreated', 'NoLongerOffered', 'InternalError']);
+const FINAL_REASONS = new Set([
+  UNREACHABLE.reason,
+  'OutcomeUnknown',
+  'AlreadyCreated',
+  'NoLongerOffered',
+  'InternalError',
+]);
 
 /** Like the suffix of a generated name, it has no vowels. */
 const createNameSuffix = (): string =>
-  [...crypto.getRandomValues(new Uint8Array(5))].map((byte) => 'bcdfghjklmnpqrstvwxz2456789'[byte % 27]).join('');
+  [...crypto.getRandomValues(new Uint8Array(5))]
+    .map((byte) => 'bcdfghjklmnpqrstvwxz2456789'[byte % 27])
+    .join('');
 
 export function OperationDialog({ operation, uid, onSent, onClose }: Props): ReactNode {
   const t = useText();
@@ -44,33 +52,67 @@ export function OperationDialog({ operation, uid, onSent, onClose }: Props): Rea
 
   const { id, step, write, inputs: fields } = operation;
   const inputs = toInputs(draft);
-  const isOffered = view.uid === uid && view.operations.some((each) => each.id === id && each.step === step && sameJson(each.write, write));
+  const isOffered =
+    view.uid === uid &&
+    view.operations.some((each) => each.id === id && each.step === step && sameJson(each.write, write));
   const isEditable = attempt.kind === 'none' || attempt.kind === 'rejected';
   const canSend = isEditable && isOffered && isLive && findInvalidInput(fields, inputs) === undefined;
 
   async function send(): Promise<void> {
     setAttempt({ kind: 'sending' });
-    const request: OperationRequest = { object: { ...address, uid }, operation: { id, step, write }, inputs, nameSuffix };
+    const request: OperationRequest = {
+      object: { ...address, uid },
+      operation: { id, step, write },
+      inputs,
+      nameSuffix,
+    };
     const reply = await postJson<OperationResult>('/api/operations', request);
     if (reply.ok) return onSent(reply.value);
-    const problem = reply.problem === UNREACHABLE ? { reason: 'OutcomeUnknown', message: t.outcomeUnknown } : reply.problem;
+    const problem =
+      reply.problem === UNREACHABLE ? { reason: 'OutcomeUnknown', message: t.outcomeUnknown } : reply.problem;
     setAttempt({ kind: FINAL_REASONS.has(problem.reason) ? 'final' : 'rejected', problem });
   }
 
   return (
-    <dialog ref={dialog} aria-labelledby="operation" onClose={onClose} onCancel={(event) => attempt.kind === 'sending' && event.preventDefault()}>
+    <dialog
+      ref={dialog}
+      aria-labelledby="operation"
+      onClose={onClose}
+      onCancel={(event) => attempt.kind === 'sending' && event.preventDefault()}
+    >
       <div className="fields">
-        <h2 id="operation" tabIndex={-1} autoFocus>{t.term(operation.label)}</h2>
+        <h2 id="operation" tabIndex={-1} autoFocus>
+          {t.term(operation.label)}
+        </h2>
         {operation.description !== undefined && <p>{operation.description}</p>}
-        <Facts facts={[[t.cluster, cluster], [t.namespace, address.namespace], [t.name, address.name], [t.position, view.steps.find((each) => each.id === step)?.name]]} />
+        <Facts
+          facts={[
+            [t.cluster, cluster],
+            [t.namespace, address.namespace],
+            [t.name, address.name],
+            [t.position, view.steps.find((each) => each.id === step)?.name],
+          ]}
+        />
         {fields.map((input) => (
-          <InputField key={input.name} input={input} value={draft[input.name]} onChange={(value) => setDraft({ ...draft, [input.name]: value })} />
+          <InputField
+            key={input.name}
+            input={input}
+            value={draft[input.name]}
+            onChange={(value) => setDraft({ ...draft, [input.name]: value })}
+          />
         ))}
         {'problem' in attempt && <ProblemNotice problem={attempt.problem} />}
         {!isOffered && isEditable && <Notice tone="warning">{t.noLongerOffered}</Notice>}
         <div className="operations">
-          <button type="button" disabled={attempt.kind === 'sending'} onClick={() => dialog.current?.close()}>{t.close}</button>
-          <button type="button" className={operation.isDangerous ? 'danger' : 'primary'} disabled={!canSend} onClick={() => void send()}>
+          <button type="button" disabled={attempt.kind === 'sending'} onClick={() => dialog.current?.close()}>
+            {t.close}
+          </button>
+          <button
+            type="button"
+            className={operation.isDangerous ? 'danger' : 'primary'}
+            disabled={!canSend}
+            onClick={() => void send()}
+          >
             {attempt.kind === 'sending' ? t.sending : t.term(operation.label)}
           </button>
         </div>

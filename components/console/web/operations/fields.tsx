@@ -14,7 +14,9 @@ export function toInputs(draft: Draft): ViewInputs {
   const entries = Object.entries(draft).map(([name, value]) => {
     if ('text' in value) return [name, value.text.trim()] as const;
     if ('accepted' in value) return [name, value.accepted] as const;
-    const pairs = value.pairs.map(([key, text]) => [key.trim(), text] as const).filter((pair) => pair.join('') !== '');
+    const pairs = value.pairs
+      .map(([key, text]) => [key.trim(), text] as const)
+      .filter((pair) => pair.join('') !== '');
     return [name, Object.fromEntries(pairs)] as const;
   });
   return Object.fromEntries(entries.filter(([, value]) => Object.keys(value).length > 0));
@@ -30,7 +32,8 @@ export function InputField({ input, value, onChange }: Props): ReactNode {
   const t = useText();
   const title = (
     <>
-      {input.type === 'confirmation' ? t.typeToConfirm(input.expected) : t.term(input.name)} {!input.isRequired && <small>({t.optional})</small>}
+      {input.type === 'confirmation' ? t.typeToConfirm(input.expected) : t.term(input.name)}{' '}
+      {!input.isRequired && <small>({t.optional})</small>}
     </>
   );
   const text = value !== undefined && 'text' in value ? value.text : '';
@@ -40,7 +43,12 @@ export function InputField({ input, value, onChange }: Props): ReactNode {
       return (
         <label>
           <span>{title}</span>
-          <input value={text} autoComplete="off" required={input.isRequired} onChange={({ target }) => onChange({ text: target.value })} />
+          <input
+            value={text}
+            autoComplete="off"
+            required={input.isRequired}
+            onChange={({ target }) => onChange({ text: target.value })}
+          />
         </label>
       );
     case 'choice':
@@ -49,29 +57,58 @@ export function InputField({ input, value, onChange }: Props): ReactNode {
           <legend>{title}</legend>
           {input.choices.map((choice) => (
             <label key={choice.value} className="choice">
-              <input type="radio" name={input.name} checked={text === choice.value} onChange={() => onChange({ text: choice.value })} />
-              <span><strong>{choice.value}</strong> {choice.description}</span>
+              <input
+                type="radio"
+                name={input.name}
+                checked={text === choice.value}
+                onChange={() => onChange({ text: choice.value })}
+              />
+              <span>
+                <strong>{choice.value}</strong> {choice.description}
+              </span>
             </label>
           ))}
         </fieldset>
       );
     case 'acknowledgements':
-      return <fieldset><legend>{title}</legend><Acknowledgements input={input} value={value} onChange={onChange} /></fieldset>;
+      return (
+        <fieldset>
+          <legend>{title}</legend>
+          <Acknowledgements input={input} value={value} onChange={onChange} />
+        </fieldset>
+      );
     case 'params':
-      return <fieldset><legend>{title}</legend><Parameters input={input} value={value} onChange={onChange} /></fieldset>;
+      return (
+        <fieldset>
+          <legend>{title}</legend>
+          <Parameters input={input} value={value} onChange={onChange} />
+        </fieldset>
+      );
   }
 }
 
-function Acknowledgements({ input, value, onChange }: Props<Extract<ViewInput, { type: 'acknowledgements' }>>): ReactNode {
+function Acknowledgements({
+  input,
+  value,
+  onChange,
+}: Props<Extract<ViewInput, { type: 'acknowledgements' }>>): ReactNode {
   const accepted = value !== undefined && 'accepted' in value ? value.accepted : [];
   return input.choices.map((choice) => (
     <label key={choice.value} className="choice">
       <input
         type="checkbox"
         checked={accepted.includes(choice.value)}
-        onChange={({ target }) => onChange({ accepted: target.checked ? [...accepted, choice.value] : accepted.filter((each) => each !== choice.value) })}
+        onChange={({ target }) =>
+          onChange({
+            accepted: target.checked
+              ? [...accepted, choice.value]
+              : accepted.filter((each) => each !== choice.value),
+          })
+        }
       />
-      <span><strong>{choice.value}</strong> {choice.description}</span>
+      <span>
+        <strong>{choice.value}</strong> {choice.description}
+      </span>
     </label>
   ));
 }
@@ -79,18 +116,36 @@ function Acknowledgements({ input, value, onChange }: Props<Extract<ViewInput, {
 function Parameters({ input, value, onChange }: Props<Extract<ViewInput, { type: 'params' }>>): ReactNode {
   const t = useText();
   const list = useId();
-  const pairs: Pair[] = value !== undefined && 'pairs' in value ? value.pairs : input.isRequired ? [['', '']] : [];
+  const pairs: Pair[] =
+    value !== undefined && 'pairs' in value ? value.pairs : input.isRequired ? [['', '']] : [];
   const change = (index: number, pair: Pair): void => onChange({ pairs: pairs.with(index, pair) });
   return (
     <>
-      <datalist id={list}>{input.names.map((name) => <option key={name} value={name} />)}</datalist>
+      <datalist id={list}>
+        {input.names.map((name) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
       {pairs.map(([name, text], index) => (
         <div key={index} className="pair">
-          <input aria-label={t.parameterName} placeholder={t.parameterName} list={list} value={name} onChange={({ target }) => change(index, [target.value, text])} />
-          <input aria-label={t.parameterValue} placeholder={t.parameterValue} value={text} onChange={({ target }) => change(index, [name, target.value])} />
+          <input
+            aria-label={t.parameterName}
+            placeholder={t.parameterName}
+            list={list}
+            value={name}
+            onChange={({ target }) => change(index, [target.value, text])}
+          />
+          <input
+            aria-label={t.parameterValue}
+            placeholder={t.parameterValue}
+            value={text}
+            onChange={({ target }) => change(index, [name, target.value])}
+          />
         </div>
       ))}
-      <button type="button" className="link" onClick={() => onChange({ pairs: [...pairs, ['', '']] })}>{t.addParameter}</button>
+      <button type="button" className="link" onClick={() => onChange({ pairs: [...pairs, ['', '']] })}>
+        {t.addParameter}
+      </button>
     </>
   );
 }

@@ -26,10 +26,19 @@ interface Outcome {
 
 function useOutcome({ auditLength, rescue }: SentRequest): Outcome | undefined {
   const { user } = useSession();
-  const entry = useObject().view.audit.slice(auditLength).findLast((each) => each.user === user);
+  const entry = useObject()
+    .view.audit.slice(auditLength)
+    .findLast((each) => each.user === user);
   const [live] = useLiveTopics(rescue === undefined ? [] : [{ ...rescue, type: 'object' as const }]);
-  if (live?.status === 'ready') return { tone: live.state.tone, phase: live.state.phase, message: live.state.message };
-  return entry && { tone: entry.result === 'Applied' ? 'success' : 'failure', phase: entry.result, message: describeOutcome(entry) };
+  if (live?.status === 'ready')
+    return { tone: live.state.tone, phase: live.state.phase, message: live.state.message };
+  return (
+    entry && {
+      tone: entry.result === 'Applied' ? 'success' : 'failure',
+      phase: entry.result,
+      message: describeOutcome(entry),
+    }
+  );
 }
 
 export function RequestResult({ sent, onClose }: { sent: SentRequest; onClose: () => void }): ReactNode {
@@ -38,8 +47,16 @@ export function RequestResult({ sent, onClose }: { sent: SentRequest; onClose: (
   const label = t.term(sent.label);
   return (
     <Notice tone={outcome?.tone ?? 'idle'}>
-      <LongText text={outcome === undefined ? t.accepted(label) : `${label}: ${t.term(outcome.phase)}. ${outcome.message ?? ''}`} />
-      <button type="button" className="link" onClick={onClose}>{t.close}</button>
+      <LongText
+        text={
+          outcome === undefined
+            ? t.accepted(label)
+            : `${label}: ${t.term(outcome.phase)}. ${outcome.message ?? ''}`
+        }
+      />
+      <button type="button" className="link" onClick={onClose}>
+        {t.close}
+      </button>
     </Notice>
   );
 }

@@ -18,14 +18,25 @@ export function AccountPage(): ReactNode {
     <>
       <PageTitle title={t.account}>
         <div className="operations">
-          <button type="button" onClick={() => void signOut().then(setFailure)}>{t.signOut}</button>
+          <button type="button" onClick={() => void signOut().then(setFailure)}>
+            {t.signOut}
+          </button>
         </div>
       </PageTitle>
       {failure !== undefined && <ProblemNotice problem={failure} />}
       <Card>
-        <Facts facts={[[t.user, user], [t.groups, groups.join(', ')], [t.signedInWith, t.methods[method]], [t.sessionEnds, <Time key="end" at={expires} />]]} />
+        <Facts
+          facts={[
+            [t.user, user],
+            [t.groups, groups.join(', ')],
+            [t.signedInWith, t.methods[method]],
+            [t.sessionEnds, <Time key="end" at={expires} />],
+          ]}
+        />
       </Card>
-      {access?.ok === true && access.value.isIncomplete && <Notice tone="warning">{t.incompleteRules}</Notice>}
+      {access?.ok === true && access.value.isIncomplete && (
+        <Notice tone="warning">{t.incompleteRules}</Notice>
+      )}
       <Card title={t.permissionsIn(namespace)}>
         {access === undefined && <Loading />}
         {access?.ok === false && <ProblemNotice problem={access.problem} isRetried />}
@@ -33,7 +44,10 @@ export function AccountPage(): ReactNode {
           <Table
             label={t.permissionsIn(namespace)}
             columns={[t.resource, t.verbs]}
-            rows={kinds.map((kind) => [`${kind.plural}.${kind.group}`, listVerbs(access.value, kind, t.onlyFor).join(', ') || t.noVerbs])}
+            rows={kinds.map((kind) => [
+              `${kind.plural}.${kind.group}`,
+              listVerbs(access.value, kind, t.onlyFor).join(', ') || t.noVerbs,
+            ])}
           />
         )}
       </Card>
@@ -41,11 +55,22 @@ export function AccountPage(): ReactNode {
   );
 }
 
-function listVerbs({ rules }: AccessRules, { group, plural }: ConsoleKind, onlyFor: (names: string) => string): string[] {
+function listVerbs(
+  { rules }: AccessRules,
+  { group, plural }: ConsoleKind,
+  onlyFor: (names: string) => string,
+): string[] {
   const verbs = rules
-    .filter((rule) => isGranted({ rules: [rule], isIncomplete: false }, { group, resource: plural, name: rule.resourceNames?.[0], verbs: rule.verbs }))
+    .filter((rule) =>
+      isGranted(
+        { rules: [rule], isIncomplete: false },
+        { group, resource: plural, name: rule.resourceNames?.[0], verbs: rule.verbs },
+      ),
+    )
     .flatMap(({ verbs: granted, resourceNames = [] }) =>
-      resourceNames.length === 0 ? granted : granted.map((verb) => `${verb} (${onlyFor(resourceNames.join(', '))})`),
+      resourceNames.length === 0
+        ? granted
+        : granted.map((verb) => `${verb} (${onlyFor(resourceNames.join(', '))})`),
     );
   return [...new Set(verbs)].sort();
 }

@@ -8,10 +8,17 @@ import { PageTitle } from '../ui/layout.js';
 
 export function ApprovalsPage(): ReactNode {
   const t = useText();
-  const kinds = useSession().kinds.filter(({ kind }) => kind === 'DRPlanExecution' || kind === 'TerraformRun');
+  const kinds = useSession().kinds.filter(
+    ({ kind }) => kind === 'DRPlanExecution' || kind === 'TerraformRun',
+  );
   const { rows, isLoading, refused } = useCombinedRows(kinds);
   const card = (title: string, column: string, value: string): ReactNode => (
-    <RowCard title={title} empty={t.nothingToApprove} isLoading={isLoading} rows={rows.filter(({ cells }) => cells[column] === value)} />
+    <RowCard
+      title={title}
+      empty={t.nothingToApprove}
+      isLoading={isLoading}
+      rows={rows.filter(({ cells }) => cells[column] === value)}
+    />
   );
   return (
     <>

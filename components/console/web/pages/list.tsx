@@ -12,7 +12,11 @@ import { Empty, WhenReady } from '../ui/states.js';
 export function ListPage({ group, plural }: { group: string; plural: string }): ReactNode {
   const t = useText();
   const kind = useKind(group, plural);
-  return kind === undefined ? <Empty title={t.noSuchPage}>{t.notInstalled(`${plural}.${group}`)}</Empty> : <KindList kind={kind} />;
+  return kind === undefined ? (
+    <Empty title={t.noSuchPage}>{t.notInstalled(`${plural}.${group}`)}</Empty>
+  ) : (
+    <KindList kind={kind} />
+  );
 }
 
 function KindList({ kind }: { kind: ConsoleKind }): ReactNode {
@@ -26,7 +30,15 @@ function KindList({ kind }: { kind: ConsoleKind }): ReactNode {
         <ListRefusal problem={live.problem} />
       ) : (
         <Card>
-          <WhenReady live={live}>{(state) => <ListTable kind={kind} state={state} showsNamespace={kind.isNamespaced && namespace === undefined} />}</WhenReady>
+          <WhenReady live={live}>
+            {(state) => (
+              <ListTable
+                kind={kind}
+                state={state}
+                showsNamespace={kind.isNamespaced && namespace === undefined}
+              />
+            )}
+          </WhenReady>
         </Card>
       )}
     </>

@@ -11,21 +11,41 @@ const RUN_KINDS = ['DRPlanExecution', 'TerraformRun', 'DRPlacementControl', 'Man
 
 const isRun = ({ kind }: Row): boolean => RUN_KINDS.includes(kind.kind);
 const isLive = ({ tone, phase }: Row): boolean => tone === 'running' || /^pending$/i.test(phase);
-const isScheduledDrill = ({ cells }: Row): boolean => cells['Run-Mode'] === 'Drill' && cells.Next !== undefined;
+const isScheduledDrill = ({ cells }: Row): boolean =>
+  cells['Run-Mode'] === 'Drill' && cells.Next !== undefined;
 
 export function OverviewPage(): ReactNode {
   const t = useText();
-  const kinds = useSession().kinds.filter(({ kind, isTaskFlow }) => !isTaskFlow && [...RUN_KINDS, 'DRPlan', 'DRTrigger'].includes(kind));
+  const kinds = useSession().kinds.filter(
+    ({ kind, isTaskFlow }) => !isTaskFlow && [...RUN_KINDS, 'DRPlan', 'DRTrigger'].includes(kind),
+  );
   const { rows, isLoading, refused } = useCombinedRows(kinds);
-  const drills = rows.filter(isScheduledDrill).sort((a, b) => compare(a.cells.Next ?? '', b.cells.Next ?? ''));
+  const drills = rows
+    .filter(isScheduledDrill)
+    .sort((a, b) => compare(a.cells.Next ?? '', b.cells.Next ?? ''));
   return (
     <>
       <PageTitle title={t.overview} />
       <IncompleteNotice refused={refused} />
       <div className="columns">
-        <RowCard title={t.waitingForPeople} empty={t.nothingWaits} isLoading={isLoading} rows={rows.filter(({ tone }) => tone === 'waiting')} />
-        <RowCard title={t.inProgress} empty={t.nothingRuns} isLoading={isLoading} rows={rows.filter((row) => isRun(row) && isLive(row))} />
-        <RowCard title={t.notReady} empty={t.allReady} isLoading={isLoading} rows={rows.filter(({ kind, tone }) => kind.kind === 'DRPlan' && tone === 'failure')} />
+        <RowCard
+          title={t.waitingForPeople}
+          empty={t.nothingWaits}
+          isLoading={isLoading}
+          rows={rows.filter(({ tone }) => tone === 'waiting')}
+        />
+        <RowCard
+          title={t.inProgress}
+          empty={t.nothingRuns}
+          isLoading={isLoading}
+          rows={rows.filter((row) => isRun(row) && isLive(row))}
+        />
+        <RowCard
+          title={t.notReady}
+          empty={t.allReady}
+          isLoading={isLoading}
+          rows={rows.filter(({ kind, tone }) => kind.kind === 'DRPlan' && tone === 'failure')}
+        />
         <RowCard title={t.nextDrills} empty={t.noDrills} isLoading={isLoading} rows={drills} />
       </div>
     </>

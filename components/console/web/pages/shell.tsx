@@ -39,13 +39,21 @@ export function Shell({ children }: { children: ReactNode }): ReactNode {
   const { user, cluster } = useSession();
   return (
     <div className="shell">
-      <a className="skip" href="#content">{t.skipToContent}</a>
-      <Link href="/" className="home"><Brand /></Link>
+      <a className="skip" href="#content">
+        {t.skipToContent}
+      </a>
+      <Link href="/" className="home">
+        <Brand />
+      </Link>
       <header className="top">
-        <span className="cluster" title={cluster}><small>{t.cluster}</small> {cluster}</span>
+        <span className="cluster" title={cluster}>
+          <small>{t.cluster}</small> {cluster}
+        </span>
         <NamespaceField />
         <LanguageButton />
-        <Link href="/account" className="user" title={user}>{user}</Link>
+        <Link href="/account" className="user" title={user}>
+          {user}
+        </Link>
       </header>
       <Navigation />
       <main id="content" tabIndex={-1}>
@@ -67,7 +75,13 @@ function Navigation(): ReactNode {
     nav.current?.scrollTo({ left: (current?.offsetLeft ?? 0) - 48 });
   }, [location]);
   const link = (href: string, label: string): ReactNode => (
-    <Link key={href} href={href} aria-current={`${location.replace(/^\/objects\//, '/lists/')}/`.startsWith(`${href}/`) ? 'page' : undefined}>
+    <Link
+      key={href}
+      href={href}
+      aria-current={
+        `${location.replace(/^\/objects\//, '/lists/')}/`.startsWith(`${href}/`) ? 'page' : undefined
+      }
+    >
       {label}
     </Link>
   );
@@ -83,7 +97,12 @@ function Navigation(): ReactNode {
       {link('/', t.overview)}
       {link('/approvals', t.approvals)}
       {sections.flatMap(([name, members]) =>
-        members.length === 0 ? [] : [<p key={name}>{t.sections[name]}</p>, ...members.map((kind) => link(listPath(kind), t.term(kind.kind)))],
+        members.length === 0
+          ? []
+          : [
+              <p key={name}>{t.sections[name]}</p>,
+              ...members.map((kind) => link(listPath(kind), t.term(kind.kind))),
+            ],
       )}
     </nav>
   );

@@ -31,7 +31,9 @@ export function SignInPage({ problem: cause }: { problem: Problem | undefined })
       {problem !== undefined && <ProblemNotice problem={problem} />}
       {offer === undefined && <Loading />}
       {methods.includes('oidc') && (
-        <a className="button primary" href={`/auth/oidc?next=${encodeURIComponent(location.pathname)}`}>{t.signInWithOidc}</a>
+        <a className="button primary" href={`/auth/oidc?next=${encodeURIComponent(location.pathname)}`}>
+          {t.signInWithOidc}
+        </a>
       )}
       {methods.includes('link') && (
         <div>
@@ -65,10 +67,18 @@ function TokenForm({ onFailure }: { onFailure: (problem: Problem) => void }): Re
     >
       <label>
         <span>{t.token}</span>
-        <input type="password" autoComplete="off" required value={token} onChange={({ target }) => setToken(target.value)} />
+        <input
+          type="password"
+          autoComplete="off"
+          required
+          value={token}
+          onChange={({ target }) => setToken(target.value)}
+        />
         <small>{t.tokenHint}</small>
       </label>
-      <button type="submit" disabled={isSending}>{t.signIn}</button>
+      <button type="submit" disabled={isSending}>
+        {t.signIn}
+      </button>
     </form>
   );
 }

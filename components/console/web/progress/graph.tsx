@@ -1,7 +1,14 @@
 import { useEffect, useRef, type ReactNode } from 'react';
 import type { ViewStep } from '../../../../api/core/view-model.js';
 import { formatSpan, toMs } from '../../../report/format.js';
-import { computeLayers, describeEdge, listDirectEdges, measureGraph, placeAcross, type Point } from '../../../report/graph-layout.js';
+import {
+  computeLayers,
+  describeEdge,
+  listDirectEdges,
+  measureGraph,
+  placeAcross,
+  type Point,
+} from '../../../report/graph-layout.js';
 import { useText } from '../i18n/language.js';
 import { StatusIcon } from '../ui/status.js';
 import { needsAttention } from './tree.js';
@@ -20,7 +27,9 @@ export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
   const places = placeAcross(computeLayers(steps), PITCH);
   const placeOf = (id: string): Point => places.get(id) ?? { x: 0, y: 0 };
   const size = measureGraph(places, NODE);
-  const edges = listDirectEdges(steps).map(([from, to]) => describeEdge(placeOf(from), placeOf(to), 'across', NODE));
+  const edges = listDirectEdges(steps).map(([from, to]) =>
+    describeEdge(placeOf(from), placeOf(to), 'across', NODE),
+  );
   const scroller = useRef<HTMLDivElement>(null);
   const activeX = placeOf(steps.find(needsAttention)?.id ?? '').x;
   useEffect(() => {
@@ -45,7 +54,11 @@ export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
           >
             <StatusIcon tone={tone} />
             <b>{name}</b>
-            <small>{phase === '' ? message : [t.term(phase), formatSpan(toMs(end) - toMs(start))].filter(Boolean).join(' · ')}</small>
+            <small>
+              {phase === ''
+                ? message
+                : [t.term(phase), formatSpan(toMs(end) - toMs(start))].filter(Boolean).join(' · ')}
+            </small>
           </button>
         ))}
       </div>

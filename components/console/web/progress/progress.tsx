@@ -32,7 +32,9 @@ export function Progress(): ReactNode {
         />
       </Card>
       {/* The stages of a plan have no phase, and nothing to put on a timeline. */}
-      {steps.some(({ phase }) => phase !== '') && <Timeline toggled={toggled} selectedId={selectedId} onToggle={toggle} onSelect={select} />}
+      {steps.some(({ phase }) => phase !== '') && (
+        <Timeline toggled={toggled} selectedId={selectedId} onToggle={toggle} onSelect={select} />
+      )}
       {selected !== undefined && <StepDetails step={selected} onClose={() => setSelectedId(undefined)} />}
     </>
   );
@@ -43,10 +45,20 @@ function StepDetails({ step, onClose }: { step: ViewStep; onClose: () => void })
   const { operations } = useObject().view;
   return (
     <div className="step-details">
-      <Card title={step.name} aside={<button type="button" className="quiet" onClick={onClose}>{t.close}</button>}>
+      <Card
+        title={step.name}
+        aside={
+          <button type="button" className="quiet" onClick={onClose}>
+            {t.close}
+          </button>
+        }
+      >
         <Facts
           facts={[
-            [t.term('Status'), step.phase === '' ? undefined : <Status key="status" tone={step.tone} phase={step.phase} />],
+            [
+              t.term('Status'),
+              step.phase === '' ? undefined : <Status key="status" tone={step.tone} phase={step.phase} />,
+            ],
             [t.term('reason'), step.reason],
             [t.type, step.type ?? step.level],
             [t.position, step.id],
@@ -56,7 +68,11 @@ function StepDetails({ step, onClose }: { step: ViewStep; onClose: () => void })
           ]}
         />
         <div className="padded fields">
-          {step.message !== undefined && <p><LongText text={step.message} /></p>}
+          {step.message !== undefined && (
+            <p>
+              <LongText text={step.message} />
+            </p>
+          )}
           <OperationButtons operations={operations.filter((operation) => operation.step === step.id)} />
         </div>
       </Card>

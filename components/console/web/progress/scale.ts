@@ -17,10 +17,15 @@ export const isUnderWay = ({ start, end, tone }: ViewStep): boolean =>
   start !== undefined && end === undefined && (tone === 'running' || tone === 'waiting');
 
 /** NaN for a step whose end is not known. */
-export const endOfStep = (step: ViewStep, now: number): number => (isUnderWay(step) ? Math.max(now, toMs(step.start)) : toMs(step.end));
+export const endOfStep = (step: ViewStep, now: number): number =>
+  isUnderWay(step) ? Math.max(now, toMs(step.start)) : toMs(step.end);
 
 /** Returns undefined if no step has a time. */
-export function chooseScale(steps: readonly ViewStep[], now: number, deadlineTime: string | undefined): Scale | undefined {
+export function chooseScale(
+  steps: readonly ViewStep[],
+  now: number,
+  deadlineTime: string | undefined,
+): Scale | undefined {
   let [start, last] = [Infinity, -Infinity];
   for (const step of steps) {
     if (step.start === undefined) continue;
@@ -35,4 +40,5 @@ export function chooseScale(steps: readonly ViewStep[], now: number, deadlineTim
     : { start, now, deadline: undefined, end: start + 1.02 * length };
 }
 
-export const toPercent = ({ start, end }: Scale, offsetMs: number): string => `${((100 * offsetMs) / (end - start)).toFixed(2)}%`;
+export const toPercent = ({ start, end }: Scale, offsetMs: number): string =>
+  `${((100 * offsetMs) / (end - start)).toFixed(2)}%`;

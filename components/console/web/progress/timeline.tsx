@@ -31,7 +31,14 @@ export function Timeline(props: Props): ReactNode {
   const { setScroller, visible, before, after, scrollTo } = useWindowed(rows, ROW_HEIGHT, MAX_WHOLE_ROWS);
   useScrollOnce(props.selectedId ?? 'start', () => {
     const index = rows.findIndex(({ step }) => step.id === props.selectedId);
-    scrollTo(index >= 0 ? index : Math.max(0, rows.findLastIndex(({ step }) => needsAttention(step))));
+    scrollTo(
+      index >= 0
+        ? index
+        : Math.max(
+            0,
+            rows.findLastIndex(({ step }) => needsAttention(step)),
+          ),
+    );
   });
   const legend = (
     <span className="urls">
@@ -44,7 +51,15 @@ export function Timeline(props: Props): ReactNode {
       {scale !== undefined && <Axis scale={scale} />}
       <div className="scroll timeline" ref={setScroller}>
         <ul style={{ paddingTop: before, paddingBottom: after }}>
-          {visible.map(([row]) => <StepRow key={row.step.id} {...props} {...row} scale={scale} isCritical={critical.has(row.step.id)} />)}
+          {visible.map(([row]) => (
+            <StepRow
+              key={row.step.id}
+              {...props}
+              {...row}
+              scale={scale}
+              isCritical={critical.has(row.step.id)}
+            />
+          ))}
         </ul>
       </div>
     </Card>
@@ -66,19 +81,43 @@ function useScrollOnce(key: string, scroll: () => void): void {
 const Axis = ({ scale }: { scale: Scale }): ReactNode => (
   <div className="axis" aria-hidden>
     <span className="track">
-      {chooseTicks(scale.end - scale.start).map((offset) => <span key={offset} style={{ left: toPercent(scale, offset) }}>{formatSpan(offset)}</span>)}
+      {chooseTicks(scale.end - scale.start).map((offset) => (
+        <span key={offset} style={{ left: toPercent(scale, offset) }}>
+          {formatSpan(offset)}
+        </span>
+      ))}
     </span>
   </div>
 );
 
-function StepRow({ step, depth, isOpen, scale, isCritical, selectedId, onToggle, onSelect }: Props & TreeRow & { scale: Scale | undefined; isCritical: boolean }): ReactNode {
+function StepRow({
+  step,
+  depth,
+  isOpen,
+  scale,
+  isCritical,
+  selectedId,
+  onToggle,
+  onSelect,
+}: Props & TreeRow & { scale: Scale | undefined; isCritical: boolean }): ReactNode {
   const t = useText();
   const start = toMs(step.start);
   const length = endOfStep(step, scale?.now ?? NaN) - start;
   return (
-    <li className={`${step.tone}${isOpen === undefined ? '' : ' parent'}`} aria-current={step.id === selectedId || undefined}>
+    <li
+      className={`${step.tone}${isOpen === undefined ? '' : ' parent'}`}
+      aria-current={step.id === selectedId || undefined}
+    >
       <span className="label" style={{ paddingLeft: `calc(${depth} * var(--indent))` }}>
-        {isOpen !== undefined && <button type="button" className="toggle" aria-expanded={isOpen} aria-label={t.expand(step.name)} onClick={() => onToggle(step.id, !isOpen)} />}
+        {isOpen !== undefined && (
+          <button
+            type="button"
+            className="toggle"
+            aria-expanded={isOpen}
+            aria-label={t.expand(step.name)}
+            onClick={() => onToggle(step.id, !isOpen)}
+          />
+        )}
         <button type="button" className="step" title={step.name} onClick={() => onSelect(step.id)}>
           <StatusIcon tone={step.tone} label={t.term(step.phase)} />
           <span>{step.name}</span>
@@ -95,7 +134,9 @@ function StepRow({ step, depth, isOpen, scale, isCritical, selectedId, onToggle,
             {...(isCritical && { role: 'img', 'aria-label': t.criticalPath })}
           />
         )}
-        {scale?.deadline !== undefined && <i className="deadline" style={{ left: toPercent(scale, scale.deadline - scale.start) }} />}
+        {scale?.deadline !== undefined && (
+          <i className="deadline" style={{ left: toPercent(scale, scale.deadline - scale.start) }} />
+        )}
       </span>
       <span className="length">{isUnderWay(step) ? formatElapsed(length) : formatSpan(length)}</span>
     </li>

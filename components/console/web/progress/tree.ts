@@ -34,4 +34,5 @@ export function listTreeRows(steps: readonly ViewStep[], toggled: ReadonlyMap<st
   return (children.get(undefined) ?? []).flatMap((step) => visit(step, 0));
 }
 
-export const needsAttention = ({ tone }: ViewStep): boolean => tone === 'running' || tone === 'waiting' || tone === 'failure';
+export const needsAttention = ({ tone }: ViewStep): boolean =>
+  tone === 'running' || tone === 'waiting' || tone === 'failure';

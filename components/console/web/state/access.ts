@@ -13,7 +13,9 @@ export function useAccess(namespace: string): Reply<AccessRules> | undefined {
     let isWanted = true;
     const load = async (): Promise<void> => {
       // A hidden tab must not keep the session alive.
-      const reply = document.hidden ? undefined : await getJson<AccessRules>(`/api/access?namespace=${encodeURIComponent(namespace)}`);
+      const reply = document.hidden
+        ? undefined
+        : await getJson<AccessRules>(`/api/access?namespace=${encodeURIComponent(namespace)}`);
       if (!isWanted) return;
       if (reply !== undefined) setLoaded({ namespace, reply });
       timer = setTimeout(() => void load(), reply?.ok === true ? REFRESH_MS : RETRY_MS);

@@ -3,7 +3,10 @@ import { WRITE_HEADER, type Problem } from '../../protocol.js';
 
 export type Reply<T> = { ok: true; value: T } | { ok: false; status: number; problem: Problem };
 
-export const UNREACHABLE: Problem = { reason: 'ConsoleUnreachable', message: "The console's server does not respond." };
+export const UNREACHABLE: Problem = {
+  reason: 'ConsoleUnreachable',
+  message: "The console's server does not respond.",
+};
 
 /** A proxy in front of the console responds in its own format. */
 export async function readProblem(response: Response): Promise<Problem> {
@@ -24,4 +27,8 @@ async function send<T>(path: string, init?: RequestInit): Promise<Reply<T>> {
 export const getJson = <T>(path: string): Promise<Reply<T>> => send(path);
 
 export const postJson = <T>(path: string, body: object): Promise<Reply<T>> =>
-  send(path, { method: 'POST', headers: { 'content-type': 'application/json', [WRITE_HEADER]: '1' }, body: JSON.stringify(body) });
+  send(path, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', [WRITE_HEADER]: '1' },
+    body: JSON.stringify(body),
+  });

@@ -19,7 +19,11 @@ const NO_CONNECTION: Problem = {
   message: 'The live connection is silent. Check the network, and close other console windows.',
 };
 
-export async function keepStreamOpen(topics: readonly string[], listener: StreamListener, signal: AbortSignal): Promise<void> {
+export async function keepStreamOpen(
+  topics: readonly string[],
+  listener: StreamListener,
+  signal: AbortSignal,
+): Promise<void> {
   const path = `/api/stream?${new URLSearchParams(topics.map((topic) => ['topic', topic])).toString()}`;
   while (!signal.aborted) {
     const end = await readStream(path, listener, signal);
@@ -31,7 +35,11 @@ export async function keepStreamOpen(topics: readonly string[], listener: Stream
 }
 
 /** Uses `fetch`, because an EventSource does not reveal why a request failed. */
-async function readStream(path: string, { onMessage }: StreamListener, outer: AbortSignal): Promise<{ problem: Problem; isSignedOut?: boolean }> {
+async function readStream(
+  path: string,
+  { onMessage }: StreamListener,
+  outer: AbortSignal,
+): Promise<{ problem: Problem; isSignedOut?: boolean }> {
   const request = new AbortController();
   const abort = (): void => request.abort();
   outer.addEventListener('abort', abort);
@@ -48,7 +56,8 @@ async function readStream(path: string, { onMessage }: StreamListener, outer: Ab
       rest = events.pop() ?? '';
       for (const event of events) {
         const message = JSON.parse(event.slice('data: '.length)) as StreamMessage;
-        if (message.type === 'refused' && message.problem.reason === 'SessionEnded') return { problem: message.problem, isSignedOut: true };
+        if (message.type === 'refused' && message.problem.reason === 'SessionEnded')
+          return { problem: message.problem, isSignedOut: true };
         onMessage(message);
       }
     }

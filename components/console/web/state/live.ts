@@ -48,7 +48,9 @@ const withOutage = (live: Live<unknown>, problem: Problem): Live<unknown> => ({
 });
 
 function update(change: (live: Live<unknown>, topic: string) => Live<unknown>): void {
-  topics.set(new Map([...users.keys()].map((topic) => [topic, change(topics.get().get(topic) ?? LOADING, topic)])));
+  topics.set(
+    new Map([...users.keys()].map((topic) => [topic, change(topics.get().get(topic) ?? LOADING, topic)])),
+  );
 }
 
 function onMessage(message: StreamMessage): void {
@@ -63,7 +65,8 @@ function reconnect(): void {
   if (stream?.key === wanted.join()) return;
   stream?.stop.abort();
   stream = { key: wanted.join(), stop: new AbortController() };
-  if (wanted.length > 0) void keepStreamOpen(wanted, { onMessage, onOutage, onSignedOut: showSignIn }, stream.stop.signal);
+  if (wanted.length > 0)
+    void keepStreamOpen(wanted, { onMessage, onOutage, onSignedOut: showSignIn }, stream.stop.signal);
   else onOutage({ reason: 'TabHidden', message: 'The tab was hidden.' });
 }
 
@@ -96,7 +99,8 @@ export function useLiveTopics<T extends TopicType>(wanted: readonly Topic<T>[]):
   return names.map((name) => (all.get(name) ?? LOADING) as Live<TopicStates[T]>);
 }
 
-export const useLive = <T extends TopicType>(topic: Topic<T>): Live<TopicStates[T]> => useLiveTopics([topic])[0]!;
+export const useLive = <T extends TopicType>(topic: Topic<T>): Live<TopicStates[T]> =>
+  useLiveTopics([topic])[0]!;
 
 /** Returns the outage that has lasted longest, but not one that a reconnect ends at once. */
 export function useOutage(): Live<unknown>['outage'] {

@@ -49,7 +49,10 @@ async function signInFromAddress(): Promise<void> {
 export function loadSession(): Promise<void> {
   // A link that is pasted into an open tab changes only the fragment.
   addEventListener('hashchange', () => location.hash.includes('code=') && void signInFromAddress());
-  setInterval(() => !document.hidden && session.get().kind === 'signedIn' && void refreshSession(), KEEP_ALIVE_MS);
+  setInterval(
+    () => !document.hidden && session.get().kind === 'signedIn' && void refreshSession(),
+    KEEP_ALIVE_MS,
+  );
   return signInFromAddress();
 }
 

@@ -13,7 +13,15 @@ export function PageTitle({ title, children }: { title: string; children?: React
 }
 
 /** @param props.aside shown at the end of the heading */
-export const Card = ({ title, aside, children }: { title?: string; aside?: ReactNode; children: ReactNode }): ReactNode => (
+export const Card = ({
+  title,
+  aside,
+  children,
+}: {
+  title?: string;
+  aside?: ReactNode;
+  children: ReactNode;
+}): ReactNode => (
   <section className="card">
     {title !== undefined && (
       <header>
@@ -26,7 +34,11 @@ export const Card = ({ title, aside, children }: { title?: string; aside?: React
 );
 
 /** Labelled values. Those without a value are left out. */
-export const Facts = ({ facts }: { facts: readonly (readonly [label: string, value: ReactNode])[] }): ReactNode => (
+export const Facts = ({
+  facts,
+}: {
+  facts: readonly (readonly [label: string, value: ReactNode])[];
+}): ReactNode => (
   <dl className="facts">
     {facts.map(
       ([label, value], index) =>
@@ -40,7 +52,15 @@ export const Facts = ({ facts }: { facts: readonly (readonly [label: string, val
   </dl>
 );
 
-export const Table = ({ label, columns, rows }: { label: string; columns: readonly string[]; rows: readonly ReactNode[][] }): ReactNode => (
+export const Table = ({
+  label,
+  columns,
+  rows,
+}: {
+  label: string;
+  columns: readonly string[];
+  rows: readonly ReactNode[][];
+}): ReactNode => (
   <div className="scroll" tabIndex={0} role="group" aria-label={label}>
     <table>
       <thead>

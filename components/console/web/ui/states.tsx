@@ -30,7 +30,13 @@ export const Notice = ({ tone, children }: { tone: Tone; children: ReactNode }):
   </div>
 );
 
-export function ProblemNotice({ problem, isRetried = false }: { problem: Problem; isRetried?: boolean }): ReactNode {
+export function ProblemNotice({
+  problem,
+  isRetried = false,
+}: {
+  problem: Problem;
+  isRetried?: boolean;
+}): ReactNode {
   const t = useText();
   return (
     <Notice tone="failure">
@@ -40,7 +46,13 @@ export function ProblemNotice({ problem, isRetried = false }: { problem: Problem
 }
 
 /** Renders its children with the state of a topic, once there is one. */
-export function WhenReady<State>({ live, children }: { live: Live<State>; children: (state: State) => ReactNode }): ReactNode {
+export function WhenReady<State>({
+  live,
+  children,
+}: {
+  live: Live<State>;
+  children: (state: State) => ReactNode;
+}): ReactNode {
   if (live.status === 'refused') return <ProblemNotice problem={live.problem} />;
   return live.status === 'ready' ? children(live.state) : <Loading />;
 }

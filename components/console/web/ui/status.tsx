@@ -23,7 +23,15 @@ export function StatusIcon({ tone, label }: { tone: Tone; label?: string | undef
   );
 }
 
-export function Status({ tone, phase, isBadge = false }: { tone: Tone; phase: string; isBadge?: boolean }): ReactNode {
+export function Status({
+  tone,
+  phase,
+  isBadge = false,
+}: {
+  tone: Tone;
+  phase: string;
+  isBadge?: boolean;
+}): ReactNode {
   const t = useText();
   return (
     <span className={`status ${tone}${isBadge ? ' badge' : ''}`}>

@@ -29,7 +29,8 @@ export function LongText({ text }: { text: string }): ReactNode {
 }
 
 /** The value of a fact or a cell. */
-export const Value = ({ text }: { text: string }): ReactNode => (TIMESTAMP.test(text) ? <Time at={text} /> : <LongText text={text} />);
+export const Value = ({ text }: { text: string }): ReactNode =>
+  TIMESTAMP.test(text) ? <Time at={text} /> : <LongText text={text} />;
 
 /** Any other scheme, such as `javascript:`, stays text (O10.11). */
 export const ExternalLink = ({ url, children }: { url: string; children: ReactNode }): ReactNode =>
@@ -42,7 +43,13 @@ export const ExternalLink = ({ url, children }: { url: string; children: ReactNo
   );
 
 /** @param props.from the object that has the link. Two groups have a kind DRPolicy, and its own group decides. */
-export function ObjectLink({ link, from }: { link: ViewLink; from: { group: string; namespace?: string | undefined } }): ReactNode {
+export function ObjectLink({
+  link,
+  from,
+}: {
+  link: ViewLink;
+  from: { group: string; namespace?: string | undefined };
+}): ReactNode {
   const candidates = useSession().kinds.filter(({ kind }) => kind === link.kind);
   const kind = candidates.find(({ group }) => group === from.group) ?? candidates[0];
   if (kind === undefined) return link.name;

@@ -6,7 +6,11 @@ import { useNow } from '../state/clock.js';
 /** A duration that is still growing, without fractions of a second. */
 export const formatElapsed = (ms: number): string => formatSpan(Math.max(0, Math.floor(ms / 1000)) * 1000);
 
-const UNITS = [['d', 86_400_000], ['h', 3_600_000], ['m', 60_000]] as const;
+const UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['m', 60_000],
+] as const;
 
 function formatAge(ms: number): string {
   const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? ['s', 1000];
@@ -21,13 +25,22 @@ function formatLocalTime(at: string, language: string): string {
   const format =
     formats.get(language) ??
     new Intl.DateTimeFormat(language, {
-      year: 'numeric', month: 'short', day: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23', timeZoneName: 'short',
+      year: 'numeric',
+      month: 'short',
+      day: 'numeric',
+      hour: '2-digit',
+      minute: '2-digit',
+      second: '2-digit',
+      hourCycle: 'h23',
+      timeZoneName: 'short',
     });
   formats.set(language, format);
   return format.format(toMs(at));
 }
 
-export const Time = ({ at }: { at: string }): ReactNode => <time dateTime={at}>{formatLocalTime(at, useLanguage())}</time>;
+export const Time = ({ at }: { at: string }): ReactNode => (
+  <time dateTime={at}>{formatLocalTime(at, useLanguage())}</time>
+);
 
 /** Such as "5m ago" or "in 2h". */
 export function RelativeTime({ at }: { at: string }): ReactNode {

@@ -25,7 +25,8 @@ export function useWindowed<T>(items: readonly T[], rowHeight: number, maxWhole 
     overscan: 10,
     initialRect: { width: 0, height: innerHeight },
   });
-  const indexes = items.length <= maxWhole ? [...items.keys()] : virtualizer.getVirtualItems().map(({ index }) => index);
+  const indexes =
+    items.length <= maxWhole ? [...items.keys()] : virtualizer.getVirtualItems().map(({ index }) => index);
   return {
     setScroller,
     visible: indexes.map((index) => [items[index]!, index]),

@@ -1,0 +1,51 @@
+/**
+ * Takes screenshots of the console from fixed data. `DROVER_RECORD=1` writes the README's to docs/images, and
+ * `DROVER_SCREENSHOTS=DIR` writes every page in every variant to a directory.
+ */
+import { mkdtemp, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { BrowserContextOptions } from 'playwright-core';
+import { afterAll, expect, it } from 'vitest';
+import { SAMPLE_NOW } from '../../../api/testing/sample-objects.js';
+import { useBrowser } from '../../console/support/browser.js';
+import { serveSampleConsole } from '../../console/support/sample-api.js';
+import { createSamples, listSamplePages } from '../../console/support/samples.js';
+
+const VARIANTS: Record<string, BrowserContextOptions> = {
+  light: {},
+  dark: { colorScheme: 'dark' },
+  chinese: { locale: 'zh-CN' },
+  'phone-light': { viewport: { width: 360, height: 740 } },
+  'phone-dark': { viewport: { width: 360, height: 740 }, colorScheme: 'dark', locale: 'zh-CN' },
+};
+
+const openPage = useBrowser();
+const site = await serveSampleConsole(Object.values(createSamples()));
+afterAll(() => site.close());
+
+/** Returns the size of the smallest file. */
+async function takeScreenshots(options: BrowserContextOptions, files: [file: string, path: string][]): Promise<number> {
+  const page = await openPage(options);
+  await page.clock.setFixedTime(SAMPLE_NOW);
+  await page.goto(site.link());
+  await page.locator('.shell').waitFor();
+  for (const [file, path] of files) {
+    await page.goto(site.url + path);
+    await page.locator('.shell:not(:has(.skeleton, [aria-busy=true])) h1').waitFor();
+    await page.screenshot({ path: file, fullPage: true });
+  }
+  return Math.min(...(await Promise.all(files.map(async ([file]) => (await stat(file)).size))));
+}
+
+it('takes the screenshot of the Run page', async () => {
+  const folder = process.env.DROVER_RECORD === '1' ? 'docs/images' : await mkdtemp(join(tmpdir(), 'console-'));
+  // A blank page of this size compresses to a few kilobytes.
+  expect(await takeScreenshots({}, [[join(folder, 'console.png'), listSamplePages().run]])).toBeGreaterThan(20_000);
+});
+
+const folder = process.env.DROVER_SCREENSHOTS;
+it.runIf(folder !== undefined).each(Object.keys(VARIANTS))('takes a screenshot of every page: %s', async (variant) => {
+  const files = Object.entries(listSamplePages()).map(([name, path]): [string, string] => [join(folder, `${variant}-${name}.png`), path]);
+  expect(await takeScreenshots(VARIANTS[variant], files)).toBeGreaterThan(5000);
+});

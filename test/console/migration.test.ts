@@ -1,0 +1,31 @@
+/** A hub migration in the console, on real hubs with simulated clusters. */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { dataPaths } from '../../local/paths.js';
+import { startMigrationTestEnvironment } from '../migration/support/environment.js';
+import { operate, see, seePhase, useBrowser } from './support/browser.js';
+import { startConsole } from './support/console-process.js';
+
+const openPage = useBrowser();
+
+it('shows a migration live, and cancels it [O10.13]', { timeout: 500_000 }, async () => {
+  const environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'hubs-')));
+  const site = await startConsole(dataPaths(environment.dataDir).kubeconfig);
+  onTestFinished(async () => void (await Promise.all([site.kill(), environment.close()])), 120_000);
+  const page = await openPage();
+  await page.goto(site.link());
+  const [cluster] = await environment.clusters(1, { reconnect: 'never' });
+  const migration = await environment.migrate([cluster]);
+  await page.locator('.rows a').click();
+  await environment.waitUntilFlipped(cluster);
+  await seePhase(page, 'Registering');
+
+  await operate(page, 'Cancel');
+  await seePhase(page, 'Rollbacking');
+  await environment.setDelays([cluster], { reconnect: '0s' });
+  expect((await migration.ended()).status?.phase).toBe('Failed');
+  await page.locator('.tabs').getByRole('link', { name: 'Clusters' }).click();
+  await see(page, new RegExp(`${cluster}\\s+RolledBack`), 'table');
+});

@@ -1,0 +1,134 @@
+/** The pages in Chromium, with fixed data: accessibility, budgets, and states that are hard to produce in a cluster. */
+import { readdir, readFile } from 'node:fs/promises';
+import { gzipSync } from 'node:zlib';
+import axe from 'axe-core';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { HOSTILE_TEXT, hostileRun } from '../../api/plan/testing/sample-runs.js';
+import { button, operate, see, seePhase, useBrowser } from './support/browser.js';
+import { serveSampleConsole, type SampleConsole } from './support/sample-api.js';
+import { createSamples, listSamplePages, pathOf, renamed } from './support/samples.js';
+
+const openPage = useBrowser();
+const samples = createSamples();
+const { run, plan, large, terraform } = samples;
+const hostile = renamed(hostileRun(), 'hostile');
+const manyPlans = Array.from({ length: 498 }, (_, index) => renamed(plan, `plan-${index}`));
+let site: SampleConsole;
+beforeEach(async () => {
+  site = await serveSampleConsole([...Object.values(samples), hostile, ...manyPlans]);
+});
+afterEach(() => site.close());
+
+async function open(path: string, options = {}) {
+  const page = await openPage(options);
+  await page.goto(site.link(path));
+  await page.locator('.shell h1').waitFor();
+  return page;
+}
+const countNodes = 'document.querySelectorAll("*").length';
+const overflows = 'document.documentElement.scrollWidth > innerWidth';
+
+it.each([
+  ['light', 1440, 'en-GB'],
+  ['dark', 360, 'zh-CN'],
+])('has no serious accessibility finding and no overflow: %s, %i px, %s [O10.8] [O10.5]', { timeout: 600_000 }, async (colorScheme, width, locale) => {
+  const page = await open('/', { colorScheme, locale, viewport: { width, height: 800 } });
+  const findings: string[] = [];
+  for (const [name, path] of Object.entries(listSamplePages(samples))) {
+    await page.goto(site.url + path);
+    await page.locator('.shell:not(:has(.skeleton, [aria-busy=true])) h1').waitFor();
+    await page.evaluate(axe.source);
+    const { violations } = await page.evaluate<axe.AxeResults>('axe.run({ resultTypes: ["violations"] })');
+    for (const { id, impact, nodes } of violations)
+      if (impact === 'serious' || impact === 'critical') findings.push(`${name}: ${id}: ${nodes[0].html}`);
+    if (await page.evaluate(overflows)) findings.push(`${name}: wider than the window`);
+  }
+  expect(findings).toEqual([]);
+});
+
+it('shows markup and 10,000 characters as text, and links only to http [O10.11]', async () => {
+  const page = await open(pathOf(hostile), { viewport: { width: 360, height: 800 } });
+  for (const tab of ['progress', 'audit']) {
+    await page.goto(site.url + pathOf(hostile, tab));
+    await see(page, '<script>alert(1)</script><img src=x>');
+    expect(await page.locator('#app :is(script, img)').count()).toBe(0);
+    expect(await page.evaluate(overflows)).toBe(false);
+  }
+  await button(page, 'Show all').click();
+  await see(page, HOSTILE_TEXT.slice(-1000));
+  const vcs = { ...terraform.status.vcs, commitUrl: 'javascript:alert(1)' };
+  site.update({ ...terraform, status: { ...terraform.status, vcs } });
+  await page.goto(site.url + pathOf(terraform));
+  await see(page, 'forces replacement');
+  expect(await page.locator('a[href^=javascript]').count()).toBe(0);
+  expect(await page.evaluate('JSON.stringify([localStorage, sessionStorage, document.cookie, location.hash])')).toBe('[{},{},"",""]');
+});
+
+it('sends nothing if the run ends while its dialog is open [O10.8]', async () => {
+  const page = await open(pathOf(run));
+  await button(page, 'Retry').click();
+  site.update({ ...run, status: { ...run.status, phase: 'Cancelled' } });
+  await see(page, 'Nothing was sent', 'dialog');
+  expect(await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).isDisabled()).toBe(true);
+  expect(site.writes()).toEqual([]);
+});
+
+it('works by keyboard, where no single key and no double click writes twice [O10.8]', async () => {
+  const page = await open(pathOf(plan));
+  await page.locator('.operations[aria-busy=false]').waitFor();
+  await button(page, 'Emergency run').focus();
+  await page.keyboard.press('Enter');
+  await page.keyboard.press('Enter');
+  const confirm = page.getByRole('dialog').getByRole('button', { name: 'Emergency run' });
+  expect(await confirm.isDisabled()).toBe(true);
+  await page.getByLabel('Type shop to confirm').pressSequentially('shop\n');
+  expect(site.writes()).toEqual([]);
+  await confirm.dblclick();
+  await page.waitForURL(/drplanexecutions\/shop\/shop-\w{5}$/);
+  expect(site.writes().map(({ body }) => JSON.parse(body) as object)).toMatchObject([{ spec: { runMode: 'Emergency' } }]);
+});
+
+it('does not offer to repeat a write whose outcome is unknown [O10.10]', async () => {
+  const page = await open(pathOf(run));
+  site.hooks.intercept = ({ method }, response) => method === 'PATCH' && Boolean(response.destroy());
+  await operate(page, 'Retry');
+  await see(page, 'not known whether the request took effect', 'dialog');
+  expect(await page.getByRole('dialog').getByRole('button', { name: 'Retry' }).isDisabled()).toBe(true);
+  expect(site.writes()).toHaveLength(1);
+});
+
+it('shows an unknown phase, and the conditions of an object that it cannot read [O10.7]', async () => {
+  const page = await open(pathOf(run));
+  site.update({ ...run, status: { phase: 'Hibernating' } });
+  await seePhase(page, 'Hibernating');
+  site.update({ ...run, status: { ...run.status, stageStatuses: 7 } });
+  await see(page, 'read it with kubectl get -o yaml');
+});
+
+it('gives up its stream while the tab is hidden [O10.6]', async () => {
+  const page = await open(pathOf(run));
+  const setHidden = (value: boolean) =>
+    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))`);
+  await expect.poll(site.watchCount, { timeout: 30_000 }).toBe(1);
+  await setHidden(true);
+  await expect.poll(site.watchCount, { timeout: 30_000 }).toBe(0);
+  site.update({ ...run, status: { ...run.status, phase: 'Cancelled' } });
+  await setHidden(false);
+  await seePhase(page, 'Cancelled');
+});
+
+it('keeps within its budgets of bytes, requests and DOM nodes [O10.9] [O10.3]', async () => {
+  const files = await Promise.all((await readdir('dist/console')).map((name) => readFile(`dist/console/${name}`)));
+  expect(files.reduce((sum, file) => sum + gzipSync(file).length, 0)).toBeLessThan(180_000);
+
+  const page = await open('/lists/dr.bkbcs.tencent.com/drplans');
+  await see(page, '500', '.toolbar');
+  expect(site.requests.filter(({ url }) => url.includes('/drplans?') && !url.includes('watch'))).toHaveLength(1);
+
+  expect(JSON.stringify(large.status).length).toBeGreaterThan(800 * 1024);
+  await page.goto(site.url + pathOf(large));
+  for (let stage = 19; stage >= 0; stage -= 1) await page.locator('.node').nth(stage).click();
+  await see(page, 'move-service-1', '.timeline');
+  expect(await page.evaluate('document.querySelector(".timeline").scrollHeight')).toBe(2020 * 32);
+  expect(await page.evaluate(countNodes)).toBeLessThan(2500);
+});

@@ -1,0 +1,29 @@
+/** A failover in the console, on a real hub with two simulated clusters. */
+import { expect, it, onTestFinished } from 'vitest';
+import { dataPaths } from '../../local/paths.js';
+import { TestApplication } from '../placement/support/application.js';
+import { startPlacementTestEnv } from '../placement/support/environment.js';
+import { operate, see, seePhase, useBrowser } from './support/browser.js';
+import { startConsole } from './support/console-process.js';
+import { pathOf } from './support/samples.js';
+
+const openPage = useBrowser();
+
+it('shows a failover live, and abandons the lost cluster [O10.13]', { timeout: 500_000 }, async () => {
+  const env = await startPlacementTestEnv();
+  const site = await startConsole(dataPaths(env.dataDir).kubeconfig);
+  onTestFinished(async () => void (await Promise.all([site.kill(), env.close()])), 120_000);
+  const app = await new TestApplication(env, 'console').deploy();
+  const page = await openPage();
+  await page.goto(site.link(pathOf({ ...app.key, metadata: app.key })));
+  await seePhase(page, 'Deployed');
+
+  await env.east.kill('agents', 's3');
+  await app.failOver('west');
+  await app.waitForCondition('Progressing', 'WaitingForOldHome');
+  await seePhase(page, 'FailedOver');
+  expect(await page.locator('.timeline .success .bar').count()).toBeGreaterThan(1);
+  await operate(page, /^Abandon/);
+  await app.until(({ status }) => status?.progression === 'Completed');
+  await see(page, 'Completed');
+});

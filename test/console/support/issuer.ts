@@ -1,0 +1,67 @@
+/** A real OIDC provider on loopback, at which any name signs in. */
+import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, writeFile } from 'node:fs/promises';
+import type { RequestListener } from 'node:http';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Page } from 'playwright-core';
+import { CertificateAuthority } from '../../../local/certificates.js';
+
+const CLIENT = { client_id: 'drover-console', client_secret: 'a secret of this test' };
+
+/** The package has no types. */
+type Provider = new (issuer: string, configuration: object) => { callback(): RequestListener };
+
+export async function startIssuer(consoleUrl: string) {
+  const folder = await mkdtemp(join(tmpdir(), 'issuer-'));
+  const authority = await CertificateAuthority.open(folder, 'ca');
+  const server = createServer(await authority.issue({ name: 'issuer', commonName: 'issuer', hosts: ['127.0.0.1'], usage: ['server'] }));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { default: OidcProvider } = (await import('oidc-provider' as string)) as { default: Provider };
+  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  const provider = new OidcProvider(url, {
+    clients: [{ ...CLIENT, redirect_uris: [`${consoleUrl}/auth/callback`] }],
+    jwks: { keys: [privateKey.export({ format: 'jwk' })] },
+    cookies: { keys: ['a key of this test'] },
+    pkce: { required: () => true },
+  });
+  server.on('request', provider.callback());
+  await writeFile(join(folder, 'secret'), CLIENT.client_secret);
+  return {
+    /** For the console. */
+    flags: {
+      'oidc-issuer': url,
+      'oidc-client-id': CLIENT.client_id,
+      'oidc-client-secret': join(folder, 'secret'),
+      'oidc-ca': join(folder, 'ca.crt'),
+    },
+    /** For the API server. */
+    authentication: {
+      apiVersion: 'apiserver.config.k8s.io/v1beta1',
+      kind: 'AuthenticationConfiguration',
+      jwt: [
+        {
+          issuer: { url, audiences: [CLIENT.client_id], certificateAuthority: authority.certificate },
+          claimMappings: { username: { claim: 'sub', prefix: 'oidc:' } },
+        },
+      ],
+    },
+    close() {
+      server.close();
+      server.closeAllConnections();
+    },
+  };
+}
+
+/** Signs in from the console's sign-in page. The user's Kubernetes name is `oidc:NAME`. */
+export async function signInWithOidc(page: Page, name: string): Promise<void> {
+  await page.getByRole('link', { name: 'Sign in with single sign-on' }).click();
+  await page.locator('[name=login]').fill(name);
+  await page.locator('[name=password]').fill('any');
+  await page.getByRole('button', { name: 'Sign-in' }).click();
+  await page.getByRole('button', { name: 'Continue' }).click();
+}
