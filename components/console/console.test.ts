@@ -34,7 +34,9 @@ it('requires every acknowledgement, and a name for every parameter [O10.8]', () 
   ] as never;
   const invalid = (values: object) => findInvalidInput(inputs, values as never)?.name;
   expect(invalid({ acks: ['B', 'A'], params: { a: '' } })).toBeUndefined();
-  expect([{}, { acks: ['A'] }, { acks: ['A', 'B', 'C'] }, { acks: 'AB' }].map(invalid)).toEqual(Array(4).fill('acks'));
+  expect([{}, { acks: ['A'] }, { acks: ['A', 'B', 'C'] }, { acks: 'AB' }].map(invalid)).toEqual(
+    Array(4).fill('acks'),
+  );
   expect(invalid({ acks: ['A', 'B'], params: { '': 'lost' } })).toBe('params');
   expect(invalid({ acks: ['A', 'B'], other: 'x' })).toBe('other');
 });
@@ -54,6 +56,8 @@ it.each([
 
 it('keeps the server from Temporal, and the pages from the server [O10.4]', () => {
   expect(explainForbiddenImport('components/console/server/main.ts', 'client/runs/runs.ts')).toBeDefined();
-  expect(explainForbiddenImport('components/console/web/app.tsx', 'components/console/server/http.ts')).toBeDefined();
+  expect(
+    explainForbiddenImport('components/console/web/app.tsx', 'components/console/server/http.ts'),
+  ).toBeDefined();
   expect(explainForbiddenImport('components/console/web/app.tsx', 'api/plan/schema/plan.ts')).toBeDefined();
 });

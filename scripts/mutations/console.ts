@@ -16,7 +16,9 @@ export const CONSOLE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'console-origin',
     breaks: 'the console accepts a write from another site',
-    edits: [{ file: 'components/console/server/guards.ts', from: 'headers.origin === url.origin && ', to: '' }],
+    edits: [
+      { file: 'components/console/server/guards.ts', from: 'headers.origin === url.origin && ', to: '' },
+    ],
     guards: [{ kind: 'servers', files: ['test/console/server.test.ts'], titled: 'browser guards' }],
   },
   {

@@ -31,20 +31,24 @@ const overflows = 'document.documentElement.scrollWidth > innerWidth';
 it.each([
   ['light', 1440, 'en-GB'],
   ['dark', 360, 'zh-CN'],
-])('has no serious accessibility finding and no overflow: %s, %i px, %s [O10.8] [O10.5]', { timeout: 600_000 }, async (colorScheme, width, locale) => {
-  const page = await open('/', { colorScheme, locale, viewport: { width, height: 800 } });
-  const findings: string[] = [];
-  for (const [name, path] of Object.entries(listSamplePages(samples))) {
-    await page.goto(site.url + path);
-    await page.locator('.shell:not(:has(.skeleton, [aria-busy=true])) h1').waitFor();
-    await page.evaluate(axe.source);
-    const { violations } = await page.evaluate<axe.AxeResults>('axe.run({ resultTypes: ["violations"] })');
-    for (const { id, impact, nodes } of violations)
-      if (impact === 'serious' || impact === 'critical') findings.push(`${name}: ${id}: ${nodes[0].html}`);
-    if (await page.evaluate(overflows)) findings.push(`${name}: wider than the window`);
-  }
-  expect(findings).toEqual([]);
-});
+])(
+  'has no serious accessibility finding and no overflow: %s, %i px, %s [O10.8] [O10.5]',
+  { timeout: 600_000 },
+  async (colorScheme, width, locale) => {
+    const page = await open('/', { colorScheme, locale, viewport: { width, height: 800 } });
+    const findings: string[] = [];
+    for (const [name, path] of Object.entries(listSamplePages(samples))) {
+      await page.goto(site.url + path);
+      await page.locator('.shell:not(:has(.skeleton, [aria-busy=true])) h1').waitFor();
+      await page.evaluate(axe.source);
+      const { violations } = await page.evaluate<axe.AxeResults>('axe.run({ resultTypes: ["violations"] })');
+      for (const { id, impact, nodes } of violations)
+        if (impact === 'serious' || impact === 'critical') findings.push(`${name}: ${id}: ${nodes[0].html}`);
+      if (await page.evaluate(overflows)) findings.push(`${name}: wider than the window`);
+    }
+    expect(findings).toEqual([]);
+  },
+);
 
 it('shows markup and 10,000 characters as text, and links only to http [O10.11]', async () => {
   const page = await open(pathOf(hostile), { viewport: { width: 360, height: 800 } });
@@ -61,7 +65,9 @@ it('shows markup and 10,000 characters as text, and links only to http [O10.11]'
   await page.goto(site.url + pathOf(terraform));
   await see(page, 'forces replacement');
   expect(await page.locator('a[href^=javascript]').count()).toBe(0);
-  expect(await page.evaluate('JSON.stringify([localStorage, sessionStorage, document.cookie, location.hash])')).toBe('[{},{},"",""]');
+  expect(
+    await page.evaluate('JSON.stringify([localStorage, sessionStorage, document.cookie, location.hash])'),
+  ).toBe('[{},{},"",""]');
 });
 
 it('sends nothing if the run ends while its dialog is open [O10.8]', async () => {
@@ -85,7 +91,9 @@ it('works by keyboard, where no single key and no double click writes twice [O10
   expect(site.writes()).toEqual([]);
   await confirm.dblclick();
   await page.waitForURL(/drplanexecutions\/shop\/shop-\w{5}$/);
-  expect(site.writes().map(({ body }) => JSON.parse(body) as object)).toMatchObject([{ spec: { runMode: 'Emergency' } }]);
+  expect(site.writes().map(({ body }) => JSON.parse(body) as object)).toMatchObject([
+    { spec: { runMode: 'Emergency' } },
+  ]);
 });
 
 it('does not offer to repeat a write whose outcome is unknown [O10.10]', async () => {
@@ -108,7 +116,9 @@ it('shows an unknown phase, and the conditions of an object that it cannot read 
 it('gives up its stream while the tab is hidden [O10.6]', async () => {
   const page = await open(pathOf(run));
   const setHidden = (value: boolean) =>
-    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))`);
+    page.evaluate(
+      `Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))`,
+    );
   await expect.poll(site.watchCount, { timeout: 30_000 }).toBe(1);
   await setHidden(true);
   await expect.poll(site.watchCount, { timeout: 30_000 }).toBe(0);
@@ -118,12 +128,16 @@ it('gives up its stream while the tab is hidden [O10.6]', async () => {
 });
 
 it('keeps within its budgets of bytes, requests and DOM nodes [O10.9] [O10.3]', async () => {
-  const files = await Promise.all((await readdir('dist/console')).map((name) => readFile(`dist/console/${name}`)));
+  const files = await Promise.all(
+    (await readdir('dist/console')).map((name) => readFile(`dist/console/${name}`)),
+  );
   expect(files.reduce((sum, file) => sum + gzipSync(file).length, 0)).toBeLessThan(180_000);
 
   const page = await open('/lists/dr.bkbcs.tencent.com/drplans');
   await see(page, '500', '.toolbar');
-  expect(site.requests.filter(({ url }) => url.includes('/drplans?') && !url.includes('watch'))).toHaveLength(1);
+  expect(site.requests.filter(({ url }) => url.includes('/drplans?') && !url.includes('watch'))).toHaveLength(
+    1,
+  );
 
   expect(JSON.stringify(large.status).length).toBeGreaterThan(800 * 1024);
   await page.goto(site.url + pathOf(large));

@@ -25,16 +25,28 @@ afterEach(() => site.close());
 /** Sends a request as the console's page would, and keeps the cookie. `fetch` cannot set Host. */
 function send(path: string, body?: object, headers: Record<string, string | undefined> = {}) {
   const all = { cookie, origin: site.url, 'content-type': 'application/json', 'x-drover': '1', ...headers };
-  const options = { path, method: body ? 'POST' : 'GET', headers: Object.fromEntries(Object.entries(all).filter(([, value]) => value)) };
-  return new Promise<{ status: number; reason?: string; message?: string; headers: Record<string, unknown> }>((resolve, reject) => {
-    httpRequest(site.url, options, (response) => {
-      cookie = response.headers['set-cookie']?.[0].split(';')[0] ?? cookie;
-      void response.toArray().then((chunks) => {
-        const isJson = response.headers['content-type'] === 'application/json';
-        resolve({ status: response.statusCode, headers: response.headers, ...(isJson && (JSON.parse(chunks.join('')) as object)) });
-      });
-    }).once('error', reject).end(body && JSON.stringify(body));
-  });
+  const options = {
+    path,
+    method: body ? 'POST' : 'GET',
+    headers: Object.fromEntries(Object.entries(all).filter(([, value]) => value)),
+  };
+  return new Promise<{ status: number; reason?: string; message?: string; headers: Record<string, unknown> }>(
+    (resolve, reject) => {
+      httpRequest(site.url, options, (response) => {
+        cookie = response.headers['set-cookie']?.[0].split(';')[0] ?? cookie;
+        void response.toArray().then((chunks) => {
+          const isJson = response.headers['content-type'] === 'application/json';
+          resolve({
+            status: response.statusCode,
+            headers: response.headers,
+            ...(isJson && (JSON.parse(chunks.join('')) as object)),
+          });
+        });
+      })
+        .once('error', reject)
+        .end(body && JSON.stringify(body));
+    },
+  );
 }
 
 const signIn = (token = 'user-token') => send('/api/sign-in/token', { token });
@@ -43,7 +55,10 @@ const jwt = (claims: object) => `e30.${Buffer.from(JSON.stringify(claims)).toStr
 async function openStream(topic: string) {
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
-  const response = await fetch(`${site.url}/api/stream?topic=${encodeURIComponent(topic)}`, { headers: { cookie }, signal: stop.signal });
+  const response = await fetch(`${site.url}/api/stream?topic=${encodeURIComponent(topic)}`, {
+    headers: { cookie },
+    signal: stop.signal,
+  });
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let text = '';
   /** Returns the next message other than a ping, or undefined at the end of the stream. */
@@ -61,17 +76,29 @@ async function openStream(topic: string) {
   return { status: response.status, next, close: () => stop.abort() };
 }
 
-function requestFor(object: typeof run | typeof plan | typeof terraform, plural: string, id: string, inputs = {}) {
+function requestFor(
+  object: typeof run | typeof plan | typeof terraform,
+  plural: string,
+  id: string,
+  inputs = {},
+) {
   const { step, write } = buildView(object).operations.find((operation) => operation.id === id);
   const { name, namespace, uid } = object.metadata;
-  return { object: { group: object.apiVersion.split('/')[0], plural, name, namespace, uid }, operation: { id, step, write }, inputs, nameSuffix: 'x7k2p' };
+  return {
+    object: { group: object.apiVersion.split('/')[0], plural, name, namespace, uid },
+    operation: { id, step, write },
+    inputs,
+    nameSuffix: 'x7k2p',
+  };
 }
 const skip = () => requestFor(run, 'drplanexecutions', 'skip', { reason: 'done by hand' });
 
 describe('a session [O10.2]', () => {
   it('is an HttpOnly, strict cookie that does not reveal the token', async () => {
     const { headers } = await signIn();
-    expect(String(headers['set-cookie'])).toMatch(/^drover-session-\d+=[\w-]+; Max-Age=28800; Path=\/; HttpOnly; SameSite=Strict$/);
+    expect(String(headers['set-cookie'])).toMatch(
+      /^drover-session-\d+=[\w-]+; Max-Age=28800; Path=\/; HttpOnly; SameSite=Strict$/,
+    );
     expect(Buffer.from(cookie.split('=')[1], 'base64url').toString()).not.toContain('user-token');
     expect(await send('/api/session')).toMatchObject({ status: 200, user: 'on-call', method: 'token' });
   });
@@ -79,8 +106,15 @@ describe('a session [O10.2]', () => {
   it('has the prefix __Host- behind https', async () => {
     await site.close();
     const port = await freePort();
-    site = { ...(await serveSampleConsole([], { url: 'https://dr.example.com', port })), url: `http://127.0.0.1:${port}` };
-    const { headers } = await send('/api/sign-in/token', { token: 't' }, { host: 'dr.example.com', origin: 'https://dr.example.com' });
+    site = {
+      ...(await serveSampleConsole([], { url: 'https://dr.example.com', port })),
+      url: `http://127.0.0.1:${port}`,
+    };
+    const { headers } = await send(
+      '/api/sign-in/token',
+      { token: 't' },
+      { host: 'dr.example.com', origin: 'https://dr.example.com' },
+    );
     expect(String(headers['set-cookie'])).toMatch(/^__Host-drover-session=.*; Secure$/);
   });
 
@@ -102,12 +136,18 @@ describe('a session [O10.2]', () => {
     await signIn();
     const copy = cookie;
     const changed = `${copy.slice(0, -9)}${copy.at(-9) === 'A' ? 'B' : 'A'}${copy.slice(-8)}`;
-    expect(await send('/api/session', undefined, { cookie: changed })).toMatchObject({ status: 401, reason: 'InvalidSession' });
+    expect(await send('/api/session', undefined, { cookie: changed })).toMatchObject({
+      status: 401,
+      reason: 'InvalidSession',
+    });
     const stream = await openStream(`list/${GROUP}/drplans//`);
     await stream.next();
     await send('/api/sign-out', {});
     expect(await stream.next()).toBeUndefined();
-    expect(await send('/api/session', undefined, { cookie: copy })).toMatchObject({ status: 401, reason: 'SessionEnded' });
+    expect(await send('/api/session', undefined, { cookie: copy })).toMatchObject({
+      status: 401,
+      reason: 'SessionEnded',
+    });
   });
 
   it.each([
@@ -126,7 +166,11 @@ describe('a sign-in [O10.1]', () => {
   it('by link works once, for five minutes, and not with a session cookie as the code', async () => {
     const [first, second] = [site.link(), site.link()];
     expect(await redeem(first)).toMatchObject({ status: 200 });
-    expect(await redeem(first)).toMatchObject({ status: 401, reason: 'LinkUsed', message: expect.stringContaining('drover console') });
+    expect(await redeem(first)).toMatchObject({
+      status: 401,
+      reason: 'LinkUsed',
+      message: expect.stringContaining('drover console'),
+    });
     expect(await redeem(`#code=${cookie.split('=')[1]}`)).toMatchObject({ reason: 'InvalidLink' });
     now += 5 * MINUTE + 1;
     expect(await redeem(second)).toMatchObject({ reason: 'LinkExpired' });
@@ -139,24 +183,37 @@ describe('a sign-in [O10.1]', () => {
     expect(await redeem(link)).toMatchObject({ reason: 'LinkExpired' });
   });
 
-  it.each(['https://other.example/', '//other.example', '/\\other.example', 'javascript:alert(1)'])('by OIDC does not return to %s', (next) => {
-    expect(resolveOwnPage(next, new URL('https://dr.example.com'))).toBe('https://dr.example.com/');
-  });
+  it.each(['https://other.example/', '//other.example', '/\\other.example', 'javascript:alert(1)'])(
+    'by OIDC does not return to %s',
+    (next) => {
+      expect(resolveOwnPage(next, new URL('https://dr.example.com'))).toBe('https://dr.example.com/');
+    },
+  );
 });
 
 describe('the browser guards [O10.11]', () => {
-  it.each([{ origin: 'https://other.example' }, { origin: undefined }, { 'x-drover': undefined }, { 'content-type': 'text/plain' }])(
-    'reject a write with %o',
-    async (headers) => {
-      await signIn();
-      expect(await send('/api/operations', skip(), headers)).toMatchObject({ status: 403, reason: 'WrongOrigin' });
-      expect(site.writes()).toEqual([]);
-    },
-  );
+  it.each([
+    { origin: 'https://other.example' },
+    { origin: undefined },
+    { 'x-drover': undefined },
+    { 'content-type': 'text/plain' },
+  ])('reject a write with %o', async (headers) => {
+    await signIn();
+    expect(await send('/api/operations', skip(), headers)).toMatchObject({
+      status: 403,
+      reason: 'WrongOrigin',
+    });
+    expect(site.writes()).toEqual([]);
+  });
 
   it('reject another Host, and allow only own scripts and no framing', async () => {
-    expect(await send('/', undefined, { host: 'other.example' })).toMatchObject({ status: 421, message: expect.stringContaining(site.url) });
-    expect((await send('/')).headers['content-security-policy']).toMatch(/^default-src 'self';.*frame-ancestors 'none'/);
+    expect(await send('/', undefined, { host: 'other.example' })).toMatchObject({
+      status: 421,
+      message: expect.stringContaining(site.url),
+    });
+    expect((await send('/')).headers['content-security-policy']).toMatch(
+      /^default-src 'self';.*frame-ancestors 'none'/,
+    );
   });
 });
 
@@ -173,44 +230,82 @@ describe('the allow-list [O10.10]', () => {
     `constructor/${GROUP}/drplans/shop/shop`,
   ])('refuses the topic %s, and sends only discovery', async (topic) => {
     site.hooks.intercept = ({ url }, response) => {
-      const groups = [GROUP, 'rbac.authorization.k8s.io'].map((name) => ({ name, preferredVersion: { version: 'v1' } }));
-      const body = { '/apis': { groups }, '/apis/rbac.authorization.k8s.io/v1': { resources: [{ name: 'roles', kind: 'Role' }] } }[url];
+      const groups = [GROUP, 'rbac.authorization.k8s.io'].map((name) => ({
+        name,
+        preferredVersion: { version: 'v1' },
+      }));
+      const body = {
+        '/apis': { groups },
+        '/apis/rbac.authorization.k8s.io/v1': { resources: [{ name: 'roles', kind: 'Role' }] },
+      }[url];
       return body !== undefined && Boolean(response.end(JSON.stringify(body)));
     };
     await signIn();
-    expect(await (await openStream(topic)).next()).toMatchObject({ type: 'refused', problem: { reason: 'NotFound' } });
-    expect(site.requests.map(({ url }) => url).filter((url) => !/^\/apis(\/[^/]+\/[^/]+)?$|selfsubject/.test(url))).toEqual([]);
+    expect(await (await openStream(topic)).next()).toMatchObject({
+      type: 'refused',
+      problem: { reason: 'NotFound' },
+    });
+    expect(
+      site.requests.map(({ url }) => url).filter((url) => !/^\/apis(\/[^/]+\/[^/]+)?$|selfsubject/.test(url)),
+    ).toEqual([]);
   });
 
-  it.each(['/api/v1/secrets', '/apis', '/../package.json', '/api/report?namespace=shop&name=..'])('has no path %s', async (path) => {
-    await signIn();
-    expect(await send(path)).toMatchObject({ status: 404 });
-  });
+  it.each(['/api/v1/secrets', '/apis', '/../package.json', '/api/report?namespace=shop&name=..'])(
+    'has no path %s',
+    async (path) => {
+      await signIn();
+      expect(await send(path)).toMatchObject({ status: 404 });
+    },
+  );
 
   it("sends one annotation with the UID, the user's token and no header of the browser", async () => {
     await signIn();
-    expect(await send('/api/operations', skip(), { 'impersonate-user': 'admin', authorization: 'Bearer other' })).toMatchObject({ status: 200 });
+    expect(
+      await send('/api/operations', skip(), { 'impersonate-user': 'admin', authorization: 'Bearer other' }),
+    ).toMatchObject({ status: 200 });
     const [{ headers, body }, ...more] = site.writes();
-    expect(JSON.parse(body)).toEqual({ metadata: { uid: run.metadata.uid, annotations: { [`${GROUP}/skip`]: expect.stringContaining('done by hand') } } });
+    expect(JSON.parse(body)).toEqual({
+      metadata: {
+        uid: run.metadata.uid,
+        annotations: { [`${GROUP}/skip`]: expect.stringContaining('done by hand') },
+      },
+    });
     expect(headers.authorization).toBe('Bearer user-token');
-    expect([more, headers.cookie, headers['impersonate-user'], headers.origin]).toEqual([[], undefined, undefined, undefined]);
+    expect([more, headers.cookie, headers['impersonate-user'], headers.origin]).toEqual([
+      [],
+      undefined,
+      undefined,
+      undefined,
+    ]);
   });
 
   it('writes nothing that the current view does not offer', async () => {
     await signIn();
     const request = skip();
     const write = { kind: 'annotations', annotations: { other: 'x' } };
-    for (const change of [{ operation: { ...request.operation, write } }, { object: { ...request.object, uid: 'other' } }])
-      expect(await send('/api/operations', { ...request, ...change })).toMatchObject({ status: 409, reason: 'NoLongerOffered' });
-    expect(await send('/api/operations', { ...request, inputs: {} })).toMatchObject({ reason: 'InvalidInput' });
+    for (const change of [
+      { operation: { ...request.operation, write } },
+      { object: { ...request.object, uid: 'other' } },
+    ])
+      expect(await send('/api/operations', { ...request, ...change })).toMatchObject({
+        status: 409,
+        reason: 'NoLongerOffered',
+      });
+    expect(await send('/api/operations', { ...request, inputs: {} })).toMatchObject({
+      reason: 'InvalidInput',
+    });
     const emergency = requestFor(plan, 'drplans', 'emergency', { confirmation: 'shoq' });
-    expect(await send('/api/operations', emergency)).toMatchObject({ message: 'The input "confirmation" must be "shop".' });
+    expect(await send('/api/operations', emergency)).toMatchObject({
+      message: 'The input "confirmation" must be "shop".',
+    });
     expect(site.writes()).toEqual([]);
   });
 
   it('does not approve a Terraform plan that replaced the one the user read', async () => {
     await signIn();
-    const approve = requestFor(terraform, 'terraformruns', 'approve', { acknowledgements: ['WorkspaceChanged'] });
+    const approve = requestFor(terraform, 'terraformruns', 'approve', {
+      acknowledgements: ['WorkspaceChanged'],
+    });
     site.update({ ...terraform, status: { ...terraform.status, planDigest: 'f'.repeat(64) } });
     expect(await send('/api/operations', approve)).toMatchObject({ reason: 'NoLongerOffered' });
     site.update(terraform);
@@ -225,7 +320,8 @@ describe('the allow-list [O10.10]', () => {
   ])('does not repeat a write after the status %i', async (status, reason) => {
     await signIn();
     site.hooks.intercept = ({ method }, response) =>
-      method === 'PATCH' && Boolean(status === 0 ? response.destroy() : response.writeHead(status).end('{"reason":"Refusal"}'));
+      method === 'PATCH' &&
+      Boolean(status === 0 ? response.destroy() : response.writeHead(status).end('{"reason":"Refusal"}'));
     expect(await send('/api/operations', skip())).toMatchObject({ reason });
     expect(site.writes()).toHaveLength(1);
   });
@@ -238,7 +334,10 @@ describe('the stream [O10.6]', () => {
     expect(await stream.next()).toMatchObject({ type: 'snapshot', state: { tone: 'waiting' } });
     await expect.poll(site.watchCount).toBe(1);
     site.update({ ...run, status: { ...run.status, message: 'new' } });
-    expect(await stream.next()).toMatchObject({ type: 'patch', operations: [{ op: 'add', path: '/message', value: 'new' }] });
+    expect(await stream.next()).toMatchObject({
+      type: 'patch',
+      operations: [{ op: 'add', path: '/message', value: 'new' }],
+    });
     site.hooks.intercept = (_, response) => Boolean(response.writeHead(503).end('{"message":"down"}'));
     site.disconnect();
     let message = await stream.next();
@@ -250,7 +349,9 @@ describe('the stream [O10.6]', () => {
 
   it('serves 20 of 50 tabs, and leaves no watch behind', async () => {
     await signIn();
-    const streams = await Promise.all(Array.from({ length: 50 }, () => openStream(`list/${GROUP}/drplans//`)));
+    const streams = await Promise.all(
+      Array.from({ length: 50 }, () => openStream(`list/${GROUP}/drplans//`)),
+    );
     expect(streams.filter(({ status }) => status === 429)).toHaveLength(30);
     await expect.poll(site.watchCount, { timeout: 30_000 }).toBe(20);
     for (const stream of streams) stream.close();

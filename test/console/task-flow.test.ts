@@ -14,22 +14,37 @@ import { startConsole } from './support/console-process.js';
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
 const openPage = useBrowser();
 
-it('shows a flow live, and creates a rescue whose result it shows [O10.13]', { timeout: 500_000 }, async () => {
-  const site = await startConsole(dataPaths(environment.dataDir).kubeconfig, { 'flow-groups': OBCluster.group });
-  onTestFinished(() => site.kill());
-  const testNamespace = await OperatorTestNamespace.open(environment);
-  const held = await injectDatabaseFault(testNamespace, { mode: 'hold-after', statement: 'bootstrap' });
-  const page = await openPage();
-  await page.goto(site.link(consolePath({ group: OBCluster.group, plural: 'obclusters', namespace: testNamespace.namespace, name: 'east' })));
-  await see(page, 'east does not exist');
-  await createCluster(testNamespace, 'east');
-  await held.hit();
-  await see(page, 'bootstrap', '.timeline .running');
-  await held.clear();
-  await seePhase(page, 'running');
+it(
+  'shows a flow live, and creates a rescue whose result it shows [O10.13]',
+  { timeout: 500_000 },
+  async () => {
+    const site = await startConsole(dataPaths(environment.dataDir).kubeconfig, {
+      'flow-groups': OBCluster.group,
+    });
+    onTestFinished(() => site.kill());
+    const testNamespace = await OperatorTestNamespace.open(environment);
+    const held = await injectDatabaseFault(testNamespace, { mode: 'hold-after', statement: 'bootstrap' });
+    const page = await openPage();
+    await page.goto(
+      site.link(
+        consolePath({
+          group: OBCluster.group,
+          plural: 'obclusters',
+          namespace: testNamespace.namespace,
+          name: 'east',
+        }),
+      ),
+    );
+    await see(page, 'east does not exist');
+    await createCluster(testNamespace, 'east');
+    await held.hit();
+    await see(page, 'bootstrap', '.timeline .running');
+    await held.clear();
+    await seePhase(page, 'running');
 
-  await operate(page, 'Protect');
-  await see(page, 'Protect: Successful');
-  await see(page, 'Deletion protection', '.facts');
-  expect(await page.getByRole('button', { name: 'Protect' }).count()).toBe(0);
-});
+    await operate(page, 'Protect');
+    await see(page, 'Protect: Successful');
+    await see(page, 'Deletion protection', '.facts');
+    expect(await page.getByRole('button', { name: 'Protect' }).count()).toBe(0);
+  },
+);

@@ -14,16 +14,33 @@ const openPage = useBrowser();
 
 it('an approver reads the plan, approves it and follows the log [O10.12] [O10.13]', async () => {
   const stack = await openStack('console-tf');
-  const site = await startConsole(servers.kubeconfig, { 'iac-server-url': servers.endpoints.server, 'iac-account': 'drover-system/drover-person' });
+  const site = await startConsole(servers.kubeconfig, {
+    'iac-server-url': servers.endpoints.server,
+    'iac-account': 'drover-system/drover-person',
+  });
   onTestFinished(async () => void (await Promise.all([site.kill(), stack.close()])));
   const iac = iacObjects(stack.kube, stack.namespace);
-  const main = 'resource "terraform_data" "a" { input = "<b>plain</b>" }\nresource "terraform_data" "b" { triggers_replace = sensitive("canary") }';
+  const main =
+    'resource "terraform_data" "a" { input = "<b>plain</b>" }\nresource "terraform_data" "b" { triggers_replace = sensitive("canary") }';
   const { engines } = await findEngines(await withCachedEngines(process.env));
-  await iac.create('Workspace', 'network', { engine: engines[0].name, serviceAccountName: 'default', driftCheckEnabled: false, configuration: { files: { 'main.tf': main } } });
+  await iac.create('Workspace', 'network', {
+    engine: engines[0].name,
+    serviceAccountName: 'default',
+    driftCheckEnabled: false,
+    configuration: { files: { 'main.tf': main } },
+  });
   await iac.create('TerraformRun', 'first', { workspaceRef: { name: 'network' } });
 
   const page = await openPage();
-  await page.goto(site.link(pathOf({ apiVersion: TERRAFORM_API, kind: 'TerraformRun', metadata: { namespace: stack.namespace, name: 'first' } })));
+  await page.goto(
+    site.link(
+      pathOf({
+        apiVersion: TERRAFORM_API,
+        kind: 'TerraformRun',
+        metadata: { namespace: stack.namespace, name: 'first' },
+      }),
+    ),
+  );
   await see(page, /\+ input += "<b>plain<\/b>"/, '.lines');
   await see(page, 'Read as ServiceAccount drover-system/drover-person');
   expect(await page.content()).not.toContain('canary');

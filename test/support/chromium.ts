@@ -32,7 +32,9 @@ export interface Chromium {
 export const CHROMIUM_MISSING = 'this test needs Chromium: "apt-get install chromium", or Chrome on the PATH';
 
 export const findChromium = (): string | undefined =>
-  NAMES.flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))).find(existsSync);
+  NAMES.flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))).find(
+    existsSync,
+  );
 
 /** @throws Error with a one-line installation hint if Chromium is not found */
 export function openChromium(): Chromium {

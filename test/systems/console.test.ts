@@ -14,9 +14,15 @@ it('a user signs in, starts a plan and watches it finish [O10.1] [O10.5]', async
     process.stderr.write(`skipped: ${CHROMIUM_MISSING}\n`);
     skip(CHROMIUM_MISSING);
   }
-  const [stack, recorder, site] = await Promise.all([openStack('console'), startRecorder(), startConsole(servers.kubeconfig)]);
+  const [stack, recorder, site] = await Promise.all([
+    openStack('console'),
+    startRecorder(),
+    startConsole(servers.kubeconfig),
+  ]);
   onTestFinished(async () => void (await Promise.all([site.kill(), recorder.close(), stack.close()])));
-  await stack.simplePlan('switch', [http('promote', `${recorder.url}/promote?held`)], { plan: { objectives: { rto: '10m' } } });
+  await stack.simplePlan('switch', [http('promote', `${recorder.url}/promote?held`)], {
+    plan: { objectives: { rto: '10m' } },
+  });
 
   const page = await openPage();
   await page.goto(site.link());

@@ -25,7 +25,10 @@ const site = await serveSampleConsole(Object.values(createSamples()));
 afterAll(() => site.close());
 
 /** Returns the size of the smallest file. */
-async function takeScreenshots(options: BrowserContextOptions, files: [file: string, path: string][]): Promise<number> {
+async function takeScreenshots(
+  options: BrowserContextOptions,
+  files: [file: string, path: string][],
+): Promise<number> {
   const page = await openPage(options);
   await page.clock.setFixedTime(SAMPLE_NOW);
   await page.goto(site.link());
@@ -39,13 +42,22 @@ async function takeScreenshots(options: BrowserContextOptions, files: [file: str
 }
 
 it('takes the screenshot of the Run page', async () => {
-  const folder = process.env.DROVER_RECORD === '1' ? 'docs/images' : await mkdtemp(join(tmpdir(), 'console-'));
+  const folder =
+    process.env.DROVER_RECORD === '1' ? 'docs/images' : await mkdtemp(join(tmpdir(), 'console-'));
   // A blank page of this size compresses to a few kilobytes.
-  expect(await takeScreenshots({}, [[join(folder, 'console.png'), listSamplePages().run]])).toBeGreaterThan(20_000);
+  expect(await takeScreenshots({}, [[join(folder, 'console.png'), listSamplePages().run]])).toBeGreaterThan(
+    20_000,
+  );
 });
 
 const folder = process.env.DROVER_SCREENSHOTS;
-it.runIf(folder !== undefined).each(Object.keys(VARIANTS))('takes a screenshot of every page: %s', async (variant) => {
-  const files = Object.entries(listSamplePages()).map(([name, path]): [string, string] => [join(folder, `${variant}-${name}.png`), path]);
-  expect(await takeScreenshots(VARIANTS[variant], files)).toBeGreaterThan(5000);
-});
+it.runIf(folder !== undefined).each(Object.keys(VARIANTS))(
+  'takes a screenshot of every page: %s',
+  async (variant) => {
+    const files = Object.entries(listSamplePages()).map(([name, path]): [string, string] => [
+      join(folder, `${variant}-${name}.png`),
+      path,
+    ]);
+    expect(await takeScreenshots(VARIANTS[variant], files)).toBeGreaterThan(5000);
+  },
+);

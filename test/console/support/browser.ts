@@ -24,7 +24,9 @@ export function useBrowser(): OpenPage {
       // Nothing but the test's own servers can be reached.
       args: ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--no-proxy-server'],
     });
-    const context = await (await browser).newContext({
+    const context = await (
+      await browser
+    ).newContext({
       viewport: { width: 1440, height: 900 },
       locale: 'en-GB',
       timezoneId: 'UTC',
@@ -34,7 +36,10 @@ export function useBrowser(): OpenPage {
     context.setDefaultTimeout(PATIENCE_MS);
     const errors: string[] = [];
     context.on('weberror', (error) => errors.push(error.error().message));
-    context.on('console', (message) => message.text().includes('Content Security Policy') && errors.push(message.text()));
+    context.on(
+      'console',
+      (message) => message.text().includes('Content Security Policy') && errors.push(message.text()),
+    );
     onTestFinished(async () => {
       await context.close();
       expect(errors).toEqual([]);
@@ -51,13 +56,22 @@ export const see = (page: Page, text: string | RegExp, within = 'body') =>
 
 export const seePhase = (page: Page, phase: string | RegExp) => see(page, phase, '.page-title .badge');
 
-export const button = (page: Page, name: string | RegExp) => page.getByRole('button', { name, exact: true }).first();
+export const button = (page: Page, name: string | RegExp) =>
+  page.getByRole('button', { name, exact: true }).first();
 
 /** Clicks an operation, fills in its dialog and sends it. @param fields values by the start of their label */
-export async function operate(page: Page, name: string | RegExp, fields: Record<string, string> = {}): Promise<void> {
+export async function operate(
+  page: Page,
+  name: string | RegExp,
+  fields: Record<string, string> = {},
+): Promise<void> {
   await button(page, name).click();
   const dialog = page.getByRole('dialog');
-  for (const [label, value] of Object.entries(fields)) await dialog.getByLabel(new RegExp(`^${label}`)).last().fill(value);
+  for (const [label, value] of Object.entries(fields))
+    await dialog
+      .getByLabel(new RegExp(`^${label}`))
+      .last()
+      .fill(value);
   await dialog.getByRole('button', { name, exact: true }).click();
 }
 

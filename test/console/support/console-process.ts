@@ -16,15 +16,30 @@ export async function startConsole(kubeconfig: string, flags: Record<string, str
   const key = createRandomKey();
   const keyFile = join(await mkdtemp(join(tmpdir(), 'console-')), 'key');
   await writeFile(keyFile, key);
-  const all = { kubeconfig, port: String(await freePort()), 'session-key': keyFile, 'sign-in': 'link,token', ...flags };
+  const all = {
+    kubeconfig,
+    port: String(await freePort()),
+    'session-key': keyFile,
+    'sign-in': 'link,token',
+    ...flags,
+  };
   const url = `http://127.0.0.1:${all.port}`;
   let child: ChildProcess;
   let output = '';
   const start = async () => {
     const args = Object.entries(all).map(([name, value]) => `--${name}=${value}`);
-    child = spawn(process.execPath, ['dist/programs/console.js', ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
+    child = spawn(process.execPath, ['dist/programs/console.js', ...args], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
-    await poll(() => fetch(url).then(({ ok }) => ok, () => child.exitCode !== null), Boolean);
+    await poll(
+      () =>
+        fetch(url).then(
+          ({ ok }) => ok,
+          () => child.exitCode !== null,
+        ),
+      Boolean,
+    );
     if (child.exitCode !== null) throw new Error(`the console exited: ${output}`);
   };
   await start();

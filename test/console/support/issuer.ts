@@ -18,7 +18,9 @@ type Provider = new (issuer: string, configuration: object) => { callback(): Req
 export async function startIssuer(consoleUrl: string) {
   const folder = await mkdtemp(join(tmpdir(), 'issuer-'));
   const authority = await CertificateAuthority.open(folder, 'ca');
-  const server = createServer(await authority.issue({ name: 'issuer', commonName: 'issuer', hosts: ['127.0.0.1'], usage: ['server'] }));
+  const server = createServer(
+    await authority.issue({ name: 'issuer', commonName: 'issuer', hosts: ['127.0.0.1'], usage: ['server'] }),
+  );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const { default: OidcProvider } = (await import('oidc-provider' as string)) as { default: Provider };

@@ -6,7 +6,11 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ALL_KINDS } from '../../../api/kinds.js';
-import { SAMPLE_FLOW_KINDS, SAMPLE_MIGRATION_RESULTS, SAMPLE_NOW } from '../../../api/testing/sample-objects.js';
+import {
+  SAMPLE_FLOW_KINDS,
+  SAMPLE_MIGRATION_RESULTS,
+  SAMPLE_NOW,
+} from '../../../api/testing/sample-objects.js';
 import { serveConsole, type ConsoleSettings } from '../../../components/console/server/serve.js';
 import { createSignInLink } from '../../../components/console/server/sign-in-link.js';
 import { KubeConfig } from '../../../kube/client-node.js';
@@ -16,15 +20,25 @@ import { SAMPLE_LOG, SAMPLE_PLAN_TEXT, sampleEvents } from './samples.js';
 
 const KEY = 'k'.repeat(32);
 const FLOW_COLUMNS = [{ name: 'Status', type: 'string', jsonPath: '.status.status', priority: undefined }];
-const KINDS = [...ALL_KINDS, ...SAMPLE_FLOW_KINDS.map((kind) => ({ ...kind, scope: 'Namespaced', columns: FLOW_COLUMNS }))];
+const KINDS = [
+  ...ALL_KINDS,
+  ...SAMPLE_FLOW_KINDS.map((kind) => ({ ...kind, scope: 'Namespaced', columns: FLOW_COLUMNS })),
+];
 type Kind = (typeof KINDS)[number];
 
 /** Evaluates the two forms of JSONPath that printer columns use. */
 function readColumn(object: unknown, path: string): unknown {
   const [, type, field] = /conditions\[\?\(@\.type=="(\w+)"\)\]\.(\w+)/.exec(path) ?? [];
-  const read = (keys: string) => keys.split('.').slice(1).reduce((value, key) => (value as Record<string, unknown>)?.[key], object);
+  const read = (keys: string) =>
+    keys
+      .split('.')
+      .slice(1)
+      .reduce((value, key) => (value as Record<string, unknown>)?.[key], object);
   if (type === undefined) return read(path) ?? null;
-  return (read('.status.conditions') as Record<string, string>[])?.find((each) => each.type === type)?.[field] ?? null;
+  return (
+    (read('.status.conditions') as Record<string, string>[])?.find((each) => each.type === type)?.[field] ??
+    null
+  );
 }
 
 const toTable = ({ columns }: Kind, objects: KubeObject[]) => ({
@@ -46,17 +60,29 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
   /** A test may answer a request itself, by returning true. */
   const hooks = { intercept: (_request: IncomingMessage, _response: ServerResponse): boolean => false };
 
-  function readCollection({ headers }: IncomingMessage, response: ServerResponse, { pathname, searchParams }: URL) {
-    const [, group, namespace, plural, path] = /^\/apis\/([^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/.exec(pathname);
+  function readCollection(
+    { headers }: IncomingMessage,
+    response: ServerResponse,
+    { pathname, searchParams }: URL,
+  ) {
+    const [, group, namespace, plural, path] =
+      /^\/apis\/([^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/.exec(pathname);
     const kind = KINDS.find((each) => each.group === group && each.plural === plural);
     const name = path ?? searchParams.get('fieldSelector')?.split('=')[1];
     const matches = ({ kind: own, apiVersion, metadata }: KubeObject) =>
-      own === kind.kind && apiVersion.startsWith(group) && (namespace ?? metadata.namespace) === metadata.namespace && (name ?? metadata.name) === metadata.name;
+      own === kind.kind &&
+      apiVersion.startsWith(group) &&
+      (namespace ?? metadata.namespace) === metadata.namespace &&
+      (name ?? metadata.name) === metadata.name;
     const isTable = headers.accept.includes('Table');
     const items = objects.filter(matches);
     if (path !== undefined) return items[0];
-    if (!searchParams.has('watch')) return isTable ? toTable(kind, items) : { metadata: { resourceVersion: '1' }, items };
-    const send = (object: KubeObject) => response.write(`${JSON.stringify({ type: 'MODIFIED', object: isTable ? toTable(kind, [object]) : object })}\n`);
+    if (!searchParams.has('watch'))
+      return isTable ? toTable(kind, items) : { metadata: { resourceVersion: '1' }, items };
+    const send = (object: KubeObject) =>
+      response.write(
+        `${JSON.stringify({ type: 'MODIFIED', object: isTable ? toTable(kind, [object]) : object })}\n`,
+      );
     watchers.set(response, (object) => matches(object) && send(object));
     response.once('close', () => watchers.delete(response));
     return undefined;
@@ -67,17 +93,33 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
     const url = new URL(request.url, 'http://mock');
     const { pathname: path } = url;
     if (path === '/apis')
-      return { groups: [...new Map(KINDS.map(({ group, version }) => [group, { name: group, preferredVersion: { version } }])).values()] };
+      return {
+        groups: [
+          ...new Map(
+            KINDS.map(({ group, version }) => [group, { name: group, preferredVersion: { version } }]),
+          ).values(),
+        ],
+      };
     if (/^\/apis\/[^/]+\/[^/]+$/.test(path))
-      return { resources: KINDS.filter(({ group }) => path.includes(`/${group}/`)).map(({ kind, plural, scope }) => ({ kind, name: plural, namespaced: scope === 'Namespaced' })) };
-    if (path.endsWith('selfsubjectreviews')) return { status: { userInfo: { username: 'on-call', groups: ['on-duty'] } } };
+      return {
+        resources: KINDS.filter(({ group }) => path.includes(`/${group}/`)).map(
+          ({ kind, plural, scope }) => ({ kind, name: plural, namespaced: scope === 'Namespaced' }),
+        ),
+      };
+    if (path.endsWith('selfsubjectreviews'))
+      return { status: { userInfo: { username: 'on-call', groups: ['on-duty'] } } };
     if (path.endsWith('selfsubjectrulesreviews'))
-      return { status: { incomplete: false, resourceRules: [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }] } };
+      return {
+        status: { incomplete: false, resourceRules: [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }] },
+      };
     if (request.method !== 'GET') return {};
     if (path.endsWith('/plan-text')) return SAMPLE_PLAN_TEXT;
     if (path.startsWith('/ops/')) return request.url.endsWith('plan-1/log/out?offset=0') ? SAMPLE_LOG : '';
     if (path.includes('/configmaps/')) return { data: SAMPLE_MIGRATION_RESULTS };
-    if (path.endsWith('/events')) return url.searchParams.has('watch') ? undefined : { metadata: { resourceVersion: '1' }, items: sampleEvents() };
+    if (path.endsWith('/events'))
+      return url.searchParams.has('watch')
+        ? undefined
+        : { metadata: { resourceVersion: '1' }, items: sampleEvents() };
     return readCollection(request, response, url);
   }
 
@@ -94,7 +136,10 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
   await once(mock.listen(0, '127.0.0.1'), 'listening');
   const server = `http://127.0.0.1:${(mock.address() as AddressInfo).port}`;
   const kubeConfig = new KubeConfig();
-  kubeConfig.loadFromClusterAndUser({ name: 'mock', server, skipTLSVerify: true }, { name: 'local', token: 'local-token' });
+  kubeConfig.loadFromClusterAndUser(
+    { name: 'mock', server, skipTLSVerify: true },
+    { name: 'local', token: 'local-token' },
+  );
   const running = await serveConsole({
     host: '127.0.0.1',
     port: 0,

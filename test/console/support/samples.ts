@@ -2,7 +2,14 @@
 import { consolePath } from '../../../api/core/console-path.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import { ALL_KIND_NAMES } from '../../../api/kind-names.js';
-import { at, largeRun, recoveredRun, sampleApproval, sampleCondition, sampleExecution } from '../../../api/plan/testing/sample-runs.js';
+import {
+  at,
+  largeRun,
+  recoveredRun,
+  sampleApproval,
+  sampleCondition,
+  sampleExecution,
+} from '../../../api/plan/testing/sample-runs.js';
 import * as samples from '../../../api/testing/sample-objects.js';
 import type { KubeObject } from '../../../kube/object.js';
 
@@ -26,24 +33,53 @@ Plan: 3 to add, 1 to change, 1 to destroy.
 
 export const SAMPLE_LOG = [
   { '@message': 'aws_nat_gateway.egress: Refreshing state...' },
-  { diagnostic: { severity: 'warning', summary: 'Deprecated attribute', detail: 'Use "domain" instead of "vpc".' } },
+  {
+    diagnostic: {
+      severity: 'warning',
+      summary: 'Deprecated attribute',
+      detail: 'Use "domain" instead of "vpc".',
+    },
+  },
   { '@message': 'Plan: 3 to add, 1 to change, 1 to destroy.' },
-].map((line) => `${JSON.stringify(line)}\n`).join('');
+]
+  .map((line) => `${JSON.stringify(line)}\n`)
+  .join('');
 
 export const sampleEvents = () =>
   [
     ['Normal', 'Started', 'the run has started', 44],
-    ['Warning', 'ActionFailed', 'action "promote" failed: POST https://db-1.example.com/promote timed out after 30s', 255],
-  ].map(([type, reason, message, second]) => ({ metadata: { uid: reason }, involvedObject: {}, type, reason, message, lastTimestamp: at(Number(second)) }));
+    [
+      'Warning',
+      'ActionFailed',
+      'action "promote" failed: POST https://db-1.example.com/promote timed out after 30s',
+      255,
+    ],
+  ].map(([type, reason, message, second]) => ({
+    metadata: { uid: reason },
+    involvedObject: {},
+    type,
+    reason,
+    message,
+    lastTimestamp: at(Number(second)),
+  }));
 
 /** Gives an object a name and a UID of its own. */
-export const renamed = <T extends { metadata: object }>(object: T, name: string, created = at(-86_400)): T => ({
+export const renamed = <T extends { metadata: object }>(
+  object: T,
+  name: string,
+  created = at(-86_400),
+): T => ({
   ...object,
   metadata: { ...object.metadata, name, uid: `uid-${name}`, creationTimestamp: created },
 });
 
-export function pathOf({ apiVersion = '', kind, metadata }: Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'>, tab?: string): string {
-  const type = [...ALL_KIND_NAMES, ...samples.SAMPLE_FLOW_KINDS].find((each) => each.kind === kind && apiVersion.startsWith(each.group));
+export function pathOf(
+  { apiVersion = '', kind, metadata }: Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'>,
+  tab?: string,
+): string {
+  const type = [...ALL_KIND_NAMES, ...samples.SAMPLE_FLOW_KINDS].find(
+    (each) => each.kind === kind && apiVersion.startsWith(each.group),
+  );
   return consolePath({ ...type, ...metadata }, tab);
 }
 
@@ -54,9 +90,21 @@ export function createSamples() {
   return {
     run: samples.sampleWaitingExecution(),
     recovered: renamed(recoveredRun(), 'shop-m4q9d'),
-    large: renamed(largeRun((index) => `service ${index} has moved. ${'x'.repeat(250)}`), 'fleet-b2w8n'),
+    large: renamed(
+      largeRun((index) => `service ${index} has moved. ${'x'.repeat(250)}`),
+      'fleet-b2w8n',
+    ),
     proposal: renamed(
-      sampleExecution({ phase: 'Pending', waitingFor: 'Proposal', startTime: undefined, approval, conditions: [sampleCondition('Approved', 'Unknown', 'ApprovalPending')] }, { planRef: 'payments' }),
+      sampleExecution(
+        {
+          phase: 'Pending',
+          waitingFor: 'Proposal',
+          startTime: undefined,
+          approval,
+          conditions: [sampleCondition('Approved', 'Unknown', 'ApprovalPending')],
+        },
+        { planRef: 'payments' },
+      ),
       'payments-h5t6c',
       at(200),
     ),
@@ -66,8 +114,14 @@ export function createSamples() {
         ...plan,
         status: {
           phase: 'Ready',
-          conditions: [plan.status.conditions[0], sampleCondition('RecoveryReady', 'False', 'ChecksFailed', missing)],
-          readiness: { evaluatedAt: at(0), checks: [{ name: 'ActionsAccepted', status: 'False', required: true, message: missing }] },
+          conditions: [
+            plan.status.conditions[0],
+            sampleCondition('RecoveryReady', 'False', 'ChecksFailed', missing),
+          ],
+          readiness: {
+            evaluatedAt: at(0),
+            checks: [{ name: 'ActionsAccepted', status: 'False', required: true, message: missing }],
+          },
         },
       },
       'payments',
@@ -75,7 +129,12 @@ export function createSamples() {
     trigger: {
       apiVersion: API_VERSION,
       kind: 'DRTrigger',
-      metadata: { name: 'shop-weekly', namespace: 'shop', uid: 'uid-trigger', creationTimestamp: at(-86_400) },
+      metadata: {
+        name: 'shop-weekly',
+        namespace: 'shop',
+        uid: 'uid-trigger',
+        creationTimestamp: at(-86_400),
+      },
       spec: { planRef: 'shop', runMode: 'Drill', schedule: { cron: '0 3 * * 0', timeZone: 'UTC' } },
       status: { nextTime: at(6 * 86_400), conditions: [sampleCondition('Active', 'True', 'Scheduled')] },
     },
@@ -89,7 +148,8 @@ export function createSamples() {
 
 /** Every page and tab, by a name for its screenshot. */
 export function listSamplePages(all = createSamples()): Record<string, string> {
-  const tabs = (name: keyof typeof all, ...ids: string[]) => ids.map((id): [string, string] => [`${name}-${id}`, pathOf(all[name], id)]);
+  const tabs = (name: keyof typeof all, ...ids: string[]) =>
+    ids.map((id): [string, string] => [`${name}-${id}`, pathOf(all[name], id)]);
   return {
     overview: '/',
     approvals: '/approvals',
