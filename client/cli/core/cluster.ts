@@ -136,7 +136,8 @@ function noClusterError(root: string, environment: ClusterEnvironment): CliError
   });
 }
 
-async function loadKubeconfig(
+/** @throws CliError if the file or the context does not exist */
+export async function loadKubeconfig(
   source: KubeconfigSource,
   context: string | undefined,
   env: NodeJS.ProcessEnv,
