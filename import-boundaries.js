@@ -137,7 +137,7 @@ export const ALLOWED_IMPORTS = {
 /** The modules of `api/` that workflow code may import. They use no schemas, YAML, Node.js APIs or clients. */
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context)',
-  'placement/(control|names|recorded-plan|requests|token)',
+  'placement/(control|names|recorded-plan|requests|steps|token)',
   'migration/(messages|names|schema|signed-token|stages)',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
