@@ -213,3 +213,11 @@ describe('report.html', () => {
     expect(html.match(/<tr class="action">/g)).toHaveLength(2000);
   });
 });
+
+it('names the actions that the preflight did not try [O4.9]', () => {
+  const untriedActions = [{ at: '0/0/1', action: 'switch-dns', message: 'the request is <not> sent' }];
+  const preflight = { actions: 2, accepted: 1, warnings: 0, problems: 0, untried: 1, untriedActions };
+  const { html, report } = render(sampleExecution({ phase: 'Succeeded', preflight }, { runMode: 'Preview' }));
+  expect(report.preflight?.untriedActions).toEqual(untriedActions);
+  expect(html).toMatch(/id="untried".*switch-dns.*is &lt;not&gt; sent/s);
+});

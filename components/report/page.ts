@@ -6,7 +6,7 @@ import { renderStageGraph } from './graph.js';
 import { Html, markup, shorten } from './html.js';
 import { STYLE } from './style.js';
 import { describeVerdict, MAX_SUMMARY_PROBLEMS, renderProblem, renderSummary } from './summary.js';
-import { renderAuditTrail, renderParameters, renderRecord, renderSteps } from './tables.js';
+import { renderAuditTrail, renderParameters, renderRecord, renderSteps, renderUntried } from './tables.js';
 import { renderTimeline } from './timeline.js';
 
 /** The table of steps has the further failures, and `report.json` has all problems. */
@@ -61,6 +61,9 @@ function listSections(report: RunReport, options: PageOptions): { id: string; ti
       ? [{ id: 'problems', title: 'Problems', body: allProblems }]
       : []),
     { id: 'steps', title: 'Steps', body: renderSteps(report, maxText) },
+    ...((report.preflight?.untried ?? 0) > 0
+      ? [{ id: 'untried', title: 'Not checked', body: renderUntried(report, maxText) }]
+      : []),
     { id: 'audit', title: 'Audit trail', body: renderAuditTrail(report, maxText) },
     { id: 'parameters', title: 'Parameters at the start', body: renderParameters(report, maxText) },
     { id: 'record', title: 'Record', body: renderRecord(report, options) },

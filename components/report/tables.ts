@@ -2,6 +2,7 @@
 import type { AuditEntry, ViewStep } from '../../api/core/view-model.js';
 import type { RunReport } from '../../api/plan/report/document.js';
 import { describeAuditParams, describeAuditUser } from '../../api/plan/view/audit.js';
+import { toUntriedTables } from '../../api/plan/view/untried.js';
 import { formatSpan, formatTime, originOf, toMs } from './format.js';
 import { excerpt, markup, shorten, type Html } from './html.js';
 
@@ -54,6 +55,16 @@ function renderStep(
     formatSpan(toMs(step.end) - toMs(step.start)),
   ];
   return markup`<tr class="${level}"><td>${excerpt(name, MAX_NAME)} <small>${isCritical && '◆ '}${tags.join(' · ')}</small>${detail}</td><td class="${tone}">${phase}</td><td>${offset}</td><td>${length}</td></tr>`;
+}
+
+/** Names the actions that the preflight could not check. */
+export function renderUntried({ preflight }: RunReport, maxText: number): Html {
+  const [table] = toUntriedTables(preflight);
+  const rows = (table?.rows ?? []).map(
+    ({ cells: [name = '', position, reason = ''] }) =>
+      markup`<tr><th>${excerpt(name, MAX_NAME)} <small>${position}</small></th><td>${excerpt(reason, maxText)}</td></tr>`,
+  );
+  return markup`<table class="pairs">${rows}</table>${table?.note !== undefined && markup`<p class="note">${table.note}</p>`}`;
 }
 
 export function renderAuditTrail({ audit, steps }: RunReport, maxText: number): Html {

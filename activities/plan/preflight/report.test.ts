@@ -36,6 +36,7 @@ describe('a preflight report [O4.9]', () => {
       accepted: 1,
       warnings: 1,
       untried: 1,
+      untriedActions: [{ at: '0/0/1', action: 'a1', message: 'm' }],
       problems: 120,
       omitted: 141,
     });

@@ -12,6 +12,8 @@ import type { PreflightOutcome } from '../../../workflows/plan/contract-prefligh
 import type { ActionPreflight, PreflightFinding } from './preflight.js';
 
 const MAX_MESSAGE_CHARACTERS = 1000;
+/** Most plans have untried actions, so their reasons must add little to a status. */
+const MAX_UNTRIED_CHARACTERS = 200;
 
 /** Most severe first. An action counts once, at its most severe level. */
 const LEVELS = ['problem', 'warning', 'untried'] as const;
@@ -26,10 +28,17 @@ export function summarizePreflight(
   const atLevel = (level: PreflightFinding['level']) => actions.filter((action) => levelOf(action) === level);
   const all = [...listFindings(actions, 'problem'), ...listFindings(actions, 'warning')];
   const redact = createPlanRedactor(actions, snapshot);
-  const findings = all.slice(0, MAX_PREFLIGHT_FINDINGS).map((finding) => ({
-    ...finding,
-    // Redacted first, because a secret that is cut or reformatted would no longer be recognized.
-    message: cutText(printable(redact(finding.message)), MAX_MESSAGE_CHARACTERS, '…'),
+  // Redacted first, because a secret that is cut or reformatted would no longer be recognized.
+  const clean = (message: string, characters: number): string =>
+    cutText(printable(redact(message)), characters, '…');
+  const findings = all
+    .slice(0, MAX_PREFLIGHT_FINDINGS)
+    .map((finding) => ({ ...finding, message: clean(finding.message, MAX_MESSAGE_CHARACTERS) }));
+  const untried = atLevel('untried');
+  const untriedActions = untried.slice(0, MAX_PREFLIGHT_FINDINGS).map(({ at, action, findings: own }) => ({
+    at,
+    action,
+    message: clean(own.find(({ level }) => level === 'untried')?.message ?? '', MAX_UNTRIED_CHARACTERS),
   }));
   const problemsAt = atLevel('problem').map(({ at }) => at);
   return {
@@ -39,7 +48,8 @@ export function summarizePreflight(
       accepted: atLevel('ok').length,
       warnings: atLevel('warning').length,
       problems: problemsAt.length,
-      untried: atLevel('untried').length,
+      untried: untried.length,
+      ...(untried.length > 0 && { untriedActions }),
       ...(findings.length > 0 && { findings }),
       ...(all.length > findings.length && { omitted: all.length - findings.length }),
     },
