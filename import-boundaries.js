@@ -183,7 +183,7 @@ export const SPECIFIER_RULES = [
     files: /^client\/cli\/[^/]+\/commands\//,
     except: [],
     imports:
-      /^(commander|(.*\/)?shared\.js|.*\/(log-levels|output-format|request-texts)\.js|.*\/api\/plan\/order\/hooks\.js)$/,
+      /^(commander|(.*\/)?shared\.js|.*\/(log-levels|output-format|request-texts|watch-options)\.js|.*\/api\/plan\/order\/hooks\.js)$/,
     types: false,
     message:
       'Import the implementation from work/ inside the action. A static import slows every CLI invocation.',
