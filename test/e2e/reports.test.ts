@@ -144,7 +144,7 @@ describe('the report of a steered run', () => {
     expect(explanation).toContain(`drover retry ${run.metadata.name} --action promote`);
     expect((await cli('explain', 'plan/shop')).out).toContain('Plan shop is Executed');
     expect(await cli('explain', 'trigger/shop')).toMatchObject({ code: 3 });
-    expect(await cli('explain', 'workflow/shop')).toMatchObject({ code: 64 });
+    expect(await cli('explain', 'pod/shop')).toMatchObject({ code: 64 });
   });
 
   it('names the same users as the status, and has no secret or response body [O7.2]', async () => {
