@@ -25,6 +25,7 @@ import { waitsScenario } from './waits.js';
 import { wideScenario } from './wide.js';
 import { writesScenario } from './writes.js';
 import { steeringScenario } from './steering.js';
+import { consoleScenario } from './console.js';
 
 /** All scenarios, in the order in which they are run and shown. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -46,6 +47,7 @@ export const SCENARIOS: readonly Scenario[] = [
   retainedScenario,
   writesScenario,
   commandsScenario,
+  consoleScenario,
   imageScenario,
   burstScenario,
   flowScenario,

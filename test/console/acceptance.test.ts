@@ -16,7 +16,7 @@ import { repairStack } from '../support/stack-processes.js';
 import { http, openStack, unique, type Stack } from '../support/stack.js';
 import { createDrillNamespace, untilWaiting } from '../support/steering.js';
 import { button, operate, see, seePhase, signInWithToken, useBrowser } from './support/browser.js';
-import { startConsole, type ConsoleProcess } from './support/console-process.js';
+import { startConsole, type ConsoleProcess } from '../../scripts/console-process.js';
 import { signInWithOidc, startIssuer } from './support/issuer.js';
 import { pathOf } from './support/samples.js';
 

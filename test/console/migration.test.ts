@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
 import { startMigrationTestEnvironment } from '../migration/support/environment.js';
 import { operate, see, seePhase, useBrowser } from './support/browser.js';
-import { startConsole } from './support/console-process.js';
+import { startConsole } from '../../scripts/console-process.js';
 
 const openPage = useBrowser();
 

@@ -4,7 +4,7 @@ import { dataPaths } from '../../local/paths.js';
 import { TestApplication } from '../placement/support/application.js';
 import { startPlacementTestEnv } from '../placement/support/environment.js';
 import { operate, see, seePhase, useBrowser } from './support/browser.js';
-import { startConsole } from './support/console-process.js';
+import { startConsole } from '../../scripts/console-process.js';
 import { pathOf } from './support/samples.js';
 
 const openPage = useBrowser();

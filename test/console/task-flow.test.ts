@@ -9,7 +9,7 @@ import { createCluster, injectDatabaseFault } from '../../scripts/task-flow/ocea
 import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
 import { SHORT_WAITS, useOperatorTestEnvironment } from '../task-flow/support/environment.js';
 import { operate, see, seePhase, useBrowser } from './support/browser.js';
-import { startConsole } from './support/console-process.js';
+import { startConsole } from '../../scripts/console-process.js';
 
 const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
 const openPage = useBrowser();

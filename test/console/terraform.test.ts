@@ -7,7 +7,7 @@ import { servers } from '../support/servers.js';
 import { openStack } from '../support/stack.js';
 import { iacObjects } from '../terraform/support/iac-objects.js';
 import { operate, see, seePhase, useBrowser } from './support/browser.js';
-import { startConsole } from './support/console-process.js';
+import { startConsole } from '../../scripts/console-process.js';
 import { pathOf } from './support/samples.js';
 
 const openPage = useBrowser();

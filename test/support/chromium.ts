@@ -4,10 +4,9 @@ import { createServer } from 'node:http';
 import { mkdtemp, rm } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
-import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { CHROMIUM_MISSING, findChromium } from '../../scripts/chromium.js';
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 const LIMIT_MS = 120_000;
 /** Hosts that the browser itself contacts regardless of its flags. */
 const BROWSER_HOSTS =
@@ -28,13 +27,6 @@ export interface Chromium {
     options?: { dark?: boolean; wait?: number },
   ): Promise<void>;
 }
-
-export const CHROMIUM_MISSING = 'this test needs Chromium: "apt-get install chromium", or Chrome on the PATH';
-
-export const findChromium = (): string | undefined =>
-  NAMES.flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))).find(
-    existsSync,
-  );
 
 /** @throws Error with a one-line installation hint if Chromium is not found */
 export function openChromium(): Chromium {

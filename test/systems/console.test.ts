@@ -1,8 +1,8 @@
 /** The console in a browser, from the sign-in to a finished run. */
 import { expect, it, onTestFinished } from 'vitest';
 import { operate, see, seePhase, useBrowser } from '../console/support/browser.js';
-import { startConsole } from '../console/support/console-process.js';
-import { CHROMIUM_MISSING, findChromium } from '../support/chromium.js';
+import { startConsole } from '../../scripts/console-process.js';
+import { CHROMIUM_MISSING, findChromium } from '../../scripts/chromium.js';
 import { startRecorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';

@@ -1,7 +1,7 @@
 /** Drives the system's Chromium. */
-import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, expect, onTestFinished } from 'vitest';
-import { CHROMIUM_MISSING, findChromium } from '../../support/chromium.js';
+import { launchChromium } from '../../../scripts/chromium.js';
 
 const PATIENCE_MS = 90_000;
 
@@ -15,15 +15,7 @@ export function useBrowser(): OpenPage {
   let browser: Promise<Browser> | undefined;
   afterAll(async () => (await browser)?.close());
   return async (options) => {
-    const executablePath = findChromium();
-    if (executablePath === undefined) throw new Error(CHROMIUM_MISSING);
-    browser ??= chromium.launch({
-      executablePath,
-      // Chromium refuses to run as root with its sandbox.
-      chromiumSandbox: process.getuid?.() !== 0,
-      // Nothing but the test's own servers can be reached.
-      args: ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--no-proxy-server'],
-    });
+    browser ??= launchChromium();
     const context = await (
       await browser
     ).newContext({
