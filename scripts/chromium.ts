@@ -8,7 +8,9 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-s
 export const CHROMIUM_MISSING = 'Chromium is needed: "apt-get install chromium", or Chrome on the PATH';
 
 export const findChromium = (): string | undefined =>
-  NAMES.flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))).find(existsSync);
+  NAMES.flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, name))).find(
+    existsSync,
+  );
 
 /** Starts a headless browser that can reach only 127.0.0.1. */
 export async function launchChromium(): Promise<Browser> {

@@ -21,12 +21,24 @@ export interface ConsoleProcess {
 }
 
 /** @param flags without their dashes */
-export async function startConsole(kubeconfig: string, flags: Record<string, string> = {}): Promise<ConsoleProcess> {
+export async function startConsole(
+  kubeconfig: string,
+  flags: Record<string, string> = {},
+): Promise<ConsoleProcess> {
   const key = createRandomKey();
   const keyFile = join(await mkdtemp(join(tmpdir(), 'console-')), 'key');
   await writeFile(keyFile, key);
-  const all = { kubeconfig, port: String(await freePort()), 'session-key': keyFile, 'sign-in': 'link,token', ...flags };
-  const args = [join(packageRoot(), 'dist/programs/console.js'), ...Object.entries(all).map(([name, value]) => `--${name}=${value}`)];
+  const all = {
+    kubeconfig,
+    port: String(await freePort()),
+    'session-key': keyFile,
+    'sign-in': 'link,token',
+    ...flags,
+  };
+  const args = [
+    join(packageRoot(), 'dist/programs/console.js'),
+    ...Object.entries(all).map(([name, value]) => `--${name}=${value}`),
+  ];
   const url = `http://127.0.0.1:${all.port}`;
   let child: ChildProcess | undefined;
   let output = '';

@@ -33,11 +33,15 @@ export const consoleScenario: Scenario = {
   async run(bench) {
     const namespace = await bench.namespace();
     await bench.system.embedded?.stop('bridge');
-    await withProgressStep(bench.progress, 'writing plans and executions', () => seedObjects(bench, namespace));
+    await withProgressStep(bench.progress, 'writing plans and executions', () =>
+      seedObjects(bench, namespace),
+    );
     const site = await startConsole(bench.system.kubeconfig);
     try {
       return [
-        ...(await withProgressStep(bench.progress, 'opening pages', () => measurePages(bench, site, namespace))),
+        ...(await withProgressStep(bench.progress, 'opening pages', () =>
+          measurePages(bench, site, namespace),
+        )),
         await withProgressStep(bench.progress, 'opening sessions', () => measureSessions(bench, site)),
       ];
     } finally {
@@ -46,7 +50,8 @@ export const consoleScenario: Scenario = {
   },
 };
 
-const repeat = <T>(length: number, build: (index: number) => T): T[] => Array.from({ length }, (_, index) => build(index));
+const repeat = <T>(length: number, build: (index: number) => T): T[] =>
+  Array.from({ length }, (_, index) => build(index));
 
 /** A step that took these seconds of the run. */
 const succeeded = (from: number, to: number): object => ({
@@ -65,7 +70,11 @@ function buildStatus(actions: number): object {
       message: 'POST https://service.example.com/promote returned 200',
       ...succeeded(first + index, first + index + 1),
     }));
-    return { name: `stage-${stage}`, ...times, workflowExecutions: [{ workflowRef: { name: 'calls' }, ...times, actionStatuses }] };
+    return {
+      name: `stage-${stage}`,
+      ...times,
+      workflowExecutions: [{ workflowRef: { name: 'calls' }, ...times, actionStatuses }],
+    };
   });
   return { ...succeeded(0, actions), stageStatuses };
 }
@@ -81,12 +90,22 @@ async function seedObjects(bench: Bench, namespace: string): Promise<void> {
   const stages = [{ name: 'stage', workflows: [{ workflowRef: { name: 'calls' } }] }];
   const execution = (name: string, actions: number): TypedObject =>
     build('DRPlanExecution', name, { planRef: 'plan-0', operationType: 'Execute' }, buildStatus(actions));
-  await bench.system.embedded?.seedEtcd(repeat(bench.size('plans'), (index) => build('DRPlan', `plan-${index}`, { stages }, { phase: 'Ready' })));
-  await bench.system.embedded?.seedEtcd(repeat(bench.size('executions'), (index) => execution(`run-${index}`, 1)));
+  await bench.system.embedded?.seedEtcd(
+    repeat(bench.size('plans'), (index) => build('DRPlan', `plan-${index}`, { stages }, { phase: 'Ready' })),
+  );
+  await bench.system.embedded?.seedEtcd(
+    repeat(bench.size('executions'), (index) => execution(`run-${index}`, 1)),
+  );
   await bench.system.embedded?.seedEtcd([execution('large', bench.size('actions'))]);
   const key = { apiVersion: API_VERSION, kind: 'DRPlanExecution', namespace };
   const isCached = async (): Promise<boolean> =>
-    (await bench.system.kube.list(key, { namespace, resourceVersion: '0', fieldSelector: 'metadata.name=large' })).items.length > 0;
+    (
+      await bench.system.kube.list(key, {
+        namespace,
+        resourceVersion: '0',
+        fieldSelector: 'metadata.name=large',
+      })
+    ).items.length > 0;
   while (!(await isCached())) await sleep(1000);
 }
 
@@ -133,18 +152,31 @@ async function measurePages(bench: Bench, site: ConsoleProcess, namespace: strin
 }
 
 /** `busyMs` is the time that the page's main thread spends on one update. */
-async function measureUpdates(bench: Bench, page: Page, key: { namespace: string; name: string }): Promise<{ delays: number[]; busyMs: number }> {
+async function measureUpdates(
+  bench: Bench,
+  page: Page,
+  key: { namespace: string; name: string },
+): Promise<{ delays: number[]; busyMs: number }> {
   const session = await page.context().newCDPSession(page);
   await session.send('Performance.enable');
   const readBusyMs = async (): Promise<number> =>
-    1000 * ((await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')?.value ?? NaN);
+    1000 *
+    ((await session.send('Performance.getMetrics')).metrics.find(({ name }) => name === 'TaskDuration')
+      ?.value ?? NaN);
   const before = await readBusyMs();
   const delays: number[] = [];
   while (delays.length < UPDATES) {
     const value = `update-${delays.length}.`;
     const painted = whenPainted(page, 'main', value);
-    const patch = ['/status/message', '/status/stageStatuses/0/message'].map((path) => ({ op: 'add', path, value }));
-    await bench.system.kube.patch({ apiVersion: API_VERSION, kind: 'DRPlanExecution', ...key }, patch, { kind: 'json', subresource: 'status' });
+    const patch = ['/status/message', '/status/stageStatuses/0/message'].map((path) => ({
+      op: 'add',
+      path,
+      value,
+    }));
+    await bench.system.kube.patch({ apiVersion: API_VERSION, kind: 'DRPlanExecution', ...key }, patch, {
+      kind: 'json',
+      subresource: 'status',
+    });
     const written = Date.now();
     delays.push(Math.max(0, (await painted) - written));
   }
@@ -161,9 +193,12 @@ async function measureSessions(bench: Bench, site: ConsoleProcess): Promise<Figu
       const body = JSON.stringify({ code: site.link().split('#code=')[1] });
       const signedIn = await fetch(`${site.url}/api/sign-in/link`, { method: 'POST', headers, body });
       const cookie = signedIn.headers.getSetCookie()[0]?.split(';')[0] ?? '';
-      const stream = await fetch(`${site.url}/api/stream?topic=list/${GROUP}/drplanexecutions//`, { headers: { cookie }, signal: stop.signal });
+      const stream = await fetch(`${site.url}/api/stream?topic=list/${GROUP}/drplanexecutions//`, {
+        headers: { cookie },
+        signal: stop.signal,
+      });
       const reader = stream.body!.pipeThrough(new TextDecoderStream()).getReader();
-      for (let text = ''; !/"snapshot".*\n\n/.test(text); ) {
+      for (let text = ''; !/"snapshot".*\n\n/.test(text);) {
         const { done, value } = await reader.read();
         if (done) throw new Error(`a stream ended without a list: ${text.slice(0, 200)}`);
         text += value;

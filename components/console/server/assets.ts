@@ -22,7 +22,10 @@ const TYPES: Readonly<Record<string, string>> = {
 
 export async function loadAssets(folder: string): Promise<Assets> {
   const names = await readdir(folder).catch((cause: unknown) => {
-    throw new Error(`the console's pages are missing from ${folder}; reinstall Drover, or rebuild the checkout`, { cause });
+    throw new Error(
+      `the console's pages are missing from ${folder}; reinstall Drover, or rebuild the checkout`,
+      { cause },
+    );
   });
   const assets = new Map<string, Asset>();
   for (const name of names) {

@@ -40,7 +40,8 @@ async function openStateServer(
       'NoStateServerAccess',
       `${cause}. Run: drover tf ${command} ${topic.name} -n ${topic.namespace}`,
     );
-  if (user.stateServer === undefined) throw refuse("The console has no --iac-server-url, which the chart's value server.logApiTokens sets");
+  if (user.stateServer === undefined)
+    throw refuse("The console has no --iac-server-url, which the chart's value server.logApiTokens sets");
   const { url, ca, token, identity } = await user
     .stateServer(user.session.credential, user.api)
     .catch((error: unknown) => {
