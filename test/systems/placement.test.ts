@@ -2,6 +2,7 @@
  * An end-to-end placement test on a real hub with two simulated clusters. `waitUntilIdleOn` checks invariants and data.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { buildPlacementView } from '../../api/placement/view-model.js';
 import { TestApplication } from '../placement/support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from '../placement/support/environment.js';
 
@@ -12,12 +13,15 @@ beforeAll(async () => {
 afterAll(() => env.close());
 
 it(
-  'deploys, fails over and relocates back across a crash of the bridge and the worker [P4.3]',
+  'deploys, fails over and relocates back across a crash of the bridge and the worker [P4.3] [P4.5]',
   { timeout: 400_000 },
   async () => {
     const app = await new TestApplication(env, 'shop').deploy();
     await app.failOver('west');
-    expect((await app.waitUntilIdleOn('west')).status?.phase).toBe('FailedOver');
+    const { phase, steps, problems } = buildPlacementView(await app.waitUntilIdleOn('west'));
+    expect([phase, steps.length]).toEqual(['FailedOver', 9]);
+    expect(steps.filter(({ start, end }) => start === undefined || end === undefined)).toEqual([]);
+    expect(problems.filter(({ tone }) => tone === 'failure')).toEqual([]);
 
     await app.relocate('east');
     await app.until(({ status }) => status?.phase === 'Relocating');

@@ -31,7 +31,7 @@ it('a cluster is bootstrapped and runs [F7.1]', async () => {
   expect(testNamespace.trace(OBCluster, 'east')).toEqual(['new', 'bootstrapped', 'running']);
 });
 
-it('a switchover continues after the operator is killed, and repeats no statement [F10.1]', async () => {
+it('a switchover continues after the operator is killed, and repeats no statement [F10.1] [F5.6]', async () => {
   const pair = await createTenantPair(testNamespace, 'shop');
   const held = await injectDatabaseFault(testNamespace, {
     mode: 'hold-after',
@@ -39,6 +39,10 @@ it('a switchover continues after the operator is killed, and repeats no statemen
   });
   await testNamespace.create(OBTenantOperation, 'switch', { spec: { type: 'SWITCHOVER', switchover: pair } });
   await held.hit();
+  await testNamespace.until(OBTenantOperation, 'switch', ({ status }) => {
+    const { since, taskStartTimes = [] } = status?.operationContext ?? {};
+    return since !== undefined && taskStartTimes.at(-1) === since;
+  });
   await environment.kill('operatorWorker', 'operatorBridge');
   await held.clear();
   await environment.restartDead();

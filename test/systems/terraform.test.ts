@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
+import { writtenBy } from '../../api/testing/view-checks.js';
+import { buildView } from '../../api/view-models.js';
 import { withCachedEngines } from '../../local/engines.js';
 import { findEngines } from '../../components/terraform/shared/engines.js';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
@@ -56,15 +58,21 @@ const storedState = async (name: string) =>
     )
   )?.status?.stateVersion;
 
-it('a run plans, applies only after approval, and stores the state [T4.1]', async () => {
+it('a run plans, applies only after approval, and stores the state [T4.1] [T4.6] [O10.7]', async () => {
   const created = join(await mkdtemp(join(tmpdir(), 'approved-')), 'created');
   await startRun('approved', `echo thing >> '${created}'`);
   const planned = await reaches('approved', 'apply_pending');
   expect(planned).toMatchObject({ changesAdd: 1, changesDestroy: 0 });
   expect(existsSync(created)).toBe(false);
 
-  await iac.annotate('TerraformRun', 'approved', { 'iac.drover.dev/approve': planned?.planDigest ?? '' });
+  const readView = async () =>
+    buildView((await iac.get<TerraformRun>('TerraformRun', 'approved')) as TerraformRun);
+  await iac.annotate('TerraformRun', 'approved', { ...writtenBy(await readView(), 'approve') });
   await reaches('approved', 'applied');
+  const { tone, steps, audit } = await readView();
+  expect({ tone, audit }).toMatchObject({ tone: 'success', audit: [{ verb: 'approve' }] });
+  const { start = '', end = '' } = steps.find(({ id }) => id === 'apply_pending') ?? {};
+  expect(Date.parse(start)).toBeLessThanOrEqual(Date.parse(end));
   expect(await readFile(created, 'utf8')).toBe('thing\n');
   expect(await storedState('approved')).toMatchObject({ resourceCount: 1 });
 });
