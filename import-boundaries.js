@@ -76,7 +76,7 @@ export const ALLOWED_IMPORTS = {
     'activities/plan/actions/clusternet/child-cluster.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'components/console/server/local.ts',
-    'components/console/server/sign-in-link.ts',
+    'components/console/server/options.ts',
     'components/report',
     'components/task-flow/kit/generate',
     TERRAFORM_SHARED,

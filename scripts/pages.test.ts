@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { BRIDGE } from '../crd-bridge/config.js';
 import { environmentVariablesFor } from '../runtime/options/option.js';
 import type { OptionTable } from '../runtime/options/option.js';
+import { CONSOLE } from '../components/console/server/options.js';
 import { GATEWAY } from '../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../components/migration/hub-agent/config.js';
 import { SERVER } from '../components/terraform/server/config.js';
@@ -97,9 +98,9 @@ describe('Markdown pages', () => {
   });
 
   it('name DROVER_ variables that exist', () => {
-    const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY].flatMap(
-      ({ options }: { options: OptionTable }) =>
-        Object.entries(options).flatMap(([name, option]) => environmentVariablesFor(name, option)),
+    const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY, CONSOLE].flatMap(
+      ({ options, prefix }: { options: OptionTable; prefix?: string }) =>
+        Object.entries(options).flatMap(([name, option]) => environmentVariablesFor(name, option, prefix)),
     );
     const unknown = [...PAGES, ...DEPLOYED].flatMap((page) =>
       [...read(page).matchAll(/DROVER_[A-Z\d_]*[A-Z\d]/g)]

@@ -6,6 +6,7 @@ import { addCancel } from './plan/commands/cancel.js';
 import { addCheck } from './plan/commands/check.js';
 import { addCodec } from './core/commands/codec.js';
 import { addCompletion } from './core/commands/completion.js';
+import { addConsole } from './installation/commands/console.js';
 import { addDemo } from './core/commands/demo.js';
 import { addDoctor } from './installation/commands/doctor.js';
 import { addDown } from './installation/commands/down.js';
@@ -70,7 +71,7 @@ const addShellCompletion: AddCommands = (program, perform) =>
 /** The commands by task, in the order of `drover --help`. */
 const COMMAND_GROUPS: Record<string, readonly AddCommands[]> = {
   'Get started:': [addDemo, addInit, addUp, addDown, addStatus, addDoctor],
-  'Inspect:': [addInspection, addLogs, addReport],
+  'Inspect:': [addInspection, addLogs, addReport, addConsole],
   'Check a plan:': [addValidate, addPreflight, addReady],
   'Run a plan:': [addRun, addDrill, addCancel, addRevert],
   'Steer a run:': [addApprovalCommands, addRunRequests, addResolve],
