@@ -67,6 +67,7 @@ export async function assembleWorkers(
         controllerIdentity,
         traceRequest: traceRequests(tracing),
         notes: createNoteSender(client),
+        consoleUrl: config['console-url'],
         acceptUnsealedUntil: config['accept-unsealed-until'],
       },
       {

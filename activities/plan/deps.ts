@@ -7,4 +7,6 @@ export interface ActivityDeps extends CoreActivityDeps {
   notes: NoteSender;
   /** Until this time, runs that a release without seals started may continue. */
   acceptUnsealedUntil?: Date | undefined;
+  /** The origin of the web console, to which a plan's notifications link. */
+  consoleUrl?: string | undefined;
 }

@@ -1,7 +1,9 @@
 /** Sends a plan's notifications with the handler of the Notify action (O8.6). */
 import { ApplicationFailure } from '@temporalio/activity';
+import { consolePath } from '../../../api/core/console-path.js';
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { notify as notifyDescriptor } from '../../../api/plan/actions/notify.js';
+import { DR_KIND_NAMES } from '../../../api/plan/kind-names.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { sealedNotification } from '../../../workflows/plan/contract-notification.js';
 import type {
@@ -39,7 +41,8 @@ export function createNotificationActivities(deps: ActivityDeps): NotificationAc
     try {
       const account = await openPlanAccount(input.run, monitor.signal, accountDeps);
       if ('reason' in account) return { kind: 'failed', ...account, effect: 'None' };
-      return await handler.run({ ...buildAttempt(input, monitor), ...account, task, management, log });
+      const linked = { ...input, summary: appendConsoleLink(input, deps.consoleUrl) };
+      return await handler.run({ ...buildAttempt(linked, monitor), ...account, task, management, log });
     } catch (error) {
       return exceptionToResult(error, task, monitor, log);
     }
@@ -53,6 +56,18 @@ export function createNotificationActivities(deps: ActivityDeps): NotificationAc
       return toNotificationResult(await attempt(input, monitor).finally(() => monitor.stop()));
     },
   };
+}
+
+/** Returns the summary with a link to the execution, or to the plan if the event is about no run. */
+export function appendConsoleLink(
+  { summary, run }: Pick<NotificationInput, 'summary' | 'run'>,
+  consoleUrl: string | undefined,
+): string {
+  if (consoleUrl === undefined) return summary;
+  const { namespace, name, plan } = run;
+  const { DRPlan, DRPlanExecution } = DR_KIND_NAMES;
+  const address = name === '' ? { ...DRPlan, ...plan } : { ...DRPlanExecution, namespace, name };
+  return `${summary}\n${consoleUrl}${consolePath(address)}`;
 }
 
 const buildTask = ({ run, entry }: NotificationInput): ActionTask => ({
