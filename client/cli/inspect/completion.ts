@@ -55,25 +55,34 @@ async function listTargets(
     const [word = ''] = typed.split('/');
     return (await listNamesOf(context, scope, word, signal)).map((name) => `${word}/${name}`);
   }
-  // Kinds are still offered without a cluster, or without the permission to list something.
-  const orNothing = <T>(list: Promise<T[]>): Promise<T[]> => list.catch(() => []);
-  const operatorKinds =
-    scope === 'all' || scope === 'flow' ? orNothing(listOperatorKinds(context, signal)) : [];
-  const toWord = ({ words }: CliKind): string => toKindArgument(words);
-  if (scope === 'flow') {
-    const kinds = (await operatorKinds).filter(({ role }) => role === 'flows');
-    const lists = kinds.map(async (kind) =>
-      (await orNothing(listNames(context, kind, signal))).map((name) => `${kind.word}/${name}`),
-    );
-    const takesKind = command.registeredArguments[0]?.name() === 'target';
-    return [...(takesKind ? kinds.map(toWord) : []), ...(await Promise.all(lists)).flat()];
-  }
+  if (scope === 'flow') return listFlowTargets(context, command, signal);
   const verb = command.name() as InspectVerb;
   const takesName = verb !== 'get' || scope === 'placement' || scope === 'migration';
   const nameKinds = takesName ? await listDefaultKinds(context, scope, verb) : [];
   const names = await Promise.all(nameKinds.map((kind) => orNothing(listNames(context, kind, signal))));
-  return [...names.flat(), ...[...listBuiltInKinds(scope), ...(await operatorKinds)].map(toWord)];
+  const known = [...names.flat(), ...listBuiltInKinds(scope).map(toWord)];
+  // Listing all CRDs is slow, so it must not delay the completion of a name.
+  const wantsMore = scope === 'all' && (!takesName || !known.some((word) => word.startsWith(typed)));
+  return wantsMore ? [...known, ...(await orNothing(listOperatorKinds(context, signal))).map(toWord)] : known;
 }
+
+async function listFlowTargets(
+  context: CommandContext,
+  command: Command,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const kinds = (await listOperatorKinds(context, signal)).filter(({ role }) => role === 'flows');
+  const lists = kinds.map(async (kind) =>
+    (await orNothing(listNames(context, kind, signal))).map((name) => `${kind.word}/${name}`),
+  );
+  const takesKind = command.registeredArguments[0]?.name() === 'target';
+  return [...(takesKind ? kinds.map(toWord) : []), ...(await Promise.all(lists)).flat()];
+}
+
+/** Kinds are still offered without a cluster, or without the permission to list something. */
+const orNothing = <T>(list: Promise<T[]>): Promise<T[]> => list.catch(() => []);
+
+const toWord = ({ words }: CliKind): string => toKindArgument(words);
 
 async function listNamesOf(
   context: CommandContext,

@@ -112,6 +112,19 @@ describe.each([...ALL_KIND_NAMES, FLOW_KIND, RESCUE_KIND])('$kind of $group', (k
   });
 });
 
+it.each([
+  ['placement failover ', 'x'],
+  ['migration cancel ', 'x'],
+  ['flow retry c', 'cache/x'],
+  ['tf approve ', 'x'],
+  ['tf watch x', 'x'],
+  ['get --plan ', 'x'],
+  ['describe cach', 'caches'],
+])('completes "%s" [O12.9]', async (line, word) => {
+  for (const kind of [PLACEMENT, MIGRATION_NAME, FLOW_KIND, RUN, PLAN]) put(kind, 'x');
+  expect((await drover(`__complete -- --kubeconfig ${cluster.kubeconfig} ${line}`)).out).toBe(word);
+});
+
 describe('selecting objects', () => {
   it('prefers an object to a kind with the same name, unless -A or -l is passed [O12.1]', async () => {
     put(PLAN, 'runs');

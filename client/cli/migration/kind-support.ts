@@ -25,7 +25,7 @@ export const MIGRATION_SUPPORT = defineKindSupport<Migration>({
         spec.includedManagedClustersPlacementRef || String(new Set(spec.includedManagedClusters).size),
         status?.phase ?? 'Pending',
         age(metadata.creationTimestamp, now),
-      ].map((cell = '') => printable(cell)),
+      ].map((cell) => printable(cell)),
   },
   async describe(subject) {
     const { terminal, now } = subject.context;

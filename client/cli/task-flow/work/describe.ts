@@ -3,7 +3,6 @@ import type { FlowObject } from '../../../../api/task-flow/kind.js';
 import { STATE_QUERY } from '../../../../workflows/task-flow/contract.js';
 import type { FlowReport } from '../../../../workflows/task-flow/contract.js';
 import type { ClusterConnection } from '../../core/cluster.js';
-import { oneLine } from '../../core/render/text.js';
 import { openClusterTemporal } from '../../core/temporal.js';
 import { describeFlow } from '../describe.js';
 import type { CommandContext } from '../../core/context.js';
