@@ -21,6 +21,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 export const CHINESE: Dictionary = {
+  kindTitle: (kind) => lookUp(CHINESE_TERMS, kind) ?? kind,
   term: (text) => lookUp(CHINESE_TERMS, text) ?? ENGLISH.term(text),
   problem: (problem) => lookUp(PROBLEMS, problem.reason) ?? ENGLISH.problem(problem),
   tones: {

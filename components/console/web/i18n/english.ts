@@ -5,7 +5,7 @@ import type { Problem } from '../../protocol.js';
 export const lookUp = (entries: Readonly<Record<string, string>>, key: string): string | undefined =>
   Object.hasOwn(entries, key) ? entries[key] : undefined;
 
-const TERMS: Readonly<Record<string, string>> = {
+const KINDS: Readonly<Record<string, string>> = {
   DRPlan: 'Plans',
   DRPlanExecution: 'Plan runs',
   DRTrigger: 'Triggers',
@@ -14,6 +14,9 @@ const TERMS: Readonly<Record<string, string>> = {
   Workspace: 'Workspaces',
   DRPlacementControl: 'Placements',
   ManagedClusterMigration: 'Migrations',
+};
+
+const TERMS: Readonly<Record<string, string>> = {
   OnTrack: 'On track',
   AtRisk: 'At risk',
   reason: 'Reason',
@@ -43,6 +46,8 @@ const OIDC_PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 export const ENGLISH = {
+  /** The title of a kind's list. */
+  kindTitle: (kind: string): string => lookUp(KINDS, kind) ?? kind,
   /** Translates a label or a phase that the server sent. An unknown one is shown as it is. */
   term: (text: string): string => lookUp(TERMS, text) ?? text,
   problem: ({ reason, message }: Problem): string =>

@@ -35,7 +35,7 @@ export function IncompleteNotice({ refused }: Pick<CombinedRows, 'refused'>): Re
     first && (
       <ListRefusal
         problem={first.problem}
-        lead={t.incomplete(refused.map(({ kind }) => t.term(kind.kind)).join(', '))}
+        lead={t.incomplete(refused.map(({ kind }) => t.kindTitle(kind.kind)).join(', '))}
       />
     )
   );

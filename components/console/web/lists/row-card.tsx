@@ -9,17 +9,11 @@ import type { Row } from './rows.js';
 
 const FIRST_ROWS = 8;
 const MORE_ROWS = 50;
-/** The cells that say most about a row, if it has them. */
-const SUMMARY_COLUMNS = [
-  'Plan',
-  'Workspace',
-  'Run-Mode',
-  'Waiting',
-  'Progress',
-  'desiredState',
-  'progression',
-  'Stage',
-];
+/** The cells that say most about a row, if it has them. Those with a name need their heading. */
+const NAME_COLUMNS = ['Plan', 'Workspace'];
+const STATE_COLUMNS = ['Run-Mode', 'Waiting', 'Progress', 'progression'];
+/** The age of these objects says nothing about what they are doing. */
+const LONG_LIVED_KINDS = new Set(['DRPlan', 'DRPlacementControl']);
 
 interface Props {
   title: string;
@@ -58,15 +52,20 @@ function RowItem({
   row: Row;
 }): ReactNode {
   const t = useText();
-  const summary = [kind.kind, namespace, ...SUMMARY_COLUMNS.map((column) => cells[column])].filter(
-    (text) => text !== undefined,
-  );
-  const time = kind.kind === 'DRPlan' ? undefined : (cells.Next ?? created);
+  const summary = [
+    kind.kind,
+    ...(namespace === undefined ? [] : [`${t.namespace} ${namespace}`]),
+    ...NAME_COLUMNS.flatMap((column) =>
+      cells[column] === undefined ? [] : `${t.term(column)} ${cells[column]}`,
+    ),
+    ...STATE_COLUMNS.flatMap((column) => cells[column] ?? []).map(t.term),
+  ];
+  const time = LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? created);
   return (
     <li>
       <div>
         <Link href={path}>{name}</Link>
-        <small>{summary.map((text, index) => (index === 0 ? text : t.term(text))).join(' · ')}</small>
+        <small>{summary.join(' · ')}</small>
       </div>
       <div>
         <Status tone={tone} phase={phase} />

@@ -99,7 +99,7 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
 const ProblemText = ({ problem: { subject, reason, message } }: { problem: ViewProblem }): ReactNode => (
   <>
     <strong>
-      <LongText text={subject} />
+      <LongText text={`${subject}:`} />
     </strong>
     {reason !== undefined && <code>{reason}</code>} <LongText text={message} />
   </>

@@ -33,7 +33,7 @@ export function ObjectPage({ tab, namespace, ...rest }: Props): ReactNode {
   return (
     <>
       <p className="crumbs">
-        <Link href={listPath(kind)}>{t.term(kind.kind)}</Link>
+        <Link href={listPath(kind)}>{t.kindTitle(kind.kind)}</Link>
         {address.namespace !== undefined && <span>{address.namespace}</span>}
       </p>
       <LiveObject kind={kind} address={address} tab={tab} />

@@ -70,7 +70,7 @@ function useTabs(): Tab[] {
       return (
         related && {
           id,
-          title: t.term(name),
+          title: t.kindTitle(name),
           content: <RelatedList key={id} kind={related} column={column} />,
         }
       );

@@ -25,7 +25,7 @@ function KindList({ kind }: { kind: ConsoleKind }): ReactNode {
   const live = useLive(listTopic(kind, namespace));
   return (
     <>
-      <PageTitle title={t.term(kind.kind)} />
+      <PageTitle title={t.kindTitle(kind.kind)} />
       {live.status === 'refused' ? (
         <ListRefusal problem={live.problem} />
       ) : (

@@ -101,7 +101,7 @@ function Navigation(): ReactNode {
           ? []
           : [
               <p key={name}>{t.sections[name]}</p>,
-              ...members.map((kind) => link(listPath(kind), t.term(kind.kind))),
+              ...members.map((kind) => link(listPath(kind), t.kindTitle(kind.kind))),
             ],
       )}
     </nav>

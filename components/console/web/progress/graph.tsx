@@ -10,7 +10,7 @@ import {
   type Point,
 } from '../../../report/graph-layout.js';
 import { useText } from '../i18n/language.js';
-import { StatusIcon } from '../ui/status.js';
+import { describeState, StatusIcon } from '../ui/status.js';
 import { needsAttention } from './tree.js';
 
 const NODE = { width: 168, height: 52 };
@@ -57,7 +57,9 @@ export function Graph({ steps, selectedId, onSelect }: Props): ReactNode {
             <small>
               {phase === ''
                 ? message
-                : [t.term(phase), formatSpan(toMs(end) - toMs(start))].filter(Boolean).join(' · ')}
+                : [t.term(describeState({ tone, phase })), formatSpan(toMs(end) - toMs(start))]
+                    .filter(Boolean)
+                    .join(' · ')}
             </small>
           </button>
         ))}

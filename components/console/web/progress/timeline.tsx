@@ -5,11 +5,11 @@ import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
 import { useNow } from '../state/clock.js';
 import { Card } from '../ui/layout.js';
-import { StatusIcon } from '../ui/status.js';
+import { describeState, StatusIcon } from '../ui/status.js';
 import { formatElapsed } from '../ui/time.js';
 import { useWindowed } from '../ui/windowed.js';
 import { chooseScale, endOfStep, isUnderWay, toPercent, type Scale } from './scale.js';
-import { listTreeRows, needsAttention, type TreeRow } from './tree.js';
+import { listTreeRows, needsAttention, withAncestors, type TreeRow } from './tree.js';
 
 /** As in the style sheet. */
 const ROW_HEIGHT = 32;
@@ -27,7 +27,7 @@ export function Timeline(props: Props): ReactNode {
   const { steps, criticalPath, clock } = useObject().view;
   const rows = useMemo(() => listTreeRows(steps, props.toggled), [steps, props.toggled]);
   const scale = chooseScale(steps, useNow(steps.some(isUnderWay) ? 1000 : undefined), clock?.deadline);
-  const critical = new Set(criticalPath);
+  const critical = useMemo(() => withAncestors(steps, criticalPath ?? []), [steps, criticalPath]);
   const { setScroller, visible, before, after, scrollTo } = useWindowed(rows, ROW_HEIGHT, MAX_WHOLE_ROWS);
   useScrollOnce(props.selectedId ?? 'start', () => {
     const index = rows.findIndex(({ step }) => step.id === props.selectedId);
@@ -57,7 +57,7 @@ export function Timeline(props: Props): ReactNode {
               {...props}
               {...row}
               scale={scale}
-              isCritical={critical.has(row.step.id)}
+              isCritical={row.isOpen !== true && critical.has(row.step.id)}
             />
           ))}
         </ul>
@@ -119,14 +119,14 @@ function StepRow({
           />
         )}
         <button type="button" className="step" title={step.name} onClick={() => onSelect(step.id)}>
-          <StatusIcon tone={step.tone} label={t.term(step.phase)} />
+          <StatusIcon tone={step.tone} label={t.term(describeState(step))} />
           <span>{step.name}</span>
           {step.retries > 0 && <small>{t.retries(step.retries)}</small>}
         </button>
       </span>
       <span className="track">
         {scale === undefined || Number.isNaN(start) ? (
-          <small>{t.term(step.phase)}</small>
+          <small>{t.term(describeState(step))}</small>
         ) : (
           <i
             className={`bar${isCritical ? ' critical' : ''}${isUnderWay(step) ? ' under-way' : ''}`}

@@ -36,3 +36,12 @@ export function listTreeRows(steps: readonly ViewStep[], toggled: ReadonlyMap<st
 
 export const needsAttention = ({ tone }: ViewStep): boolean =>
   tone === 'running' || tone === 'waiting' || tone === 'failure';
+
+/** A closed step stands for the steps inside it. */
+export function withAncestors(steps: readonly ViewStep[], ids: readonly string[]): Set<string> {
+  const parents = new Map(steps.map(({ id, parent }) => [id, parent]));
+  const all = new Set(ids);
+  // Iterating a Set also visits what is added meanwhile.
+  for (const id of all) all.add(parents.get(id) ?? id);
+  return all;
+}

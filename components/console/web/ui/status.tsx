@@ -13,6 +13,10 @@ const SHAPES: Record<Tone, string> = {
   failure: 'M5.3 1.5h5.4l3.8 3.8v5.4l-3.8 3.8h-5.4l-3.8-3.8v-5.4zM5.8 5.8l4.4 4.4M10.2 5.8l-4.4 4.4',
 };
 
+/** The phase of something that waits for a person is still Running, which would contradict its icon. */
+export const describeState = ({ tone, phase }: { tone: Tone; phase: string }): string =>
+  tone === 'waiting' && phase === 'Running' ? 'Waiting' : phase;
+
 /** @param props.label what a screen reader reads, unless text next to the icon has the state */
 export function StatusIcon({ tone, label }: { tone: Tone; label?: string | undefined }): ReactNode {
   const role = label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label };
@@ -36,7 +40,7 @@ export function Status({
   return (
     <span className={`status ${tone}${isBadge ? ' badge' : ''}`}>
       <StatusIcon tone={tone} />
-      <span>{t.term(phase) || t.tones[tone]}</span>
+      <span>{t.term(describeState({ tone, phase })) || t.tones[tone]}</span>
     </span>
   );
 }
