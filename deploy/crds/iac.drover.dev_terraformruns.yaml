@@ -391,6 +391,38 @@ spec:
                     - post_apply_run_tasks
                     - completed
                   type: string
+                stageHistory:
+                  description: The last 50 changes of stage, oldest first. A stage that ends between two status updates is missing.
+                  maxItems: 50
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      stage:
+                        description: The stage that the run entered.
+                        enum:
+                          - pending
+                          - fetching
+                          - pre_plan_run_tasks
+                          - init
+                          - planning
+                          - saving_plan
+                          - post_plan_run_tasks
+                          - apply_pending
+                          - pre_apply_run_tasks
+                          - restoring_plan
+                          - applying
+                          - saving_state
+                          - post_apply_run_tasks
+                          - completed
+                        type: string
+                      startTime:
+                        description: When the status first showed it.
+                        type: string
+                        format: date-time
+                    required:
+                      - stage
+                      - startTime
                 reason:
                   description: Machine-readable reason for the final phase.
                   maxLength: 128

@@ -437,6 +437,11 @@ spec:
                       description: When the task started.
                       type: string
                       format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
                     deadline:
                       description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
@@ -926,6 +931,11 @@ spec:
                       description: When the task started.
                       type: string
                       format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
                     deadline:
                       description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
@@ -1293,6 +1303,11 @@ spec:
                       description: When the task started.
                       type: string
                       format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
                     deadline:
                       description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
@@ -1563,6 +1578,11 @@ spec:
                       description: When the task started.
                       type: string
                       format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
                     deadline:
                       description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
@@ -1953,6 +1973,11 @@ spec:
                       description: When the task started.
                       type: string
                       format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
                     deadline:
                       description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string
@@ -2321,6 +2346,11 @@ spec:
                       description: When the task started.
                       type: string
                       format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
                     deadline:
                       description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
                       type: string

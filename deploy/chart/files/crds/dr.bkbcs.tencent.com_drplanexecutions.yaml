@@ -1257,6 +1257,27 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
+                    untriedActions:
+                      description: The first 100 of the untried actions.
+                      maxItems: 100
+                      type: array
+                      items:
+                        description: An action that the preflight could not check.
+                        type: object
+                        properties:
+                          at:
+                            description: Position of the action, such as 0/1/2.
+                            type: string
+                          action:
+                            description: Name of the action.
+                            type: string
+                          message:
+                            description: Why it was not tried.
+                            type: string
+                        required:
+                          - at
+                          - action
+                          - message
                     findings:
                       description: "The first 100 findings: problems, then warnings."
                       maxItems: 100
