@@ -164,7 +164,7 @@ it('a push starts one run for its commit, and an unrelated, repeated or late one
   expect(await project.listRuns()).toHaveLength(1);
 });
 
-it('a bad signature and another repository are rejected with the cause [T24.4] [T24.5]', async () => {
+it('a bad signature and another repository are rejected with the cause [T24.4] [T24.5] [SEC19]', async () => {
   const project = await createProject({ vcs: WEBHOOK }, { hasWebhook: false });
   await project.commit(things(1));
   const commit = await project.push();
