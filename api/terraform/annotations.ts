@@ -18,6 +18,8 @@ export const IAC_ANNOTATIONS = {
   admission: `${TERRAFORM_GROUP}/admission`,
   /** Set on runs by the bridge: why the run was created, as JSON ({@link RunOrigin}). */
   origin: `${TERRAFORM_GROUP}/origin`,
+  /** Set on workspaces by the CLI: when it last changed the state or its lock. The change makes the bridge reconcile. */
+  stateChangedAt: `${TERRAFORM_GROUP}/state-changed-at`,
   /** Allows an object to be deleted even if its workflow is unreachable or still running. */
   forceDelete: `${TERRAFORM_GROUP}/force-delete`,
 } as const;

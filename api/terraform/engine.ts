@@ -85,7 +85,7 @@ export function chooseEngine(
     reason: 'EngineNotFound',
     message:
       `cannot find ${describeVersionRequest(name, request)} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
-      `found: ${available || 'no engine'}; install it, enable --iac-engine-downloads, or change spec.terraformVersion`,
+      `found: ${available || 'no engine'}; install it, enable --iac-engine-downloads, or change ${request.sources.length > 0 ? 'that requirement in the configuration' : 'spec.terraformVersion'}`,
   };
 }
 

@@ -102,6 +102,7 @@ it.each(ENGINE_NAMES)(
     await iac.untilWorkspace(name, ({ status }) => status?.state !== 'waiting_apply' && !status?.lock);
 
     await tf(0, 'state', 'push', name, '--file', pulled, '--yes');
+    await iac.untilWorkspace(name, ({ status }) => (status?.stateVersion?.resourceCount ?? 0) > 0);
     expect(await iac.ended(await iac.start(name))).toMatchObject({ phase: 'planned_and_finished' });
     const run = unique('run');
     await tf(0, 'run', name, '--name', run, '--var', 'zones=["a","b"]', '--yes');

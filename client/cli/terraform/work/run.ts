@@ -148,7 +148,7 @@ function buildConfirmation(
     ],
     warnings: [
       ...(spec.isDestroy === true && applies ? ['all resources in the workspace will be destroyed'] : []),
-      ...(workspaceSpec.overrideBackend === true && (count ?? 0) === 0
+      ...(workspaceSpec.overrideBackend === true && applies && (count ?? 0) === 0
         ? [
             'the workspace overrides its backend and its state is empty; upload the existing state with "tf state push", or approve the plan with --ack EmptyState',
           ]

@@ -15,6 +15,7 @@ import { resolveServerAccess, type ServerAccess, type ServerOptions } from '../s
 import { createTfServerClient } from '../server/client.js';
 import { createWorkspaceStateClient, type WorkspaceStateClient } from '../state/state-client.js';
 import { diffStates, type StateChange } from '../state/state-diff.js';
+import { refreshWorkspaceStatus } from '../state/refresh-status.js';
 
 /** Options of `drover tf state …`. */
 export interface StateOptions extends ServerOptions {
@@ -37,6 +38,7 @@ interface StateCommandContext {
 }
 
 const SUBCOMMANDS = { pull, push, versions, diff, rollback, unlock } as const;
+const CHANGING_SUBCOMMANDS: ReadonlySet<keyof typeof SUBCOMMANDS> = new Set(['push', 'rollback', 'unlock']);
 const MAX_SHOWN = 20;
 
 /** Runs a `drover tf state` subcommand. */
@@ -55,6 +57,7 @@ export async function runStateCommand(
   const states = createWorkspaceStateClient(client, workspace.metadata.uid ?? '');
   try {
     await SUBCOMMANDS[verb]({ context, cluster, access, name, states, options });
+    if (CHANGING_SUBCOMMANDS.has(verb)) await refreshWorkspaceStatus(context, cluster, name);
     return EXIT.ok;
   } finally {
     await client.close();
