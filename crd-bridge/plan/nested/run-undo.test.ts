@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { pollTerraformActionUndo } from './run-undo.js';
+import type { NestedRun, NestedTask } from '../../../workflows/plan/contract-bridge.js';
+import type { Action } from '../../../api/plan/types.js';
+import type { NestedRunObjects, NestedRunRequest } from './run-objects.js';
 
 const at = { stage: 0, workflow: 0, action: 0 };
 const run = { namespace: 'ns', name: 'run', uid: 'run-uid', operation: 'Execute' };
@@ -15,20 +18,20 @@ const name = nestedExecutionName({
 async function pollTwice(phase: string | undefined, undo = 'None') {
   const spec = { workspaceRef: { name: 'net' }, type: 'plan_and_apply' };
   let forward: object | undefined = { metadata: { name, uid: 'tf-uid' }, spec, status: { phase: 'running' } };
-  const objects: any = {
-    find: async (_namespace: string, wanted: { name: string }) => ({
-      run: wanted.name === name ? forward : undefined,
-      taken: false,
-    }),
-    create: async (_task: unknown, request: any) => ({ metadata: { name: 'destroy' }, spec: request.spec }),
-    cancel: async () => {},
-    isOpen: async () => false,
-  };
-  const action: any = { terraform: { undo } };
-  const first: any = await pollTerraformActionUndo(objects, { task } as any, action);
+  const objects = {
+    find: (_namespace: string, wanted: { name: string }) =>
+      Promise.resolve({ run: wanted.name === name ? forward : undefined, taken: false }),
+    create: (_task: unknown, request: NestedRunRequest) =>
+      Promise.resolve({ metadata: { name: 'destroy' }, spec: request.spec }),
+    cancel: () => Promise.resolve(),
+    isOpen: () => Promise.resolve(false),
+  } as unknown as NestedRunObjects;
+  const poll = (knownRun?: NestedRun) =>
+    pollTerraformActionUndo(objects, { task, knownRun } as NestedTask, { terraform: { undo } } as Action);
+  const first = await poll();
   expect(first).toMatchObject({ kind: 'waiting', run: { name } });
   forward = phase === undefined ? undefined : { ...forward, status: { phase } };
-  return pollTerraformActionUndo(objects, { task, knownRun: first.run } as any, action);
+  return poll((first as { run: NestedRun }).run);
 }
 
 it('has nothing to undo if the run that it waited for ends without changes [T14.3]', async () => {
