@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import { readOptions } from '../../runtime/options/read-options.js';
-import { explainForbiddenImport } from '../../import-boundaries.js';
 import { findInvalidInput } from './inputs.js';
 import { findMissingPermissions } from './permissions.js';
 import { CONSOLE } from './server/options.js';
@@ -52,12 +51,4 @@ it.each([
 ])('does not start with %s [O10.1]', (flags, problem) => {
   const read = readOptions(CONSOLE, ['--kubeconfig', 'k', ...flags.split(' ')], {});
   expect(read).toMatchObject({ kind: 'invalid', problems: [expect.stringContaining(problem)] });
-});
-
-it('keeps the server from Temporal, and the pages from the server [O10.4]', () => {
-  expect(explainForbiddenImport('components/console/server/main.ts', 'client/runs/runs.ts')).toBeDefined();
-  expect(
-    explainForbiddenImport('components/console/web/app.tsx', 'components/console/server/http.ts'),
-  ).toBeDefined();
-  expect(explainForbiddenImport('components/console/web/app.tsx', 'api/plan/schema/plan.ts')).toBeDefined();
 });

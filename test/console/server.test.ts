@@ -263,7 +263,7 @@ describe('the allow-list [O10.10]', () => {
     expect(
       await send('/api/operations', skip(), { 'impersonate-user': 'admin', authorization: 'Bearer other' }),
     ).toMatchObject({ status: 200 });
-    const [{ headers, body }, ...more] = site.writes();
+    const { headers, body } = site.writes().at(0)!;
     expect(JSON.parse(body)).toEqual({
       metadata: {
         uid: run.metadata.uid,
@@ -271,7 +271,7 @@ describe('the allow-list [O10.10]', () => {
       },
     });
     expect(headers.authorization).toBe('Bearer user-token');
-    expect([more, headers.cookie, headers['impersonate-user'], headers.origin]).toEqual([
+    expect([site.writes().slice(1), headers.cookie, headers['impersonate-user'], headers.origin]).toEqual([
       [],
       undefined,
       undefined,

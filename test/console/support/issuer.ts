@@ -23,7 +23,7 @@ export async function startIssuer(consoleUrl: string) {
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const { default: OidcProvider } = (await import('oidc-provider' as string)) as { default: Provider };
+  const { default: OidcProvider } = (await import('oidc-provider')) as { default: Provider };
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const provider = new OidcProvider(url, {
     clients: [{ ...CLIENT, redirect_uris: [`${consoleUrl}/auth/callback`] }],

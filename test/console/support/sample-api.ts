@@ -50,13 +50,20 @@ const toTable = ({ columns }: Kind, objects: KubeObject[]) => ({
   })),
 });
 
+interface RecordedRequest {
+  method: string;
+  url: string;
+  headers: IncomingMessage['headers'];
+  body: string;
+}
+
 export type SampleConsole = Awaited<ReturnType<typeof serveSampleConsole>>;
 
 /** Starts the console's server, in this process, in front of a mock with these objects. */
 export async function serveSampleConsole(initial: object[], settings: Partial<ConsoleSettings> = {}) {
   let objects = initial as KubeObject[];
   const watchers = new Map<ServerResponse, (object: KubeObject) => void>();
-  const requests: { method: string; url: string; headers: IncomingMessage['headers']; body: string }[] = [];
+  const requests: RecordedRequest[] = [];
   /** A test may answer a request itself, by returning true. */
   const hooks = { intercept: (_request: IncomingMessage, _response: ServerResponse): boolean => false };
 
@@ -66,7 +73,7 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
     { pathname, searchParams }: URL,
   ) {
     const [, group, namespace, plural, path] =
-      /^\/apis\/([^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/.exec(pathname);
+      /^\/apis\/([^/]+)\/[^/]+(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?$/.exec(pathname) as string[];
     const kind = KINDS.find((each) => each.group === group && each.plural === plural);
     const name = path ?? searchParams.get('fieldSelector')?.split('=')[1];
     const matches = ({ kind: own, apiVersion, metadata }: KubeObject) =>

@@ -115,8 +115,7 @@ function createDiscovery(settings: OidcSettings): () => Promise<client.Configura
       .discovery(issuer, clientId, undefined, authentication, {
         timeout: TIMEOUT_SECONDS,
         execute: issuer.protocol === 'http:' ? [client.allowInsecureRequests] : [],
-        [client.customFetch]: ((target: string, init: object) =>
-          fetch(target, { ...init, dispatcher })) as client.CustomFetch,
+        [client.customFetch]: (target: string, init: object) => fetch(target, { ...init, dispatcher }),
       })
       .catch((error: unknown) => {
         throw new HttpError(

@@ -11,7 +11,7 @@ export type Draft = Readonly<Record<string, DraftValue>>;
 
 /** Leaves out what is empty. A value without a name stays, so that it blocks the request instead of being lost. */
 export function toInputs(draft: Draft): ViewInputs {
-  const entries = Object.entries(draft).map(([name, value]) => {
+  const entries = Object.entries(draft).map(([name, value]): readonly [string, NonNullable<ViewInputs[string]>] => {
     if ('text' in value) return [name, value.text.trim()] as const;
     if ('accepted' in value) return [name, value.accepted] as const;
     const pairs = value.pairs
