@@ -7,6 +7,7 @@ import { BRIDGE } from '../../crd-bridge/config.js';
 import type { WebhookConfiguration } from '../../crd-bridge/webhook/configuration.js';
 import { WORKER } from '../../worker/config.js';
 import { formatHelpText, inlineCode, renderTable } from './markdown.js';
+import { CONSOLE } from '../../components/console/server/options.js';
 
 export const COMPONENTS_PAGE = 'docs/reference/components.md';
 
@@ -18,6 +19,7 @@ export const IMAGE_COMPONENTS = {
   runner: 'Runs one Terraform or OpenTofu operation. A worker starts it as a process or as a Job.',
   'hub-agent': HUB_AGENT.summary,
   gateway: GATEWAY.summary,
+  console: CONSOLE.summary,
 };
 
 /** The manifests that define roles, keyed by section title. A test checks that none is missing. */

@@ -88,3 +88,12 @@ it("keeps command implementations out of the CLI's static imports", () => {
   expect(lint('specifiers', file, '../work/get.js', 'ImportExpression')).toEqual([]);
   expect(lint('specifiers', file, 'commander')).toEqual([]);
 });
+
+it('keeps the console from Temporal, and its pages from its server and from schemas [O10.4]', () => {
+  const [server, page] = ['components/console/server/main.ts', 'components/console/web/app.tsx'];
+  expect(lint('specifiers', server, '@temporalio/client')).toHaveLength(1);
+  expect(lint('folders', server, '../../../client/runs/runs.js')).toHaveLength(1);
+  expect(lint('folders', page, '../server/http.js')).toHaveLength(1);
+  expect(lint('folders', page, '../../../api/plan/schema/plan.js')).toHaveLength(1);
+  expect(lint('folders', page, '../protocol.js')).toEqual([]);
+});

@@ -32,10 +32,10 @@ export function ObjectPage({ tab, namespace, ...rest }: Props): ReactNode {
   const address = { ...rest, namespace: namespace === NO_NAMESPACE ? undefined : namespace };
   return (
     <>
-      <p className="crumbs">
+      <div className="crumbs">
         <Link href={listPath(kind)}>{t.kindTitle(kind.kind)}</Link>
         {address.namespace !== undefined && <span>{address.namespace}</span>}
-      </p>
+      </div>
       <LiveObject kind={kind} address={address} tab={tab} />
     </>
   );

@@ -11,14 +11,16 @@ export type Draft = Readonly<Record<string, DraftValue>>;
 
 /** Leaves out what is empty. A value without a name stays, so that it blocks the request instead of being lost. */
 export function toInputs(draft: Draft): ViewInputs {
-  const entries = Object.entries(draft).map(([name, value]): readonly [string, NonNullable<ViewInputs[string]>] => {
-    if ('text' in value) return [name, value.text.trim()] as const;
-    if ('accepted' in value) return [name, value.accepted] as const;
-    const pairs = value.pairs
-      .map(([key, text]) => [key.trim(), text] as const)
-      .filter((pair) => pair.join('') !== '');
-    return [name, Object.fromEntries(pairs)] as const;
-  });
+  const entries = Object.entries(draft).map(
+    ([name, value]): readonly [string, NonNullable<ViewInputs[string]>] => {
+      if ('text' in value) return [name, value.text.trim()] as const;
+      if ('accepted' in value) return [name, value.accepted] as const;
+      const pairs = value.pairs
+        .map(([key, text]) => [key.trim(), text] as const)
+        .filter((pair) => pair.join('') !== '');
+      return [name, Object.fromEntries(pairs)] as const;
+    },
+  );
   return Object.fromEntries(entries.filter(([, value]) => Object.keys(value).length > 0));
 }
 
