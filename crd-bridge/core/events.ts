@@ -26,6 +26,11 @@ const MAX_NOTE_LENGTH = 1000;
 const MAX_NAME_LENGTH = 230;
 /** Normal Events are delayed by this much, so that the steps of a run go first. */
 const NORMAL_DELAY_MS = 1000;
+/**
+ * Each concurrent request needs a connection. A run that fails hundreds of actions at once would cause as many TLS
+ * handshakes, which delay admission reviews beyond their timeout.
+ */
+const MAX_CONCURRENT_WRITES = 16;
 
 /**
  * Writes events.k8s.io/v1 Events, one object each and without series. The name is derived from the content, so retries,
@@ -41,16 +46,24 @@ export function createEventRecorder(options: {
   const pending = new Set<Promise<void>>();
   const delayed = new Map<NodeJS.Timeout, () => void>();
 
-  function track(sent: Promise<void>): void {
-    pending.add(sent);
-    void sent.finally(() => pending.delete(sent));
+  const queued: (() => Promise<void>)[] = [];
+
+  function sendQueued(limit = MAX_CONCURRENT_WRITES): void {
+    for (const start of queued.splice(0, limit - pending.size)) {
+      const sent = start().finally(() => {
+        pending.delete(sent);
+        sendQueued();
+      });
+      pending.add(sent);
+    }
   }
 
   return {
     record(object, note) {
       const eventTime = new Date().toISOString().replace('Z', '000Z');
       const sendNow = (): void => {
-        track(send(object, note, eventTime));
+        queued.push(() => send(object, note, eventTime));
+        sendQueued();
       };
       if (note.type === 'Warning') {
         sendNow();
@@ -68,6 +81,8 @@ export function createEventRecorder(options: {
         sendNow();
       }
       delayed.clear();
+      // A shutdown must not wait for one timeout after another.
+      sendQueued(Infinity);
       await Promise.all(pending);
     },
   };
