@@ -72,7 +72,7 @@ describe.concurrent('a run', () => {
         host: 'box',
         engineVersion: 'terraform 1.11.4',
       },
-      resources: { rows: [{ applyStatus: 'completed' }, { applyStatus: 'pending' }] },
+      resources: { rows: [{ applyStatus: 'completed' }, { applyStatus: 'completed' }] },
       answers: [{ user: 'bob', answer: 'approve' }],
       stateSaved: true,
       outputs: { a: '1' },
