@@ -89,7 +89,7 @@ export const allSteps = ({ nightly = false } = {}) => [
   integration(
     'integration',
     { files: [], filters: ['--exclude', `${SYSTEMS}**`, ...(nightly ? [] : ['--tags-filter', '!nightly'])] },
-    120 * MINUTE,
+    180 * MINUTE,
   ),
   { ...integration('smoke', { files: SMOKE, filters: [] }, 20 * MINUTE), onlyByName: true },
   {

@@ -114,10 +114,10 @@ describe('the CRDs reject, with a helpful message,', () => {
       /exactly one of files, configMapRef, git and archive/,
     ],
     [
-      'a repository over ssh',
+      'a repository over plain http',
       'Workspace',
-      workspace({ configuration: { git: { url: 'ssh://git@example.com/a', ref: 'main' } } }),
-      /spec\.configuration\.git\.url.*\^https/,
+      workspace({ configuration: { git: { url: 'http://example.com/a', ref: 'main' } } }),
+      /spec\.configuration\.git\.url.*https/,
     ],
     [
       'a git ref that is a command-line option',
