@@ -51,6 +51,7 @@ export const PLACEMENT_KINDS = [
       wide('start time', '.status.actionStartTime', 'Start time of the action'),
       wide('duration', '.status.actionDuration', 'Duration of the action'),
       wide('peer ready', '.status.conditions[1].status', 'Whether the peer can take over'),
+      wide('stuck', '.status.conditions[?(@.type=="Stuck")].status', 'Whether it waits for a person'),
     ],
     reviewed: true,
     stamps: {

@@ -7,6 +7,7 @@ import { toFacts, toLinks } from '../core/view-model.js';
 import type { Tone, ViewModel, ViewProblem, ViewWait } from '../core/view-model.js';
 import { findViewedCondition } from '../core/view-parts.js';
 import { getFlowAnnotation, getLockHolder } from './annotations.js';
+import { HOLDS } from './holds.js';
 import type { FlowObject } from './kind.js';
 import type { RescueObject } from './rescue.js';
 import type { FlowStatus } from './status.js';
@@ -70,16 +71,6 @@ function toneOfProgress(status: FlowStatus): Tone {
   if (status.status === 'Failed') return 'failure';
   return status.operationContext !== undefined || isTrue('Progressing') ? 'running' : 'idle';
 }
-
-/** Reasons of `Progressing=False` that last until a user creates a rescue. */
-const HOLDS = new Set([
-  'AwaitingRescue',
-  'Archived',
-  'TaskUnknown',
-  'SelectLoop',
-  'StatusUnknown',
-  'NoPrimary',
-]);
 
 const currentStepOf = ({ operationContext: context }: FlowStatus): string | undefined =>
   context?.tasks === undefined ? undefined : String(currentTaskIndexOf(context));

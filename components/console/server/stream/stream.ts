@@ -20,7 +20,8 @@ const SOURCES: Readonly<Record<TopicType, TopicSource>> = {
   log: streamLog,
 };
 
-const MAX_TOPICS = 16;
+/** The overview has a topic for each kind of each operator. */
+const MAX_TOPICS = 64;
 /** Hidden tabs close their streams, so a session reaches this only by mistake. */
 const MAX_STREAMS_PER_SESSION = 20;
 

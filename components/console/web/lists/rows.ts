@@ -1,6 +1,7 @@
 /** Derives the state of an object from its printer columns, so that lists need not read whole objects (O10.5). */
 import { consolePath } from '../../../../api/core/console-path.js';
 import type { Tone } from '../../../../api/core/view-model.js';
+import { HOLDS } from '../../../../api/task-flow/holds.js';
 import type { ConsoleKind, ListRow, ListState } from '../../protocol.js';
 
 export interface Row extends ListRow {
@@ -30,7 +31,8 @@ const TONES: readonly (readonly [RegExp, Tone])[] = [
 ];
 
 function toneOf({ isTaskFlow }: ConsoleKind, phase: string, cells: ListRow['cells']): Tone {
-  if (cells.Waiting !== undefined) return 'waiting';
+  if (cells.Waiting !== undefined || cells.stuck === 'True') return 'waiting';
+  if (isTaskFlow && HOLDS.has(cells.Reason ?? '')) return 'waiting';
   if (phase === 'Ready' && cells['Recovery-Ready'] === 'False') return 'failure';
   // Operators use this word for an object at rest, and name the flow while one runs.
   if (isTaskFlow && phase === 'running') return 'success';

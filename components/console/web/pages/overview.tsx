@@ -9,15 +9,15 @@ import { PageTitle } from '../ui/layout.js';
 
 const RUN_KINDS = ['DRPlanExecution', 'TerraformRun', 'DRPlacementControl', 'ManagedClusterMigration'];
 
-const isRun = ({ kind }: Row): boolean => RUN_KINDS.includes(kind.kind);
+const isRun = ({ kind }: Row): boolean => kind.isTaskFlow || RUN_KINDS.includes(kind.kind);
 const isLive = ({ tone, phase }: Row): boolean => tone === 'running' || /^pending$/i.test(phase);
 const isScheduledDrill = ({ cells }: Row): boolean =>
   cells['Run-Mode'] === 'Drill' && cells.Next !== undefined;
 
 export function OverviewPage(): ReactNode {
   const t = useText();
-  const kinds = useSession().kinds.filter(
-    ({ kind, isTaskFlow }) => !isTaskFlow && [...RUN_KINDS, 'DRPlan', 'DRTrigger'].includes(kind),
+  const kinds = useSession().kinds.filter(({ kind, isTaskFlow, isRescue }) =>
+    isTaskFlow ? !isRescue : [...RUN_KINDS, 'DRPlan', 'DRTrigger'].includes(kind),
   );
   const { rows, isLoading, refused } = useCombinedRows(kinds);
   const drills = rows

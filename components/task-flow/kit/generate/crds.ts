@@ -44,6 +44,13 @@ const FLOW: PrinterColumn[] = [
     description: 'Number of retries of the flow.',
     priority: 1,
   },
+  {
+    name: 'Reason',
+    type: 'string',
+    jsonPath: '.status.conditions[?(@.type=="Progressing")].reason',
+    description: 'Why a flow is, or is not, in progress.',
+    priority: 1,
+  },
 ];
 
 /** Describes an operator's kinds in the form from which CRDs and the reference are generated. */
