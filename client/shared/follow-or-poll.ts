@@ -11,9 +11,10 @@ export async function* followOrPollObject<T extends { metadata: { uid?: string; 
   kube: KubeClient,
   key: Parameters<typeof followObject>[1],
   signal: AbortSignal,
-): AsyncGenerator<FollowedObjectEvent<T>> {
+): AsyncGenerator<FollowedObjectEvent<T>, void, void> {
   try {
-    return yield* followObject<T>(kube, key, signal);
+    yield* followObject<T>(kube, key, signal);
+    return;
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) throw error;
   }
