@@ -46,7 +46,7 @@ export function validateConfigFiles(
 ): Refusal | undefined {
   for (const { name, text } of files) {
     if (!isConfigFile(name)) continue;
-    const blocks = name.endsWith('.json') ? findJsonBlocks(text) : findTerraformBlocks(text);
+    const blocks = name.endsWith('.json') ? findTerraformBlocksInJson(text) : findTerraformBlocks(text);
     if (blocks === undefined) {
       return {
         reason: 'InvalidConfiguration',
@@ -64,7 +64,7 @@ export function validateConfigFiles(
 }
 
 /** Finds the same blocks in JSON syntax, where a block at any level may be an object or a list of objects. */
-function findJsonBlocks(text: string): FoundBlock[] {
+function findTerraformBlocksInJson(text: string): FoundBlock[] {
   const found: FoundBlock[] = [];
   const bytes = Buffer.from(text.replace(/^\uFEFF/, ''));
   const reader = createJsonPathReader(

@@ -85,9 +85,13 @@ export function chooseEngine(
     reason: 'EngineNotFound',
     message:
       `cannot find ${describeVersionRequest(name, request)} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
-      `found: ${available || 'no engine'}; install it, enable --iac-engine-downloads, or change ${request.sources.length > 0 ? 'that requirement in the configuration' : 'spec.terraformVersion'}`,
+      `found: ${available || 'no engine'}; install it, enable --iac-engine-downloads, or change ${describeVersionOrigin(request)}`,
   };
 }
+
+/** Names what a user edits to request another version. */
+export const describeVersionOrigin = ({ sources }: VersionRequest): string =>
+  sources.length > 0 ? 'that requirement in the configuration' : 'spec.terraformVersion';
 
 export function describeVersionRequest(name: EngineName, { exact, sources }: VersionRequest): string {
   if (sources.length > 0) return `a version of ${name} that satisfies ${sources.join(' and ')}`;

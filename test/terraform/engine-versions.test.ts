@@ -143,7 +143,7 @@ describe('a run fails with the cause and the fix', () => {
     const { verdict } = await plan('terraform', { 'main.tf': requires('>= 7') }, downloading());
     expect(verdict).toMatchObject({
       reason: 'EngineNotFound',
-      message: expect.stringMatching(/">= 7" in main.tf.*correct the constraint/),
+      message: expect.stringMatching(/">= 7" in main.tf.*change that requirement in the configuration/),
     });
   });
 

@@ -62,7 +62,7 @@ describe.each(ENGINE_NAMES)('with %s', (engine) => {
     );
     const prompt = await readPrompt(run);
     expect(prompt).toMatch(/1 to destroy; digest \w+\n +delete terraform_data\.volume\[0\][^]*and 191 more/);
-    expect(prompt).toMatch(new RegExp(`full plan .*drover tf show ${run}`));
+    expect(prompt).toMatch(new RegExp(`full plan +(npx )?drover tf show ${run}`));
     await cancel(run);
   });
 

@@ -3,7 +3,12 @@ import { chmod, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { isObject } from '../../../../api/core/json.js';
-import { describeVersionRequest, EXACT_VERSION, pickVersion } from '../../../../api/terraform/engine.js';
+import {
+  describeVersionOrigin,
+  describeVersionRequest,
+  EXACT_VERSION,
+  pickVersion,
+} from '../../../../api/terraform/engine.js';
 import type { EngineName, FoundEngine, VersionRequest } from '../../../../api/terraform/engine.js';
 import type { EngineDownloads } from '../../../../api/terraform/runner-order.js';
 import { checkDigest, createDownloader, type Downloader } from '../../../../runtime/download.js';
@@ -74,7 +79,7 @@ async function resolveVersion(name: EngineName, request: VersionRequest, source:
   if (chosen !== undefined) return chosen.version;
   throw new OperationRefused({
     reason: 'EngineNotFound',
-    message: `cannot find ${describeVersionRequest(name, request)} among the supported releases on ${new URL(source.channel.indexUrl).host}; correct the constraint, or change spec.terraformVersion`,
+    message: `cannot find ${describeVersionRequest(name, request)} among the supported releases on ${new URL(source.channel.indexUrl).host}; change ${describeVersionOrigin(request)}`,
   });
 }
 
