@@ -60,6 +60,11 @@ spec:
           jsonPath: .status.conditions[1].status
           description: Whether the peer can take over
           priority: 1
+        - name: stuck
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Stuck")].status
+          description: Whether it waits for a person
+          priority: 1
       schema:
         openAPIV3Schema:
           type: object

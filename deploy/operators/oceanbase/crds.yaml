@@ -41,6 +41,11 @@ spec:
           jsonPath: .status.operationContext.failureRule.retryCount
           description: Number of retries of the flow.
           priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -577,6 +582,11 @@ spec:
           jsonPath: .status.operationContext.failureRule.retryCount
           description: Number of retries of the flow.
           priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -1055,6 +1065,11 @@ spec:
           jsonPath: .status.operationContext.failureRule.retryCount
           description: Number of retries of the flow.
           priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -1440,6 +1455,11 @@ spec:
           jsonPath: .status.operationContext.failureRule.retryCount
           description: Number of retries of the flow.
           priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -1709,6 +1729,11 @@ spec:
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
           description: Number of retries of the flow.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
           priority: 1
         - name: Age
           type: date
@@ -2193,6 +2218,11 @@ spec:
           type: integer
           jsonPath: .status.operationContext.failureRule.retryCount
           description: Number of retries of the flow.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
           priority: 1
         - name: Age
           type: date
