@@ -23,9 +23,8 @@ it('shows a migration live, and cancels it [O10.13]', { timeout: 500_000 }, asyn
   await seePhase(page, 'Registering');
 
   await operate(page, 'Cancel');
-  await seePhase(page, 'Rollbacking');
-  await environment.setDelays([cluster], { reconnect: '0s' });
   expect((await migration.ended()).status?.phase).toBe('Failed');
+  await seePhase(page, 'Failed');
   await page.locator('.tabs').getByRole('link', { name: 'Clusters' }).click();
   await see(page, new RegExp(`${cluster}\\s+RolledBack`), 'table');
 });

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
 import { TestApplication } from '../placement/support/application.js';
 import { startPlacementTestEnv } from '../placement/support/environment.js';
-import { operate, see, seePhase, useBrowser } from './support/browser.js';
+import { button, operate, see, seePhase, useBrowser } from './support/browser.js';
 import { startConsole } from '../../scripts/console-process.js';
 import { pathOf } from './support/samples.js';
 
@@ -24,6 +24,7 @@ it('shows a failover live, and abandons the lost cluster [O10.13]', { timeout: 5
   await seePhase(page, 'FailedOver');
   expect(await page.locator('.timeline .success .bar').count()).toBeGreaterThan(1);
   await operate(page, /^Abandon/);
-  await app.until(({ status }) => status?.progression === 'Completed');
-  await see(page, 'Completed');
+  await app.waitForCondition('Progressing', 'Idle');
+  await button(page, /^Abandon/).waitFor({ state: 'detached' });
+  await see(page, 'Abandon', '.notice');
 });

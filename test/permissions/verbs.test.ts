@@ -2,18 +2,16 @@
  * Who may execute, revert, cancel, approve and drill, as decided by a real API server's RBAC for real users and
  * accounts.
  */
-import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import { pendingApprovals } from '../../api/plan/actions/approval-answers.js';
 import { ANNOTATIONS, API_VERSION, GROUP } from '../../api/core/group.js';
 import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
-import type { KubeObject } from '../../kube/object.js';
 import { createAccount, grant } from '../support/accounts.js';
 import type { RbacRule } from '../support/accounts.js';
 import { actionAt, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
+import { installUserRoles } from '../support/user-roles.js';
 
 const { approve, approvals, authorizedAs, cancel, cancelRequestedBy, requestedBy, requester } = ANNOTATIONS;
 const DR = [GROUP];
@@ -30,14 +28,7 @@ let stack: Stack;
 beforeAll(async () => {
   stack = await openStack('verbs');
   const { kube, namespace } = stack;
-  for (const document of parseAllDocuments(await readFile('deploy/rbac/users.yaml', 'utf8'))) {
-    const object = document.toJSON() as KubeObject;
-    await kube.patch(
-      { apiVersion: object.apiVersion ?? '', kind: object.kind ?? '', name: object.metadata.name },
-      object,
-      { kind: 'apply', force: true, fieldManager: 'test' },
-    );
-  }
+  await installUserRoles(kube);
   await createAccount(kube, { namespace, name: 'acts' }, []);
   await createAccount(kube, { namespace, name: 'mighty' }, []);
   const users: Record<string, RbacRule[]> = {

@@ -32,7 +32,10 @@ export function useBrowser(): OpenPage {
       'console',
       (message) => message.text().includes('Content Security Policy') && errors.push(message.text()),
     );
-    onTestFinished(async () => {
+    onTestFinished(async ({ task }) => {
+      if (task.result?.state === 'fail')
+        for (const page of context.pages())
+          console.log(`${page.url()} shows:\n${await page.locator('body').innerText()}`);
       await context.close();
       expect(errors).toEqual([]);
     });
