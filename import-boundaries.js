@@ -88,6 +88,7 @@ export const ALLOWED_IMPORTS = {
   'components/console': [...BASE, 'components/report', `${TERRAFORM_SHARED}/server-requests.ts`],
   'components/console/web': [
     'api/core',
+    'api/task-flow/holds.ts',
     'components/console/inputs.ts',
     'components/console/permissions.ts',
     'components/console/protocol.ts',
