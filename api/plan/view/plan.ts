@@ -30,7 +30,7 @@ export function buildPlanView(plan: DRPlan): ViewModel {
     phase: failsChecks ? 'Not ready for a recovery' : phase,
     tone: problems[0]?.tone ?? (isLocked ? 'running' : ready === undefined ? 'idle' : 'success'),
     reason: phase === 'Executed' ? 'PlanExecuted' : (failsChecks ? recovery : ready)?.reason,
-    message: phase === 'Executed' ? undefined : ready?.message,
+    message: phase === 'Executed' || failsChecks ? undefined : ready?.message,
     steps: listPlanSteps(spec),
     waits: [],
     problems,

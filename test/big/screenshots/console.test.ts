@@ -61,3 +61,31 @@ it.runIf(folder !== undefined).each(Object.keys(VARIANTS))(
     expect(await takeScreenshots(VARIANTS[variant], files)).toBeGreaterThan(5000);
   },
 );
+it.runIf(folder !== undefined).each(['light', 'phone-dark'])(
+  'takes screenshots of sign-in, dialogs and failures: %s',
+  async (variant) => {
+    const page = await openPage(VARIANTS[variant]);
+    const sizes: number[] = [];
+    async function take(name: string, selector: string) {
+      await page.locator(selector).first().waitFor();
+      sizes.push((await page.screenshot({ path: join(folder, `state-${variant}-${name}.png`) })).length);
+    }
+    const { run, plan } = listSamplePages();
+    await page.clock.setFixedTime(SAMPLE_NOW);
+    await page.goto(site.url);
+    await take('sign-in', 'h1');
+    await page.goto(site.link(plan));
+    await page.locator('.operations button:enabled').last().click();
+    await take('start', 'dialog');
+    await page.goto(`${site.url}${run}-missing`);
+    await take('missing', '.shell main:not(:has(.skeleton))');
+    await page.goto(site.url + run);
+    await page.locator('.decision button:enabled').nth(1).click();
+    await take('retry', 'dialog');
+    await page.keyboard.press('Escape');
+    site.hooks.intercept = (request) => Boolean(request.socket.destroy());
+    site.disconnect();
+    await take('stale', '.outage').finally(() => (site.hooks.intercept = () => false));
+    expect(Math.min(...sizes)).toBeGreaterThan(5000);
+  },
+);

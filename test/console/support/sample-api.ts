@@ -19,7 +19,15 @@ import { readTextBody } from '../../../runtime/http-request.js';
 import { SAMPLE_LOG, SAMPLE_PLAN_TEXT, sampleEvents } from './samples.js';
 
 const KEY = 'k'.repeat(32);
-const FLOW_COLUMNS = [{ name: 'Status', type: 'string', jsonPath: '.status.status', priority: undefined }];
+const FLOW_COLUMNS = [
+  { name: 'Status', type: 'string', jsonPath: '.status.status', priority: 0 },
+  {
+    name: 'Reason',
+    type: 'string',
+    jsonPath: '.status.conditions[?(@.type=="Progressing")].reason',
+    priority: 1,
+  },
+];
 const KINDS = [
   ...ALL_KINDS,
   ...SAMPLE_FLOW_KINDS.map((kind) => ({ ...kind, scope: 'Namespaced', columns: FLOW_COLUMNS })),

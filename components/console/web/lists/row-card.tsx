@@ -60,7 +60,7 @@ function RowItem({
     ),
     ...STATE_COLUMNS.flatMap((column) => cells[column] ?? []).map(t.term),
   ];
-  const time = LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? created);
+  const time = kind.isTaskFlow || LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? created);
   return (
     <li>
       <div>

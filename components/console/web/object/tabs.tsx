@@ -11,6 +11,7 @@ import { Durations } from './durations.js';
 import { AuditTrail, Events, ViewTablePanel } from './records.js';
 import { RelatedList, ReportFiles, ReportOfRun } from './related.js';
 import { LogPanel, PlanPanel } from './terraform.js';
+import { useCurrentLinkInView } from '../ui/current-link.js';
 
 interface Tab {
   id: string;
@@ -94,9 +95,10 @@ export function Tabs({ selected }: { selected: string | undefined }): ReactNode 
   // An approver comes to read the plan.
   const wanted = selected ?? (view.waits.length > 0 ? 'plan' : undefined);
   const current = tabs.find(({ id }) => id === wanted) ?? tabs[0]!;
+  const nav = useCurrentLinkInView(current.id);
   return (
     <>
-      <nav className="tabs" aria-label={t.tabs}>
+      <nav className="tabs" aria-label={t.tabs} ref={nav}>
         {tabs.map(({ id, title, count = 0 }) => (
           <Link
             key={id}

@@ -1,5 +1,5 @@
 /** The frame around every page: navigation, cluster, namespace, user, and the notice about an outage. */
-import { useEffect, useRef, type ReactNode } from 'react';
+import type { ReactNode } from 'react';
 import { Link, useLocation } from 'wouter';
 import type { ConsoleKind } from '../../protocol.js';
 import { selectLanguage, useLanguage, useText } from '../i18n/language.js';
@@ -9,6 +9,7 @@ import { useOutage } from '../state/live.js';
 import { selectNamespace, useNamespace, useSession } from '../state/session.js';
 import { Notice } from '../ui/states.js';
 import { formatElapsed } from '../ui/time.js';
+import { useCurrentLinkInView } from '../ui/current-link.js';
 
 const SECTIONS = {
   recovery: ['DRPlanExecution', 'DRPlan', 'DRTrigger', 'DRReport'],
@@ -68,12 +69,8 @@ function Navigation(): ReactNode {
   const t = useText();
   const { kinds } = useSession();
   const [location] = useLocation();
-  const nav = useRef<HTMLElement>(null);
-  // On a phone, the links are in one row that scrolls.
-  useEffect(() => {
-    const current = nav.current?.querySelector<HTMLElement>('[aria-current]');
-    nav.current?.scrollTo({ left: (current?.offsetLeft ?? 0) - 48 });
-  }, [location]);
+  const nav = useCurrentLinkInView(location);
+
   const link = (href: string, label: string): ReactNode => (
     <Link
       key={href}
