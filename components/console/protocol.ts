@@ -145,6 +145,8 @@ export interface OperationRequest {
   inputs: ViewInputs;
   /** Chosen when the dialog opens, so that a repeated request cannot create a second object. */
   nameSuffix: string;
+  /** The message of an earlier `WarningNotAccepted` reply, if the user wants to continue despite it. */
+  acceptedWarning?: string | undefined;
 }
 
 export interface OperationResult {

@@ -254,6 +254,24 @@ it(
   },
 );
 
+it('starts a run with a misspelled parameter only after a warning [O10.8]', async () => {
+  const page = await openAs('first', pathOf(await createPlan('misspelled')));
+  await button(page, 'Run').click();
+  const dialog = page.getByRole('dialog');
+  const send = dialog.getByRole('button', { name: 'Run', exact: true });
+  await button(page, 'Add a parameter').click();
+  await dialog.getByLabel('Parameter', { exact: true }).fill('statsu');
+  await send.click();
+  await see(page, 'parameter "statsu" is not used; did you mean "status"?', 'dialog');
+  expect(await send.isDisabled()).toBe(true);
+  expect((await stack.getPlan('misspelled')).status?.currentExecution).toBeUndefined();
+
+  await dialog.getByLabel('Continue anyway').check();
+  await send.click();
+  await see(page, 'promote', '.decision');
+  expect((await executionIn(page)).spec.params).toMatchObject([{ name: 'statsu' }]);
+});
+
 it("a token gets only its own permissions, not the kubeconfig's, and a foreign one is rejected [O10.1]", async () => {
   const page = await openPage();
   const path = pathOf(await createPlan('hidden'));

@@ -11,6 +11,7 @@ import type { OperationRequest, OperationResult } from '../protocol.js';
 import { loadView } from './cluster/view.js';
 import type { UserContext } from './context.js';
 import { HttpError, notFound, readJsonBody, type Exchange } from './http.js';
+import { findWriteWarning } from './warnings.js';
 
 const MAX_NAME_LENGTH = 63;
 
@@ -18,7 +19,11 @@ export async function performOperation(user: UserContext, exchange: Exchange): P
   const request = parseOperationRequest(await readJsonBody(exchange));
   const { uid, name } = request.object;
   const path = `${(await user.kinds.locate(user.api, request.object)).collection}/${name}`;
-  const write = await resolveWrite(user, await user.api.json<KubeObject>({ method: 'GET', path }), request);
+  const object = await user.api.json<KubeObject>({ method: 'GET', path });
+  const write = await resolveWrite(user, object, request);
+  const warning = await findWriteWarning(user, object, write);
+  if (warning !== undefined && warning !== request.acceptedWarning)
+    throw new HttpError(409, 'WarningNotAccepted', warning);
   if (write.kind === 'object') return createObject(user, write, request);
   const body = { metadata: { uid, annotations: write.annotations } };
   await sendOnce(user, { method: 'PATCH', path, contentType: 'application/merge-patch+json', body });

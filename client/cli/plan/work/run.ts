@@ -15,7 +15,7 @@ import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js'
 import { preflightPlan } from '../preflight.js';
 import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, createExecution } from '../start-execution.js';
-import { findUnusedParams } from '../unused-params.js';
+import { findUnusedParams } from '../../../../api/plan/unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parsePlanArgument } from '../name-argument.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';

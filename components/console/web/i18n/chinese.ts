@@ -159,6 +159,8 @@ export const CHINESE: Dictionary = {
   parameterName: '参数',
   parameterValue: '值',
   sending: '正在发送…',
+  notSentYet: '尚未发送任何请求：',
+  continueAnyway: '仍然继续',
   noLongerOffered: '对象已变化，无法再按所示内容执行此操作。未发送任何请求。请关闭对话框并查看页面。',
   outcomeUnknown: '连接已中断，无法确定请求是否生效。请先查看页面再重试。',
   accepted: (label) => `${label}：API 服务器已接受请求。结果会显示在本页或事件中。`,

@@ -195,6 +195,8 @@ export const ENGLISH = {
   parameterName: 'Parameter',
   parameterValue: 'Value',
   sending: 'Sending…',
+  notSentYet: 'Nothing was sent yet:',
+  continueAnyway: 'Continue anyway',
   noLongerOffered:
     'The object has changed, and this is no longer possible as shown. Nothing was sent. Close this dialog and review the page.',
   outcomeUnknown:

@@ -10,6 +10,7 @@ import { useSession } from '../state/session.js';
 import { Facts } from '../ui/layout.js';
 import { Notice, ProblemNotice } from '../ui/states.js';
 import { InputField, toInputs, type Draft } from './fields.js';
+import { LongText } from '../ui/text.js';
 
 interface Props {
   /** The operation and the object's UID when the dialog opened. */
@@ -23,6 +24,7 @@ type Attempt =
   | { kind: 'none' | 'sending' }
   /** Nothing was written, so the user may correct the inputs. */
   | { kind: 'rejected'; problem: Problem }
+  | { kind: 'warned'; warning: string; isAccepted: boolean }
   /** Something may have been written. */
   | { kind: 'final'; problem: Problem };
 
@@ -55,8 +57,15 @@ export function OperationDialog({ operation, uid, onSent, onClose }: Props): Rea
   const isOffered =
     view.uid === uid &&
     view.operations.some((each) => each.id === id && each.step === step && sameJson(each.write, write));
-  const isEditable = attempt.kind === 'none' || attempt.kind === 'rejected';
-  const canSend = isEditable && isOffered && isLive && findInvalidInput(fields, inputs) === undefined;
+  const isEditable = attempt.kind !== 'sending' && attempt.kind !== 'final';
+  const warned = attempt.kind === 'warned' ? attempt : undefined;
+  const isComplete = findInvalidInput(fields, inputs) === undefined && warned?.isAccepted !== false;
+  const canSend = isEditable && isOffered && isLive && isComplete;
+
+  function edit(changed: Draft): void {
+    setDraft(changed);
+    if (warned !== undefined) setAttempt({ kind: 'none' });
+  }
 
   async function send(): Promise<void> {
     setAttempt({ kind: 'sending' });
@@ -65,9 +74,12 @@ export function OperationDialog({ operation, uid, onSent, onClose }: Props): Rea
       operation: { id, step, write },
       inputs,
       nameSuffix,
+      acceptedWarning: warned?.warning,
     };
     const reply = await postJson<OperationResult>('/api/operations', request);
     if (reply.ok) return onSent(reply.value);
+    if (reply.problem.reason === 'WarningNotAccepted')
+      return setAttempt({ kind: 'warned', warning: reply.problem.message, isAccepted: false });
     const problem =
       reply.problem === UNREACHABLE ? { reason: 'OutcomeUnknown', message: t.outcomeUnknown } : reply.problem;
     setAttempt({ kind: FINAL_REASONS.has(problem.reason) ? 'final' : 'rejected', problem });
@@ -98,10 +110,13 @@ export function OperationDialog({ operation, uid, onSent, onClose }: Props): Rea
             key={input.name}
             input={input}
             value={draft[input.name]}
-            onChange={(value) => setDraft({ ...draft, [input.name]: value })}
+            onChange={(value) => edit({ ...draft, [input.name]: value })}
           />
         ))}
         {'problem' in attempt && <ProblemNotice problem={attempt.problem} />}
+        {warned !== undefined && (
+          <Warning {...warned} onChange={(isAccepted) => setAttempt({ ...warned, isAccepted })} />
+        )}
         {!isOffered && isEditable && <Notice tone="warning">{t.noLongerOffered}</Notice>}
         <div className="operations">
           <button type="button" disabled={attempt.kind === 'sending'} onClick={() => dialog.current?.close()}>
@@ -118,5 +133,26 @@ export function OperationDialog({ operation, uid, onSent, onClose }: Props): Rea
         </div>
       </div>
     </dialog>
+  );
+}
+
+interface WarningProps {
+  warning: string;
+  isAccepted: boolean;
+  onChange: (isAccepted: boolean) => void;
+}
+
+function Warning({ warning, isAccepted, onChange }: WarningProps): ReactNode {
+  const t = useText();
+  return (
+    <>
+      <Notice tone="warning">
+        <strong>{t.notSentYet}</strong> <LongText text={warning} />
+      </Notice>
+      <label className="choice">
+        <input type="checkbox" checked={isAccepted} onChange={({ target }) => onChange(target.checked)} />
+        <span>{t.continueAnyway}</span>
+      </label>
+    </>
   );
 }

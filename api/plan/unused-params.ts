@@ -1,5 +1,5 @@
-import { findSimilarNames } from '../../../api/core/similar-names.js';
-import type { DRPlan, DRWorkflow, Parameter } from '../../../api/plan/types.js';
+import { findSimilarNames } from '../core/similar-names.js';
+import type { DRPlan, DRWorkflow, Parameter } from './types.js';
 
 /** Returns a warning for each parameter that the plan and its workflows do not use, with a suggested name. */
 export function findUnusedParams(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
+import type { DRPlan, DRWorkflow } from './types.js';
 import { findUnusedParams } from './unused-params.js';
 
 const plan: DRPlan = {
