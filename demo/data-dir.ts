@@ -1,10 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { DataPaths } from '../local/paths.js';
-
-/** The data directory of demos, relative to the current directory. */
-export const DEMO_DATA_DIR = '.drover-demo';
+import { DEMO_DATA_DIR, type DataPaths } from '../local/paths.js';
 
 /** The file that marks a data directory as safe for the next demo to delete. */
 const MARKER = 'created-by-demo';

@@ -83,3 +83,6 @@ export function cacheDir(env: NodeJS.ProcessEnv = process.env): string {
   const base = env['XDG_CACHE_HOME'];
   return join(base !== undefined && base.startsWith('/') ? base : join(homedir(), '.cache'), 'drover');
 }
+
+/** The data directory of demos, relative to the current directory. */
+export const DEMO_DATA_DIR = '.drover-demo';

@@ -62,6 +62,8 @@ export interface KindName {
   word: string;
   /** The plural of `word`. */
   words: string;
+  /** Printed when nothing is found, if users may mean another kind by `word`. */
+  disambiguation?: string;
   scope: 'Namespaced' | 'Cluster';
 }
 

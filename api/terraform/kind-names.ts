@@ -20,6 +20,7 @@ export const TERRAFORM_KIND_NAMES = {
     shortName: 'tfr',
     word: 'run',
     words: 'runs',
+    disambiguation: '"runs" are Terraform runs; the runs of a DR plan are "executions"',
   },
   RunTask: {
     ...ours,

@@ -158,7 +158,7 @@ metadata:
 rules:
   - apiGroups: [apps.clusternet.io]
     resources: [localizations]
-    verbs: [get, create, patch, update, delete]
+    verbs: [get, list, create, patch, update, delete]
   - apiGroups: [apps.clusternet.io]
     resources: [bases, descriptions, manifests, helmcharts]
     verbs: [get, list, watch]

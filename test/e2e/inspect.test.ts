@@ -38,6 +38,11 @@ it('selects by label, and prints names that the other commands accept [O12.1] [O
   expect((await cli('describe plan/wbe')).err).toContain('did you mean "web"?');
 });
 
+it('says that runs are Terraform runs if it finds none [O12.1]', async () => {
+  for (const line of ['get runs', 'describe run/web-x7k2p'])
+    expect((await cli(line)).err).toContain('the runs of a DR plan are "executions"');
+});
+
 it('previews a run with --dry-run, and sends no request [O12.10]', async () => {
   const { code, out, err } = await cli('run mail --dry-run -o json');
   expect(code, err).toBe(0);
@@ -64,6 +69,7 @@ it('does not suggest that the requester approves a proposal [O9.2]', async () =>
   await expect
     .poll(async () => (await cli('explain proposed')).out, { timeout: 60_000 })
     .toContain('requested this execution and cannot approve it');
+  expect((await cli('get executions')).out).toMatch(/^proposed .*the proposal needs 1 approval/m);
   expect((await cli('explain proposed')).out).not.toContain('approve proposed');
   expect(await cli('cancel proposed --yes')).toMatchObject({ code: 0 });
 });

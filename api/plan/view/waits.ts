@@ -33,7 +33,7 @@ export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
     })),
   ];
   if (pause !== undefined) {
-    const message = `${pause.user} paused the run${pause.reason === undefined ? '' : `: ${pause.reason}`}`;
+    const message = `the run was paused by ${pause.user}${pause.reason === undefined ? '' : `: ${pause.reason}`}`;
     waits.push({ kind: 'Pause', message, since: pause.time });
   }
   if (holdUntil !== undefined)

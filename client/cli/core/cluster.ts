@@ -6,6 +6,7 @@ import { type Endpoints, readEndpoints } from '../../../local/endpoints.js';
 import { type DataPaths, dataPaths } from '../../../local/paths.js';
 import { CliError, usageError } from './cli-error.js';
 import { programName } from './program-name.js';
+import { hintAtRunningDemo } from './running-demo.js';
 
 /** The flags that select a cluster. */
 export interface ClusterChoice {
@@ -129,6 +130,7 @@ function noClusterError(root: string, environment: ClusterEnvironment): CliError
   const kubeconfig = environment.env['KUBECONFIG'];
   return new NoClusterError(`no cluster selected: nothing is running in ${root}`, {
     hints: [
+      ...hintAtRunningDemo(),
       `start the local environment with "${programName(environment)} up", or select an existing one with --data-dir DIR`,
       'to use your own cluster, pass --kubeconfig FILE, --context NAME or --use-current-cluster',
       ...(kubeconfig ? [`KUBECONFIG=${kubeconfig} is not used unless you pass --use-current-cluster`] : []),

@@ -42,6 +42,7 @@ export async function buildMissingObjectError(
   else if (isNamespaced && namespace !== undefined)
     hints.push(`there are none in ${where}; choose another namespace with -n NAMESPACE`);
   else hints.push('there are none in the cluster');
+  if (kinds.length === 1) hints.push(...kinds.flatMap(({ disambiguation }) => disambiguation ?? []));
   return new CliError(message, { hints });
 }
 

@@ -203,4 +203,6 @@ export function reportNoneFound(
   const labels = flags.selector === undefined ? '' : ` with the labels ${flags.selector}`;
   const words = sources.map(({ kind }) => kind.words).join(', ') || 'kinds with flows';
   terminal.note(`no ${words}${labels}${namespaced === undefined ? '' : where}`);
+  const disambiguation = sources.length === 1 ? sources[0]?.kind.disambiguation : undefined;
+  if (disambiguation !== undefined) terminal.note(disambiguation);
 }

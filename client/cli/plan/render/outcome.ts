@@ -37,9 +37,9 @@ export function outcomeLines(
     ({ type, status: value }) => type === 'CleanedUp' && value === 'True',
   );
   if (cleanedUp !== undefined) lines.push(`  ${oneLine(cleanedUp.message)}`);
-  for (const { level, at, message: finding } of status?.preflight?.findings ?? [])
+  for (const { level, at, action, message: finding } of status?.preflight?.findings ?? [])
     lines.push(
-      `  ${(level === 'Problem' ? style.bad : style.warn)(`${level} at ${at}`)}  ${oneLine(finding)}`,
+      `  ${(level === 'Problem' ? style.bad : style.warn)(oneLine(`${level} at ${at} (${action})`))}  ${oneLine(finding)}`,
     );
   const canBeReverted =
     spec.operationType === 'Execute' &&

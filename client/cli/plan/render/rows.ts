@@ -7,6 +7,7 @@ import { progressCell } from '../../../../api/plan/view/progress.js';
 import type { KindTable } from '../../core/kind-support.js';
 import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
+import { listRunWaits } from '../../../../api/plan/view/waits.js';
 
 const executions: KindTable<DRPlanExecution> = {
   header: ['NAME', 'PLAN', 'OPERATION', 'PHASE', 'PROGRESS', 'DURATION', 'AGE', 'MESSAGE'],
@@ -21,7 +22,7 @@ const executions: KindTable<DRPlanExecution> = {
     progressCell(status),
     elapsed(status ?? {}, now),
     age(metadata.creationTimestamp, now),
-    oneLine(status?.message ?? ''),
+    oneLine(listRunWaits({ metadata, spec, status })[0]?.message ?? status?.message ?? ''),
   ],
 };
 

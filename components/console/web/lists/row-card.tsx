@@ -11,7 +11,7 @@ const FIRST_ROWS = 8;
 const MORE_ROWS = 50;
 /** The cells that say most about a row, if it has them. Those with a name need their heading. */
 const NAME_COLUMNS = ['Plan', 'Workspace'];
-const STATE_COLUMNS = ['Run-Mode', 'Waiting', 'Progress', 'progression'];
+const STATE_COLUMNS = ['Run-Mode', 'Waiting', 'progression'];
 /** The age of these objects says nothing about what they are doing. */
 const LONG_LIVED_KINDS = new Set(['DRPlan', 'DRPlacementControl']);
 
@@ -59,6 +59,8 @@ function RowItem({
       cells[column] === undefined ? [] : `${t.term(column)} ${cells[column]}`,
     ),
     ...STATE_COLUMNS.flatMap((column) => cells[column] ?? []).map(t.term),
+    // It counts failed actions too, so it would make a run that waits after a failure look complete.
+    ...(tone === 'running' ? [cells.Progress ?? []].flat() : []),
   ];
   const time = kind.isTaskFlow || LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? created);
   return (
