@@ -170,7 +170,7 @@ it('console with a kubeconfig serves its own console until Ctrl-C, and reads log
 
 it('console reports a bad flag, a port that is in use and an unknown account', async () => {
   await expect(cli.run('console', '--port', 'http')).rejects.toThrow(
-    /with 2,[^]*--port is "http": expected an integer/,
+    /with 64,[^]*--port is "http": expected an integer/,
   );
   await expect(cli.run('console', '--port', new URL(url).port)).rejects.toThrow('is already in use');
   await expect(cli.run('console', '--account', 'nobody')).rejects.toThrow(
