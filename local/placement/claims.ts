@@ -21,25 +21,25 @@ export interface ClaimUsage {
   inUse(namespace: string, claim: string): boolean;
 }
 
-/** Removes a finalizer, ignoring NotFound and conflicts. */
+/** Removes a finalizer. A conflict is retried here, because the owner of the finalizer may be about to disappear. */
 export async function removeStorageFinalizer(
   kube: KubeClient,
   object: SimClaim | SimVolume,
   finalizer: string,
   key: { apiVersion: string; kind: string },
 ): Promise<void> {
-  const { name, namespace, finalizers = [], resourceVersion } = object.metadata;
+  const { name, namespace, uid, finalizers = [], resourceVersion } = object.metadata;
   if (!finalizers.includes(finalizer)) return;
+  const target = { ...key, name, ...(namespace !== undefined && { namespace }) };
   const rest = finalizers.filter((one) => one !== finalizer);
-  await kube
-    .patch(
-      { ...key, name, ...(namespace !== undefined && { namespace }) },
-      { metadata: { resourceVersion, finalizers: rest } },
-      { kind: 'merge' },
-    )
-    .catch((error: unknown) => {
-      if (!(error instanceof KubeError && [404, 409].includes(error.code))) throw error;
-    });
+  try {
+    await kube.patch(target, { metadata: { resourceVersion, finalizers: rest } }, { kind: 'merge' });
+  } catch (error) {
+    if (!(error instanceof KubeError && [404, 409].includes(error.code))) throw error;
+    const current = await kube.get<SimClaim | SimVolume>(target);
+    if (current !== undefined && current.metadata.uid === uid)
+      await removeStorageFinalizer(kube, current, finalizer, key);
+  }
 }
 
 /** Creates the agent, which also reports which claims are in use. */
