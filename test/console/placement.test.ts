@@ -23,8 +23,8 @@ it('shows a failover live, and abandons the lost cluster [O10.13]', { timeout: 5
   await app.waitForCondition('Progressing', 'WaitingForOldHome');
   await seePhase(page, 'FailedOver');
   expect(await page.locator('.timeline .success .bar').count()).toBeGreaterThan(1);
-  await operate(page, /^Abandon/);
+  await operate(page, 'Abandon');
   await app.waitForCondition('Progressing', 'Idle');
-  await button(page, /^Abandon/).waitFor({ state: 'detached' });
+  await button(page, 'Abandon').waitFor({ state: 'detached' });
   await see(page, 'Abandon', '.notice');
 });
