@@ -35,7 +35,7 @@ export function useBrowser(): OpenPage {
     onTestFinished(async ({ task }) => {
       if (task.result?.state === 'fail')
         for (const page of context.pages())
-          console.log(`${page.url()} shows:\n${await page.locator('body').innerText()}`);
+          process.stdout.write(`${page.url()} shows:\n${await page.locator('body').innerText()}\n`);
       await context.close();
       expect(errors).toEqual([]);
     });
