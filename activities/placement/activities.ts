@@ -10,7 +10,7 @@ import { verifyPlacementResolve } from './authority.js';
 import { claimMaintenanceMode, releaseMaintenanceClaims } from './claims.js';
 import { writePlacementDecision } from './decision.js';
 import type { PlacementDeps } from './deps.js';
-import { writeClusterWork, writeNetworkFence } from './fence.js';
+import { applyClusterMutation } from './cluster-activities.js';
 import { runPlacementRead, runPlacementWrite } from './run-authorized.js';
 import { drpcObjectNames, type PlacementHubClient } from './hub.js';
 import { observeDrpc } from './observe.js';
@@ -121,15 +121,10 @@ async function applyMutation(
     }
     case 'release':
       return releaseMaintenanceClaims(hub, { clusters: mutation.clusters, uids: [uid] });
-    case 'fence': {
-      const drCluster = await hub.drCluster(name);
-      if (drCluster === undefined) return { kind: 'Missing', message: `DRCluster ${name} no longer exists` };
-      return writeNetworkFence(hub, drCluster, mutation);
-    }
+    case 'fence':
     case 'drCluster':
-      return writeClusterWork(hub, name);
     case 'sweepClaims':
-      return releaseMaintenanceClaims(hub, { clusters: [name], uids: mutation.uids });
+      return applyClusterMutation(hub, name, mutation);
     default:
       return mutation satisfies never;
   }

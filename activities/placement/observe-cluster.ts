@@ -18,7 +18,7 @@ import type {
   ManifestWork,
   RamenCondition,
 } from '../../api/placement/types.js';
-import type { DrClusterObservation } from '../../workflows/placement/contract-activities.js';
+import type { DrClusterObservation } from '../../workflows/placement/contract-cluster.js';
 import {
   maintenanceClaimantsOf,
   listMaintenanceWorks,

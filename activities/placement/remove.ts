@@ -1,15 +1,9 @@
 /** `placement.remove`: requests deletion, by UID, of objects that Drover created (P12). */
-import {
-  DR_CLUSTER_WORK_NAME,
-  RAMEN_ANNOTATIONS,
-  RAMEN_FINALIZERS,
-  fenceViewName,
-  fenceWorkName,
-} from '../../api/placement/names.js';
-import { isConflict } from '../../kube/error.js';
-import type { ObjectKey } from '../../kube/object.js';
+import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
 import type { RemoveResult, RemoveTask } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
+import { removeClusterTarget } from './cluster-activities.js';
+import { removeHubObject } from './remove-object.js';
 
 export async function removePlacementTarget(
   hub: PlacementHubClient,
@@ -19,36 +13,18 @@ export async function removePlacementTarget(
   const { names } = where;
   switch (target.kind) {
     case 'vrgWork':
-      return removeObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.work), target.uid);
+      return removeHubObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.work), target.uid);
     case 'namespaceWork':
-      return removeObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.namespaceWork), target.uid);
+      return removeHubObject(hub, HUB_OBJECT_KEYS.work(target.cluster, names.namespaceWork), target.uid);
     case 'view':
-      return removeObject(hub, HUB_OBJECT_KEYS.view(target.cluster, names.view), target.uid);
+      return removeHubObject(hub, HUB_OBJECT_KEYS.view(target.cluster, names.view), target.uid);
     case 'placement':
       return unmarkPlacement(hub, { namespace: names.drpc.namespace, name: where.placement }, target.uid);
-    case 'fenceWork': {
-      const cluster = names.drpc.name;
-      await hub.kube.delete(HUB_OBJECT_KEYS.view(target.peer, fenceViewName(cluster)));
-      return removeObject(
-        hub,
-        HUB_OBJECT_KEYS.work(target.peer, fenceWorkName(cluster, target.peer)),
-        target.uid,
-      );
-    }
+    case 'fenceWork':
     case 'clusterWork':
-      return removeObject(hub, HUB_OBJECT_KEYS.work(names.drpc.name, DR_CLUSTER_WORK_NAME), target.uid);
+      return removeClusterTarget(hub, names.drpc.name, target);
     default:
       return target satisfies never;
-  }
-}
-
-async function removeObject(hub: PlacementHubClient, key: ObjectKey, uid: string): Promise<RemoveResult> {
-  try {
-    return { kind: (await hub.kube.delete(key, { uid })) ? 'Requested' : 'Gone' };
-  } catch (error) {
-    // A different object now has this name, so the intended one is already gone.
-    if (isConflict(error)) return { kind: 'Gone' };
-    throw error;
   }
 }
 

@@ -6,7 +6,8 @@ import { isVrg } from '../../api/placement/managed-objects.js';
 import { createGunzip } from 'node:zlib';
 import type { Readable } from 'node:stream';
 import { parseJson } from '../../api/core/json.js';
-import type { S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
+import type { S3Profile } from '../../api/placement/settings.js';
+import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import { describeS3Error, openS3Bucket, type S3Credentials } from '../../runtime/s3.js';
 
 /** Size limit of a stored (compressed) object (P3.7). */

@@ -2,7 +2,7 @@
 import { isObject } from '../../api/core/json.js';
 import { readYaml } from '../../api/core/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
-import type { RamenSettings, S3Profile } from '../../api/placement/types.js';
+import type { RamenSettings, S3Profile } from '../../api/placement/settings.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { PlacementHubClient } from './hub.js';
 

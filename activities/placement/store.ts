@@ -3,7 +3,8 @@
  * VRG (P3.7).
  */
 import { NO_S3, vrgStoreKey } from '../../api/placement/names.js';
-import type { DRCluster, S3Profile, VolumeReplicationGroup } from '../../api/placement/types.js';
+import type { S3Profile } from '../../api/placement/settings.js';
+import type { DRCluster, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
 import type { PlacementHubClient } from './hub.js';

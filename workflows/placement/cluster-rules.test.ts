@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { decideDrClusterActions } from './cluster-rules.js';
 import type { ClusterMemory, DrClusterActions } from './cluster-rules.js';
 import type { DrClusterDesired } from './contract.js';
-import type { DrClusterObservation } from './contract-activities.js';
+import type { DrClusterObservation } from './contract-cluster.js';
 
 const FRESH: ClusterMemory = { wasFenced: false, told: [] };
 const observed = (more: Partial<DrClusterObservation> = {}): DrClusterObservation => ({

@@ -1,6 +1,7 @@
 /** Decides the writes and status of a DRCluster from an observation (P14.2, P14.3). Pure. */
 import type { DrClusterDesired, DrClusterUpdate, PlacementCondition, PlacementEvent } from './contract.js';
-import type { DrClusterObservation, PlacementMutation, RemoveTask } from './contract-activities.js';
+import type { PlacementMutation, RemoveTask } from './contract-activities.js';
+import type { DrClusterObservation } from './contract-cluster.js';
 
 /** The state of a DRCluster that is kept between reconciles and carried across continue-as-new. */
 export interface ClusterMemory {
