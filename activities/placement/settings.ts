@@ -2,7 +2,7 @@
 import { isObject } from '../../api/core/json.js';
 import { readYaml } from '../../api/core/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
-import type { RamenSettings, S3Profile } from '../../api/placement/settings.js';
+import { OPERATOR_SETTINGS, type RamenSettings, type S3Profile } from '../../api/placement/settings.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { PlacementHubClient } from './hub.js';
 
@@ -33,7 +33,8 @@ export function parseRamenSettings(text: string): RamenSettingsResult {
   const read = readYaml(text);
   if (!read.ok) return { kind: 'bad', message: read.problem };
   if (!isObject(read.value)) return { kind: 'bad', message: 'is not a mapping' };
-  const { s3StoreProfiles = [], ramenOpsNamespace, multiNamespace, volSync, drClusterOperator } = read.value;
+  const document = read.value;
+  const s3StoreProfiles = document['s3StoreProfiles'] ?? [];
   if (!Array.isArray(s3StoreProfiles)) return { kind: 'bad', message: 's3StoreProfiles is not a list' };
   const profiles: S3Profile[] = [];
   for (const [index, profile] of (s3StoreProfiles as unknown[]).entries()) {
@@ -41,16 +42,63 @@ export function parseRamenSettings(text: string): RamenSettingsResult {
     if (problem !== undefined) return { kind: 'bad', message: `s3StoreProfiles[${index}]${problem}` };
     profiles.push(profile as S3Profile);
   }
+  const fields = createFieldReader(document);
+  const opsNamespace = fields.text('ramenOpsNamespace');
+  const veleroNamespace = fields.text('kubeObjectProtection.veleroNamespaceName');
+  const usesVelero = !fields.flag('kubeObjectProtection.disabled') && veleroNamespace !== undefined;
+  const installsOperator = fields.flag('drClusterOperator.deploymentAutomationEnabled');
+  const settings: RamenSettings = {
+    profiles,
+    ...(opsNamespace !== undefined && { opsNamespace }),
+    multiNamespace: fields.flag('multiNamespace.FeatureEnabled'),
+    multiNamespaceVolSync: fields.flag('multiNamespace.volsyncSupported'),
+    volSyncDisabled: fields.flag('volSync.disabled'),
+    retainNamespaceSCCAcrossPeers: fields.flag('retainNamespaceSCCAcrossPeers'),
+    installsOperator,
+    deliversS3Secrets: fields.flag('drClusterOperator.s3SecretDistributionEnabled') && installsOperator,
+    ...(usesVelero && { veleroNamespace }),
+    operator: Object.fromEntries(
+      OPERATOR_SETTINGS.flatMap((name) => {
+        const value = fields.text(`drClusterOperator.${name}`);
+        return value === undefined ? [] : [[name, value]];
+      }),
+    ),
+    document,
+  };
+  const [message] = fields.problems;
+  return message === undefined ? { kind: 'read', settings } : { kind: 'bad', message };
+}
+
+/**
+ * Reads fields by dotted path. Keys match in any case, as they do for Ramen. A value of the wrong type is a problem,
+ * because taking it for absent could uninstall the operator (P21.3).
+ */
+function createFieldReader(document: Record<string, unknown>): {
+  flag: (path: string) => boolean;
+  text: (path: string) => string | undefined;
+  problems: string[];
+} {
+  const problems: string[] = [];
+  const read = (path: string, type: 'boolean' | 'string'): unknown => {
+    let value: unknown = document;
+    for (const key of path.toLowerCase().split('.')) {
+      if (!isObject(value)) {
+        problems.push(`${path.split('.')[0] ?? ''} must be a mapping`);
+        return undefined;
+      }
+      value = Object.entries(value).find(([each]) => each.toLowerCase() === key)?.[1];
+      if (value === undefined || value === null) return undefined;
+    }
+    if (typeof value !== type)
+      problems.push(`${path} must be ${type === 'string' ? 'a string' : 'true or false'}`);
+    return value;
+  };
   return {
-    kind: 'read',
-    settings: {
-      profiles,
-      ...(typeof ramenOpsNamespace === 'string' && { opsNamespace: ramenOpsNamespace }),
-      // Ramen capitalizes this key.
-      multiNamespace: isObject(multiNamespace) && multiNamespace['FeatureEnabled'] === true,
-      volSyncDisabled: isObject(volSync) && volSync['disabled'] === true,
-      installsOperator:
-        isObject(drClusterOperator) && drClusterOperator['deploymentAutomationEnabled'] === true,
+    problems,
+    flag: (path) => read(path, 'boolean') === true,
+    text(path) {
+      const value = read(path, 'string');
+      return typeof value === 'string' && value !== '' ? value : undefined;
     },
   };
 }

@@ -20,7 +20,10 @@ rules:
     verbs: [get, list, create, patch, delete]
   - apiGroups: [view.open-cluster-management.io]
     resources: [managedclusterviews]
-    verbs: [get, create, patch, delete]
+    verbs: [get, list, create, patch, delete]
+  - apiGroups: [addon.open-cluster-management.io]
+    resources: [managedclusteraddons]
+    verbs: [get, create]
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters]
     verbs: [get]
@@ -35,7 +38,10 @@ rules:
     verbs: [patch]
   - apiGroups: [apps.open-cluster-management.io]
     resources: [placementrules]
-    verbs: [get]
+    verbs: [get, patch, delete]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules/status]
+    verbs: [patch]
   - apiGroups: [argoproj.io]
     resources: [applicationsets]
     verbs: [list]
@@ -57,7 +63,38 @@ subjects:
     name: drover-placement
     namespace: drover-system
 ---
-# Ramen's configuration and the credentials of its S3 profiles, in the namespace set by --ramen-namespace.
+# The key of a VolSync application, and the Policy that delivers it, are in the namespace of its DRPlacementControl. To
+# limit access to Secrets, replace the ClusterRoleBinding with a RoleBinding in each of those namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-placement-volsync
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, create, delete]
+  - apiGroups: [policy.open-cluster-management.io]
+    resources: [policies, placementbindings]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-placement-volsync
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: drover-placement-volsync
+subjects:
+  - kind: ServiceAccount
+    name: drover-placement
+    namespace: drover-system
+---
+# Ramen's configuration, the credentials of its S3 profiles and the Policies that deliver them, in the namespace set by
+# --ramen-namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -70,7 +107,13 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [secrets]
-    verbs: [get]
+    verbs: [get, patch]
+  - apiGroups: [policy.open-cluster-management.io]
+    resources: [policies, placementbindings]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
+    verbs: [list, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -136,6 +179,9 @@ rules:
     verbs: [get, list, watch]
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters, placements, placementdecisions]
+    verbs: [get, list, watch]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
     verbs: [get, list, watch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
