@@ -41,6 +41,11 @@ export interface InformerOptions<T extends Cacheable> {
    * Trims an object before it is cached, and receives a private copy. The default drops only `metadata.managedFields`.
    */
   trim?: (object: T) => T;
+  /**
+   * The kind's CRD may be missing, or RBAC may not cover it yet. The cache then counts as synced and stays empty until
+   * a list succeeds. Only the missing permission is reported as an error.
+   */
+  isOptional?: boolean;
   /** Called for failed lists, watches and checks. */
   onError?: (error: unknown) => void;
   /** Called after every complete list and every watch event. An idle server sends a bookmark about once a minute. */
@@ -74,7 +79,7 @@ export function createInformer<T extends Cacheable>(options: InformerOptions<T>)
       const checking =
         check === undefined
           ? undefined
-          : runCacheCheckLoop(reflector, check, { signal, isReady: synced.isOpen, onError });
+          : runCacheCheckLoop(reflector, check, { signal, isReady: reflector.isListed, onError });
       await reflector.follow(signal);
       await checking;
     },
@@ -105,9 +110,11 @@ function createLatch(): Latch {
 interface Reflector<T extends Cacheable> extends CheckedCache<T> {
   /** Lists and watches until the signal aborts. */
   follow: (signal: AbortSignal) => Promise<void>;
+  /** Whether a list has succeeded, and an optional kind has not become unavailable since. */
+  isListed: () => boolean;
 }
 
-/** @param onListed called after every complete list */
+/** @param onListed called after every complete list, and when an optional kind is unavailable */
 function createReflector<T extends Cacheable>(
   options: InformerOptions<T>,
   store: Reflector<T>['store'],
@@ -118,6 +125,7 @@ function createReflector<T extends Cacheable>(
   const selected = options.labelSelector === undefined ? {} : { labelSelector: options.labelSelector };
   /** The latest resource version reported by a list or the watch. A later list must not be older. */
   let latest: string | undefined;
+  let isListed = false;
 
   async function list(signal: AbortSignal): Promise<{ version: string }> {
     const present = new Set<string | undefined>();
@@ -132,6 +140,7 @@ function createReflector<T extends Cacheable>(
     }
     store.keepOnly(present, version);
     latest = version;
+    isListed = true;
     options.onActivity?.('list');
     onListed();
     return { version };
@@ -142,6 +151,15 @@ function createReflector<T extends Cacheable>(
     latest = resourceVersion ?? latest;
     if (event.type === 'DELETED') store.remove(event.object, resourceVersion);
     else if (event.type !== 'BOOKMARK') store.set(event.object);
+  }
+
+  function handleFailure(error: unknown): void {
+    const reason = options.isOptional === true && error instanceof KubeError ? error.reason : undefined;
+    if (reason === 'KindNotFound' || reason === 'Forbidden') {
+      isListed = false;
+      onListed();
+    }
+    if (reason !== 'KindNotFound' && !isResourceVersionExpired(error)) options.onError?.(error);
   }
 
   function handleRollback(): void {
@@ -178,8 +196,7 @@ function createReflector<T extends Cacheable>(
         if (step.kind === 'event') {
           options.onActivity?.('watch');
           applyEvent(step.event);
-        } else if (step.kind === 'failed' && !isResourceVersionExpired(step.error))
-          options.onError?.(step.error);
+        } else if (step.kind === 'failed') handleFailure(step.error);
       } catch (error) {
         // A handler that throws must not stop later events from being processed.
         options.onError?.(error);
@@ -196,6 +213,7 @@ function createReflector<T extends Cacheable>(
     list,
     onStorageRollback: handleRollback,
     follow,
+    isListed: () => isListed,
   };
 }
 

@@ -1,4 +1,4 @@
-/** The PlacementDecision, which determines where the workload runs (P3.2, I3). */
+/** The PlacementDecision or PlacementRule, which determines where the workload runs (P3.2, P20, I3). */
 import { canonicalJson } from '../../api/core/json.js';
 import {
   DECISION_MANAGER,
@@ -10,10 +10,18 @@ import {
 } from '../../api/placement/names.js';
 import { compareFencingTokens } from '../../api/placement/token.js';
 import type { Placement, PlacementDecision } from '../../api/placement/types.js';
-import type { TypedObject } from '../../kube/object.js';
+import type { ObjectKey, TypedObject } from '../../kube/object.js';
 import type { HubFacts, WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { retryHubWrite } from './retry-write.js';
+import { ALLOW_EDIT_ANNOTATION } from '../../api/placement/decision-guard.js';
+import {
+  RETAINED_ANNOTATION,
+  decisionOfRule,
+  isPlacementRule,
+  retainedAnnotationFor,
+  type PlacementRule,
+} from '../../api/placement/placement-rule.js';
 
 /** The desired decisions of a Placement. */
 export interface WantedDecision {
@@ -37,6 +45,8 @@ export function writePlacementDecision(
     ]);
     if (placement === undefined)
       return { kind: 'Missing', message: `Placement ${place.namespace}/${place.name} does not exist` };
+    if (isPlacementRule(placement))
+      return findHigherToken(placement, token) ?? updateRule(hub, { rule: placement, place, wanted, token });
     if (found === undefined) {
       await hub.kube.create(buildEmptyDecision(placement, place, token));
       return 'again';
@@ -46,11 +56,59 @@ export function writePlacementDecision(
         kind: 'Deleting',
         message: `PlacementDecision ${place.namespace}/${found.metadata.name} is being deleted`,
       };
-    const current = found.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
-    if (current !== undefined && compareFencingTokens(current, token) > 0)
-      return { kind: 'Superseded', token: current };
-    return updateDecision(hub, { found, strays, place, wanted, token, isMarked: current === token });
+    return findHigherToken(found, token) ?? updateDecision(hub, { found, strays, place, wanted, token });
   });
+}
+
+const tokenOf = ({ metadata }: PlacementDecision | PlacementRule): string | undefined =>
+  metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
+
+function findHigherToken(object: PlacementDecision | PlacementRule, token: string): WriteResult | undefined {
+  const current = tokenOf(object);
+  return current !== undefined && compareFencingTokens(current, token) > 0
+    ? { kind: 'Superseded', token: current }
+    : undefined;
+}
+
+/** The annotations of every write. An override of the guard ends with it (P26.2). */
+const writeAnnotations = (token: string): Record<string, string | null> => ({
+  [PLACEMENT_ANNOTATIONS.token]: token,
+  [ALLOW_EDIT_ANNOTATION]: null,
+});
+
+/** The field manager identifies Drover's writes to the guard and to the bridge. */
+const patchAsDrover = <T>(
+  hub: PlacementHubClient,
+  key: ObjectKey,
+  body: object,
+  subresource?: 'status',
+): Promise<T> => hub.kube.patch(key, body, { kind: 'merge', fieldManager: DECISION_MANAGER, subresource });
+
+async function updateRule(
+  hub: PlacementHubClient,
+  {
+    rule,
+    place,
+    wanted,
+    token,
+  }: { rule: PlacementRule } & Pick<DecisionUpdate, 'place' | 'wanted' | 'token'>,
+): Promise<WriteResult> {
+  const key = HUB_OBJECT_KEYS.placement(place, rule.kind);
+  const decisions = toStatusDecisions(wanted);
+  const isSame = canonicalJson(decisionOfRule(rule).status?.decisions) === canonicalJson(decisions);
+  if (tokenOf(rule) === token && isSame) return { kind: 'Unchanged' };
+  const marked = await patchAsDrover<PlacementRule>(hub, key, {
+    metadata: {
+      resourceVersion: rule.metadata.resourceVersion,
+      annotations: { ...writeAnnotations(token), [RETAINED_ANNOTATION]: retainedAnnotationFor(rule, wanted) },
+    },
+  });
+  const status = {
+    decisions: decisions.map(({ clusterName }) => ({ clusterName, clusterNamespace: clusterName })),
+  };
+  const metadata = { resourceVersion: marked.metadata.resourceVersion };
+  const written = await patchAsDrover<PlacementRule>(hub, key, { metadata, status }, 'status');
+  return { kind: 'Written', decision: decisionFacts([decisionOfRule(written)]) };
 }
 
 interface DecisionUpdate {
@@ -59,40 +117,39 @@ interface DecisionUpdate {
   place: { namespace: string; name: string };
   wanted: WantedDecision;
   token: string;
-  isMarked: boolean;
 }
 
 async function updateDecision(
   hub: PlacementHubClient,
-  { found, strays, place, wanted, token, isMarked }: DecisionUpdate,
+  { found, strays, place, wanted, token }: DecisionUpdate,
 ): Promise<WriteResult> {
+  const isMarked = tokenOf(found) === token;
   const decisions = toStatusDecisions(wanted);
   const key = { ...HUB_OBJECT_KEYS.decision(place), name: found.metadata.name };
   const isSame = canonicalJson(found.status?.decisions ?? []) === canonicalJson(decisions);
   if (isMarked && isSame && !strays.some(hasDecisions)) return { kind: 'Unchanged' };
   let own = found;
-  const patch = (body: object, subresource?: 'status'): Promise<PlacementDecision> =>
-    hub.kube.patch(key, body, { kind: 'merge', fieldManager: DECISION_MANAGER, subresource });
   if (!isMarked) {
     const { resourceVersion } = own.metadata;
-    own = await patch({
+    own = await patchAsDrover(hub, key, {
       metadata: {
         resourceVersion,
         labels: { [RAMEN_LABELS.placement]: place.name },
-        annotations: { [PLACEMENT_ANNOTATIONS.token]: token },
+        annotations: writeAnnotations(token),
       },
     });
   }
   if (!isSame) {
     const { resourceVersion } = own.metadata;
-    own = await patch({ metadata: { resourceVersion }, status: { decisions } }, 'status');
+    own = await patchAsDrover(hub, key, { metadata: { resourceVersion }, status: { decisions } }, 'status');
   }
   // A second PlacementDecision with its own decisions would place the workload twice.
   for (const stray of strays.filter(hasDecisions))
-    await hub.kube.patch(
+    await patchAsDrover(
+      hub,
       { ...key, name: stray.metadata.name },
       { metadata: { resourceVersion: stray.metadata.resourceVersion }, status: { decisions: [] } },
-      { kind: 'merge', subresource: 'status' },
+      'status',
     );
   return { kind: 'Written', ...(strays.length === 0 && { decision: decisionFacts([own]) }) };
 }
@@ -104,7 +161,7 @@ export function decisionFacts(decisions: readonly PlacementDecision[]): HubFacts
   const all = decisions.flatMap(({ status }) => status?.decisions ?? []);
   const current = all.filter(({ reason }) => reason !== RETAINED_FOR_FAILOVER);
   const token = decisions
-    .map(({ metadata }) => metadata.annotations?.[PLACEMENT_ANNOTATIONS.token])
+    .map(tokenOf)
     .filter((each) => each !== undefined)
     .sort(compareFencingTokens)
     .at(-1);

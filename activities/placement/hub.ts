@@ -27,6 +27,15 @@ import { KubeError } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { withIdentityCheck } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
+import {
+  PLACEMENT_RULE,
+  choosePlacement,
+  decisionOfRule,
+  isClaimedPlacement,
+  isPlacementRule,
+  type PlacementRule,
+  type UserPlacement,
+} from '../../api/placement/placement-rule.js';
 
 /** Reads hub objects. A missing object is undefined; API server errors are thrown. */
 export interface PlacementHubClient {
@@ -45,8 +54,9 @@ export interface PlacementHubClient {
   drpc(place: { namespace: string; name: string }): Promise<DRPlacementControl | undefined>;
   policy(name: string): Promise<DRPolicy | undefined>;
   drCluster(name: string): Promise<DRCluster | undefined>;
-  placement(place: { namespace: string; name: string }): Promise<Placement | undefined>;
-  /** Lists a Placement's decisions, sorted by name. */
+  /** Finds the Placement or the PlacementRule with this name (P20.1). */
+  placement(place: { namespace: string; name: string }): Promise<UserPlacement | undefined>;
+  /** Lists a Placement's decisions, sorted by name. A PlacementRule has one. */
   decisions(place: { namespace: string; name: string }): Promise<PlacementDecision[]>;
   managedCluster(name: string): Promise<ManagedCluster | undefined>;
   work(cluster: string, name: string): Promise<ManifestWork | undefined>;
@@ -75,9 +85,12 @@ export const HUB_OBJECT_KEYS = {
     namespace: cluster,
     name,
   }),
-  placement: (place: { namespace: string; name: string }): ObjectKey => ({
-    apiVersion: OCM_APIS.placement,
-    kind: 'Placement',
+  placement: (
+    place: { namespace: string; name: string },
+    kind: 'Placement' | 'PlacementRule' = 'Placement',
+  ): ObjectKey => ({
+    apiVersion: kind === 'Placement' ? OCM_APIS.placement : PLACEMENT_RULE.apiVersion,
+    kind,
     ...place,
   }),
   decision: (placement: { namespace: string; name: string }): ObjectKey => ({
@@ -138,6 +151,14 @@ export function createPlacementHubClient(
     });
   };
   const controls = new Map<string, Promise<DRPlacementControl | undefined>>();
+  const findPlacement: PlacementHubClient['placement'] = async (place) => {
+    const placement = await get<Placement>(HUB_OBJECT_KEYS.placement(place));
+    if (isClaimedPlacement(placement)) return placement;
+    return choosePlacement(
+      placement,
+      await get<PlacementRule>(HUB_OBJECT_KEYS.placement(place, 'PlacementRule')),
+    );
+  };
   return {
     kube,
     get,
@@ -157,12 +178,17 @@ export function createPlacementHubClient(
         { apiVersion: RAMEN_API, kind: 'DRCluster', name },
         (found) => found !== undefined && !isFencedNow(found),
       ),
-    placement: (place) => get(HUB_OBJECT_KEYS.placement(place)),
+    placement: findPlacement,
     async decisions(place) {
+      const own = await get<PlacementDecision>(HUB_OBJECT_KEYS.decision(place));
+      // OCM copies a PlacementRule's decisions to a PlacementDecision of the same name, but with another label.
+      if (own?.metadata.labels?.[RAMEN_LABELS.placement] === undefined) {
+        const placement = await findPlacement(place);
+        if (isPlacementRule(placement)) return [decisionOfRule(placement)];
+      }
       // A consistent list waits up to 100 ms for etcd's next progress notification. A list that is only as recent as
       // our own decision does not.
-      const resourceVersion = (await get<PlacementDecision>(HUB_OBJECT_KEYS.decision(place)))?.metadata
-        .resourceVersion;
+      const resourceVersion = own?.metadata.resourceVersion;
       const all = await list<PlacementDecision>(
         { apiVersion: OCM_APIS.placement, kind: 'PlacementDecision' },
         {

@@ -13,7 +13,6 @@ import type {
   DRPlacementControl,
   DRPolicy,
   ManifestWork,
-  Placement,
   RamenCondition,
 } from '../../api/placement/types.js';
 import {
@@ -35,6 +34,7 @@ import { readDrpcContext, type DrpcContext } from './drpc-context.js';
 import { reconcileView, recreateView, buildVrgView } from './views.js';
 import { isSameVrgManifest, rebuildVrgManifest, usedStorageClassesOf } from './vrg-current.js';
 import { workFacts } from './work-facts.js';
+import type { UserPlacement } from '../../api/placement/placement-rule.js';
 
 /** How long to wait for the result of a new view (P3.4). */
 const FRESH_MS = 5000;
@@ -240,7 +240,7 @@ function policyFacts({ metadata, spec, status }: DRPolicy, metro: boolean): NonN
 }
 
 function placementFacts(
-  { metadata }: Placement,
+  { metadata }: UserPlacement,
   drpc: { namespace: string; name: string },
 ): NonNullable<HubFacts['placement']> {
   const { annotations = {}, finalizers = [] } = metadata;

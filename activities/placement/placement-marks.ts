@@ -3,9 +3,10 @@ import type { WriteResult } from '../../workflows/placement/contract-activities.
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { drpcOwnerAnnotations } from './owner-annotations.js';
 import { retryHubWrite } from './retry-write.js';
+import { placementKindOf } from '../../api/placement/placement-rule.js';
 
 /**
- * Adds the finalizer and owner annotations to a Placement (P1.5). Rejects a Placement that belongs to another
+ * Adds the finalizer and owner annotations to a Placement or PlacementRule (P1.5). Rejects one that belongs to another
  * DRPlacementControl.
  */
 export function markPlacement(
@@ -15,7 +16,8 @@ export function markPlacement(
 ): Promise<WriteResult> {
   return retryHubWrite(async () => {
     const found = await hub.placement(place);
-    const where = `Placement ${place.namespace}/${place.name}`;
+    const kind = found === undefined ? 'Placement' : placementKindOf(found);
+    const where = `${kind} ${place.namespace}/${place.name}`;
     if (found === undefined) return { kind: 'Missing', message: `${where} does not exist` };
     const { finalizers = [], annotations = {}, resourceVersion, deletionTimestamp } = found.metadata;
     const [name, namespace] = [RAMEN_ANNOTATIONS.drpcName, RAMEN_ANNOTATIONS.drpcNamespace].map(
@@ -29,7 +31,7 @@ export function markPlacement(
     if (finalizers.includes(RAMEN_FINALIZERS.drpc) && name !== undefined) return { kind: 'Unchanged' };
     if (deletionTimestamp !== undefined) return { kind: 'Deleting', message: `${where} is being deleted` };
     await hub.kube.patch(
-      HUB_OBJECT_KEYS.placement(place),
+      HUB_OBJECT_KEYS.placement(place, kind),
       {
         metadata: {
           resourceVersion,

@@ -4,6 +4,7 @@ import type { RemoveResult, RemoveTask } from '../../workflows/placement/contrac
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { removeClusterTarget } from './cluster-activities.js';
 import { removeHubObject } from './remove-object.js';
+import { isPlacementRule, placementKindOf } from '../../api/placement/placement-rule.js';
 
 export async function removePlacementTarget(
   hub: PlacementHubClient,
@@ -28,7 +29,7 @@ export async function removePlacementTarget(
   }
 }
 
-/** Removes the finalizer and owner annotations from a Placement. */
+/** Removes the finalizer and owner annotations from a Placement or PlacementRule, and Ramen's clone of a rule (P20.5). */
 async function unmarkPlacement(
   hub: PlacementHubClient,
   place: { namespace: string; name: string },
@@ -40,8 +41,15 @@ async function unmarkPlacement(
   const isMarked =
     finalizers.includes(RAMEN_FINALIZERS.drpc) || annotations[RAMEN_ANNOTATIONS.drpcName] !== undefined;
   if (!isMarked) return { kind: 'Gone' };
+  if (isPlacementRule(found)) {
+    const clone = {
+      ...place,
+      name: `drpc-plrule-${annotations[RAMEN_ANNOTATIONS.drpcName] ?? ''}-${place.namespace}`,
+    };
+    await hub.kube.delete(HUB_OBJECT_KEYS.placement(clone, found.kind));
+  }
   await hub.kube.patch(
-    HUB_OBJECT_KEYS.placement(place),
+    HUB_OBJECT_KEYS.placement(place, placementKindOf(found)),
     {
       metadata: {
         resourceVersion,

@@ -5,7 +5,6 @@ import type {
   DRPlacementControl,
   DRPolicy,
   ManifestWork,
-  Placement,
   PlacementDecision,
 } from '../../api/placement/types.js';
 import type {
@@ -13,16 +12,17 @@ import type {
   PlacementValidation,
   ObserveTask,
 } from '../../workflows/placement/contract-activities.js';
-import type { PlacementHubClient } from './hub.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { readApplicationDestination, type DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
 import type { S3StoreContext } from './store.js';
 import { readUnsupportedFeatures } from './unsupported-features.js';
+import { isPlacementRule, type UserPlacement } from '../../api/placement/placement-rule.js';
 
 /** The hub objects that have already been read. */
 export interface DrpcValidationInput {
   scene: DrpcContext;
-  placement: Placement | undefined;
+  placement: UserPlacement | undefined;
   decisions: readonly PlacementDecision[];
   works: readonly (ManifestWork | undefined)[];
   answers: Record<string, ClusterAnswer>;
@@ -48,8 +48,8 @@ export async function validateDrpcOnHub(
   const { hub } = stores;
   const { drpc, policy, drClusters, names, isMetro, untrustedDestination } = scene;
   if (drpc === undefined) return undefined;
-  const [hasPlacementRule, neighbors, opsNamespace, destination, unsupported] = await Promise.all([
-    placement === undefined && isPlacementRule(hub, drpc),
+  const [isPlacementAmbiguous, neighbors, opsNamespace, destination, unsupported] = await Promise.all([
+    !deployed && placement !== undefined && hasNamesake(hub, placement),
     // Once the VRG is ours, its name can no longer conflict.
     deployed && drpc.spec.protectedNamespaces === undefined
       ? []
@@ -68,7 +68,7 @@ export async function validateDrpcOnHub(
     ...(home !== undefined && { home }),
     ...(policy !== undefined && { policy }),
     ...(placement !== undefined && { placement }),
-    hasPlacementRule,
+    isPlacementAmbiguous,
     decisions,
     neighbors,
     opsNamespace,
@@ -98,17 +98,11 @@ export async function validateDrpcOnHub(
   };
 }
 
-async function isPlacementRule(
-  hub: PlacementHubClient,
-  { metadata, spec }: DRPlacementControl,
-): Promise<boolean> {
-  const found = await hub.get({
-    apiVersion: 'apps.open-cluster-management.io/v1',
-    kind: 'PlacementRule',
-    namespace: metadata.namespace ?? '',
-    name: spec.placementRef.name ?? '',
-  });
-  return found !== undefined;
+/** Whether a Placement has a PlacementRule of the same name, or the reverse. */
+async function hasNamesake(hub: PlacementHubClient, placement: UserPlacement): Promise<boolean> {
+  const { namespace = '', name } = placement.metadata;
+  const other = isPlacementRule(placement) ? 'Placement' : 'PlacementRule';
+  return (await hub.get(HUB_OBJECT_KEYS.placement({ namespace, name }, other))) !== undefined;
 }
 
 async function readOpsNamespace(

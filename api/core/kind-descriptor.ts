@@ -27,6 +27,17 @@ export interface AdmissionStamps {
   onSpecChange?: true;
 }
 
+/** A validating webhook for another project's namespaced resource, whose objects a kind controls. It fails open. */
+export interface AdmissionGuard {
+  /** Unique within the kind's group. */
+  name: string;
+  apiVersion: string;
+  resources: readonly string[];
+  operations: readonly ('UPDATE' | 'DELETE')[];
+  /** CEL expressions that must all be true for a request to reach the bridge. */
+  matchConditions: readonly { name: string; expression: string }[];
+}
+
 /** The roles in `deploy/rbac`, for components and for users. */
 export type AccessRole =
   | 'bridge'
@@ -84,6 +95,7 @@ export interface KindDescriptor extends KindName {
   reviewed: boolean;
   /** Absent if admission does not mutate objects of this kind. */
   stamps?: AdmissionStamps;
+  guards?: readonly AdmissionGuard[];
   /** The source of the rules in `deploy/rbac`. */
   access: readonly Access[];
   /** Paths that field selectors may use. */

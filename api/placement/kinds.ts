@@ -8,6 +8,7 @@ import { maintenanceModeSpecSchema, maintenanceModeStatusSchema } from './schema
 import { drpcSpecSchema, drpcStatusSchema } from './schema/placement-control.js';
 import { ramenPolicySpecSchema, ramenPolicyStatusSchema } from './schema/policy.js';
 import { vrgSpecSchema, vrgStatusSchema } from './schema/replication-group.js';
+import { DECISION_GUARDS } from './decision-guard.js';
 
 const column = (name: string, jsonPath: string, description: string): PrinterColumn => ({
   name,
@@ -54,6 +55,7 @@ export const PLACEMENT_KINDS = [
       wide('stuck', '.status.conditions[?(@.type=="Stuck")].status', 'Whether it waits for a person'),
     ],
     reviewed: true,
+    guards: DECISION_GUARDS,
     stamps: {
       guarded: [...RECORDED_ANNOTATIONS, ANNOTATIONS.workflow, PLACEMENT_ANNOTATIONS.requests],
       requests: [PLACEMENT_ANNOTATIONS.resolve, PLACEMENT_ANNOTATIONS.abandon],

@@ -3,21 +3,10 @@
  */
 import { vrgNamespaceOf } from './control.js';
 import { findOtherWorkOwner } from './managed-objects.js';
-import {
-  RAMEN_ANNOTATIONS,
-  RETAINED_FOR_FAILOVER,
-  namespaceWorkName,
-  vrgViewName,
-  vrgWorkName,
-} from './names.js';
-import type {
-  DRCluster,
-  DRPlacementControl,
-  DRPolicy,
-  ManifestWork,
-  Placement,
-  PlacementDecision,
-} from './types.js';
+import { RAMEN_ANNOTATIONS, namespaceWorkName, vrgViewName, vrgWorkName } from './names.js';
+import type { DRCluster, DRPlacementControl, DRPolicy, ManifestWork } from './types.js';
+import { checkPlacementRef, selectedClusters, type PlacementRefContext } from './validate-placement.js';
+import { awaited, refused, type DrpcFinding } from './finding.js';
 
 /** Another DRPlacementControl on the same hub. */
 export interface DrpcNeighbor {
@@ -35,9 +24,7 @@ export type ApplicationDestination =
   | { kind: 'unset' | 'ambiguous'; message: string };
 
 /** The objects and state that a DRPlacementControl is validated against. */
-export interface DrpcValidationContext {
-  /** Whether it has been deployed before. If so, the policy and clusters only need to exist (P2.2). */
-  isDeployed: boolean;
+export interface DrpcValidationContext extends PlacementRefContext {
   /** The last confirmed primary cluster. */
   home?: string;
   /** Namespace of the VRG on the managed clusters (P1.6). */
@@ -50,11 +37,7 @@ export interface DrpcValidationContext {
   policy?: DRPolicy;
   isMetro: boolean;
   drClusters: readonly DRCluster[];
-  /** Undefined if it does not exist. */
-  placement?: Placement;
-  /** Whether a PlacementRule with the referenced name exists. */
-  hasPlacementRule: boolean;
-  decisions: readonly PlacementDecision[];
+
   /** The ManifestWorks with the VRG's name on both clusters. */
   works: readonly ManifestWork[];
   neighbors: readonly DrpcNeighbor[];
@@ -63,21 +46,6 @@ export interface DrpcValidationContext {
   /** By cluster, the feature of its VRG that Drover does not support (P2.8). */
   unsupported: Readonly<Record<string, string>>;
 }
-
-export type DrpcRejectionReason =
-  | 'Invalid'
-  | 'UnsupportedField'
-  | 'PlacementConflict'
-  | 'VrgConflict'
-  | 'ForeignNamespace'
-  | 'NamespaceMismatch'
-  | 'LeftBehind';
-
-/** A validation result. `message` gives the field path, the value and the allowed values. */
-export type DrpcFinding =
-  | { kind: 'refused'; reason: DrpcRejectionReason; message: string }
-  | { kind: 'awaited'; message: string }
-  | { kind: 'warning'; reason: 'PreferredClusterIgnored' | 'RecipeNotChecked'; message: string };
 
 const MAX_NAME_LENGTH = 253;
 
@@ -135,80 +103,7 @@ export function findDrpcNeighbors(
     }));
 }
 
-const refused = (message: string, reason: DrpcRejectionReason = 'Invalid'): DrpcFinding => ({
-  kind: 'refused',
-  reason,
-  message,
-});
-const awaited = (message: string): DrpcFinding => ({ kind: 'awaited', message });
 const ownNamespace = ({ metadata }: DRPlacementControl): string => metadata.namespace ?? '';
-
-/** P2.1. */
-function checkPlacementRef(drpc: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
-  const { name = '', namespace, kind = 'Placement' } = drpc.spec.placementRef;
-  const own = ownNamespace(drpc);
-  if (namespace !== undefined && namespace !== '' && namespace !== own)
-    return [
-      refused(`spec.placementRef.namespace "${namespace}": only its own namespace "${own}" is allowed`),
-    ];
-  if (kind === 'PlacementRule' || (context.placement === undefined && context.hasPlacementRule))
-    return [refused(`spec.placementRef "${name}" is a PlacementRule: use a Placement`, 'UnsupportedField')];
-  if (kind !== 'Placement' && kind !== '')
-    return [refused(`spec.placementRef.kind "${kind}": only Placement is allowed`)];
-  if (context.placement === undefined)
-    return [refused(`spec.placementRef.name "${name}": no such Placement in namespace "${own}"`)];
-  return checkPlacement(drpc, context.placement, context);
-}
-
-function checkPlacement(
-  drpc: DRPlacementControl,
-  { metadata }: Placement,
-  { decisions, isDeployed }: DrpcValidationContext,
-): DrpcFinding[] {
-  const annotations = metadata.annotations ?? {};
-  const disabled = annotations[RAMEN_ANNOTATIONS.schedulingDisabled];
-  if (disabled === undefined || disabled === 'false')
-    return [
-      refused(
-        `Placement "${metadata.name}" is scheduled by the hub: annotate it with ${RAMEN_ANNOTATIONS.schedulingDisabled}: "true"`,
-      ),
-    ];
-  const holder = {
-    name: annotations[RAMEN_ANNOTATIONS.drpcName] ?? drpc.metadata.name,
-    namespace: annotations[RAMEN_ANNOTATIONS.drpcNamespace] ?? ownNamespace(drpc),
-  };
-  if (holder.name !== drpc.metadata.name || holder.namespace !== ownNamespace(drpc))
-    return [
-      refused(
-        `Placement "${metadata.name}" belongs to DRPlacementControl "${holder.namespace}/${holder.name}"`,
-        'PlacementConflict',
-      ),
-    ];
-  // An empty PlacementDecision places nothing and must not block a failover.
-  const counted = decisions.filter(({ status }) => !isDeployed || (status?.decisions ?? []).length > 0);
-  if (counted.length > 1)
-    return [
-      refused(
-        `Placement "${metadata.name}" has ${counted.length} PlacementDecisions: only one is allowed; delete all but one of ${counted.map((one) => one.metadata.name).join(', ')}`,
-        'PlacementConflict',
-      ),
-    ];
-  const selected = selectedClusters(decisions);
-  return selected.length > 1
-    ? [
-        refused(
-          `Placement "${metadata.name}" selects ${selected.join(' and ')}: only one cluster is allowed`,
-          'PlacementConflict',
-        ),
-      ]
-    : [];
-}
-
-const selectedClusters = (decisions: readonly PlacementDecision[]): string[] =>
-  decisions
-    .flatMap(({ status }) => status?.decisions ?? [])
-    .filter(({ reason }) => reason !== RETAINED_FOR_FAILOVER)
-    .map(({ clusterName }) => clusterName);
 
 /** P2.2. */
 function checkPolicyRef({ spec }: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {

@@ -7,7 +7,7 @@ import type { CacheMetrics } from './metrics.js';
 
 /** Creates an informer cache for a kind. */
 export type CacheFactory = <T extends Cacheable>(
-  of: Pick<InformerOptions<T>, 'apiVersion' | 'kind' | 'trim' | 'labelSelector'>,
+  of: Pick<InformerOptions<T>, 'apiVersion' | 'kind' | 'trim' | 'labelSelector' | 'isOptional'>,
 ) => Informer<T>;
 
 /** All informer caches of a bridge. */

@@ -16,6 +16,7 @@ import type {
 } from '../../api/placement/types.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { CacheFactory } from '../core/caches.js';
+import { PLACEMENT_RULE, type PlacementRule } from '../../api/placement/placement-rule.js';
 
 export const createPlacementCaches = (cache: CacheFactory): PlacementCaches => ({
   controls: cache<DRPlacementControl>(DRPC),
@@ -28,6 +29,7 @@ export const createPlacementCaches = (cache: CacheFactory): PlacementCaches => (
     kind: 'PlacementDecision',
     trim: trimDecision,
   }),
+  rules: cache<PlacementRule>({ ...PLACEMENT_RULE, trim: trimDecision, isOptional: true }),
   works: cache<ManifestWork>({ apiVersion: OCM_APIS.work, kind: 'ManifestWork', trim: trimWork }),
   views: cache<ManagedClusterView>({ apiVersion: OCM_APIS.view, kind: 'ManagedClusterView', trim: trimView }),
 });
@@ -39,6 +41,7 @@ export interface PlacementCaches {
   managed: Informer<ManagedCluster>;
   placements: Informer<Placement>;
   decisions: Informer<PlacementDecision>;
+  rules: Informer<PlacementRule>;
   works: Informer<ManifestWork>;
   views: Informer<ManagedClusterView>;
 }
@@ -49,7 +52,7 @@ const withoutManagedFields = <M extends Cacheable['metadata']>(metadata: M): M =
 });
 
 /** Keeps only the field managers of the status, which holds the decisions. */
-function trimDecision(decision: PlacementDecision): PlacementDecision {
+function trimDecision<T extends PlacementDecision | PlacementRule>(decision: T): T {
   const managedFields = (decision.metadata.managedFields ?? [])
     .filter(({ subresource }) => subresource === 'status')
     .map(({ manager }) => ({ manager }));

@@ -9,6 +9,7 @@ import { createDrClusterController } from './cluster-controller.js';
 import { createDrpcController } from './drpc-controller.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { createRamenPolicyController } from './policy-controller.js';
+import { createDecisionGuards } from './decision-guard.js';
 
 /** Interval between reads of the Lease (P1.4). */
 const LEASE_POLL_MS = 3000;
@@ -26,6 +27,7 @@ export function createPlacementControllers(services: Services): Controller[] {
   };
   return [
     createDrpcController(deps),
+    ...createDecisionGuards(deps),
     createDrClusterController(deps),
     { ...createRamenPolicyController(deps), sweeps: [lease] },
   ];

@@ -36,6 +36,7 @@ import {
 } from './ramen-entity.js';
 import { createDrpcRequestHandler, type DrpcRequestHandler } from './requests.js';
 import { createDrpcReview } from './review.js';
+import { getCachedPlacement } from './cached-placement.js';
 
 export function createDrpcController(deps: PlacementControllerDeps): Controller {
   const { caches, writer } = deps;
@@ -170,7 +171,7 @@ async function deleteWithPlacement(
   control: DRPlacementControl,
 ): Promise<void> {
   const { namespace, name, uid, deletionTimestamp } = control.metadata;
-  const placement = caches.placements.get(namespace, control.spec.placementRef.name ?? '');
+  const placement = getCachedPlacement(caches, control);
   if (deletionTimestamp !== undefined || placement?.metadata.deletionTimestamp === undefined) return;
   if (drpcOwnerKeys(placement).includes(keyOf(control)))
     await kube.delete({ ...DRPC, namespace, name }, { uid });

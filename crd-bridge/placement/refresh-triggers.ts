@@ -40,6 +40,8 @@ import type { PlacementCaches } from './caches.js';
 import { drpcStatusSequence } from './control-status.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { placementDigestOf, enqueueWhenRamenStops } from './ramen-entity.js';
+import { isPlacementRule, type PlacementRule } from '../../api/placement/placement-rule.js';
+import { getCachedPlacement } from './cached-placement.js';
 
 /** A view that has been missing for this long is not being recreated. */
 const VIEW_GONE_MS = 5000;
@@ -130,6 +132,10 @@ export function drpcRefreshTriggers(deps: PlacementControllerDeps): WatchHandler
       ({ metadata }) => [metadata.annotations, metadata.finalizers],
       ({ metadata }) => placedBy(metadata.namespace, metadata.name),
     ),
+    onLiveChange(caches.rules, (change) => {
+      const { namespace, name } = change.object.metadata;
+      return isExternalRuleChange(change) ? placedBy(namespace, name) : [];
+    }),
     enqueueOnFieldChange(
       caches.policies,
       ({ spec, status }) => [spec, status],
@@ -173,17 +179,30 @@ function isOwnWrite(change: Change<ManifestWork>): boolean {
 }
 
 /** The workflow already knows the decisions that it wrote, unless a hub restore brought back older ones. */
-function isExternalDecisionChange(change: Change<PlacementDecision>): boolean {
+function isExternalDecisionChange(change: Change<PlacementDecision> | Change<PlacementRule>): boolean {
   if (change.kind === 'gone' || change.previous === undefined) return true;
   const { object, previous } = change;
   if (placementDigestOf([object.status?.decisions]) === placementDigestOf([previous.status?.decisions]))
     return false;
-  const tokenOf = ({ metadata }: PlacementDecision): string | undefined =>
+  const tokenOf = ({ metadata }: PlacementDecision | PlacementRule): string | undefined =>
     metadata.annotations?.[PLACEMENT_ANNOTATIONS.token];
   const managers = (object.metadata.managedFields ?? []).map(({ manager }) => manager);
   // A writer that only removes a field does not appear as a field manager.
   if (object.status?.decisions === undefined) return true;
   return managers.join() !== DECISION_MANAGER || compareFencingTokens(tokenOf(object), tokenOf(previous)) < 0;
+}
+
+/** A PlacementRule is both the Placement and the PlacementDecision of an application. */
+function isExternalRuleChange(change: Change<PlacementRule>): boolean {
+  if (change.kind === 'gone' || change.previous === undefined) return true;
+  const digestOf = (rule: PlacementRule): string =>
+    placementDigestOf([
+      rule.spec,
+      rule.metadata.finalizers,
+      rule.metadata.deletionTimestamp,
+      drpcOwnerKeys(rule),
+    ]);
+  return digestOf(change.object) !== digestOf(change.previous) || isExternalDecisionChange(change);
 }
 
 function viewRefreshTrigger({ controls, views }: PlacementCaches): WatchHandler {
@@ -233,15 +252,16 @@ function viewDigest(view: ManagedClusterView): string | undefined {
 }
 
 /** Whether the hub objects match what is expected of an idle placement. */
-function appearsConsistent(
-  { decisions, views, works }: PlacementCaches,
-  control: DRPlacementControl,
-): boolean {
+function appearsConsistent(caches: PlacementCaches, control: DRPlacementControl): boolean {
+  const { decisions, views, works } = caches;
   const { name, namespace } = control.metadata;
   const home = primaryClusterOf(control);
   const vrgNamespace = vrgNamespaceOf(control);
-  const placed = decisions.get(namespace, placementDecisionName(control.spec.placementRef.name ?? ''))?.status
-    ?.decisions;
+  const placement = getCachedPlacement(caches, control);
+  const decision = isPlacementRule(placement)
+    ? placement
+    : decisions.get(namespace, placementDecisionName(control.spec.placementRef.name ?? ''));
+  const placed = decision?.status?.decisions;
   const isConsistentOn = (cluster: string): boolean => {
     const view = views.get(cluster, vrgViewName(name, vrgNamespace));
     const state = vrgInWork(works.get(cluster, vrgWorkName(name, vrgNamespace)))?.spec.replicationState;

@@ -10,7 +10,7 @@ import {
   findDrpcNeighbors,
   type DrpcValidationContext,
 } from '../../api/placement/validate.js';
-import { RAMEN_GROUP, RAMEN_LABELS, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
+import { RAMEN_GROUP, RECORDED_ANNOTATIONS } from '../../api/placement/names.js';
 import { isMetro } from '../../api/placement/policy.js';
 import { parsePlacementRequest } from '../../api/placement/requests.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
@@ -27,6 +27,7 @@ import type { KindReview } from '../core/controller.js';
 import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { DRPC_REQUEST_RULES } from './requests.js';
+import { getCachedPlacement, listCachedDecisions } from './cached-placement.js';
 
 /** While Ramen's hub operator is running, every request is allowed unchanged. */
 export const createDrpcReview = (deps: PlacementControllerDeps): KindReview => ({
@@ -60,15 +61,11 @@ function buildValidationContext(caches: PlacementCaches, control: DRPlacementCon
     policy,
     isMetro: policy !== undefined && isMetro(policy),
     drClusters: caches.clusters.list(),
-    placement: caches.placements.get(metadata.namespace, spec.placementRef.name ?? ''),
-    hasPlacementRule: false,
-    decisions: caches.decisions
-      .list()
-      .filter(
-        (one) =>
-          one.metadata.namespace === metadata.namespace &&
-          one.metadata.labels?.[RAMEN_LABELS.placement] === spec.placementRef.name,
-      ),
+    placement: getCachedPlacement(caches, control),
+    isPlacementAmbiguous: [caches.placements, caches.rules].every(
+      (cache) => cache.get(metadata.namespace, spec.placementRef.name ?? '') !== undefined,
+    ),
+    decisions: listCachedDecisions(caches, control),
     works: [],
     neighbors: findDrpcNeighbors(control, caches.controls.list(), caches.policies.list()),
     opsNamespace: { kind: 'unread', message: 'the bridge does not read the Ramen config' },

@@ -1,6 +1,6 @@
 /** The webhook configurations (docs/plans/admission.md#admission-webhooks). */
 import { LABELS } from '../../api/core/group.js';
-import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
+import type { AdmissionGuard, KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../kube/object.js';
 
 /** How the API server reaches the bridge. */
@@ -65,7 +65,10 @@ export function webhookConfigurations(
       apiVersion: TYPE,
       kind: 'ValidatingWebhookConfiguration',
       metadata,
-      webhooks: groups.flatMap(([group, own]) => validating(options, group, own)),
+      webhooks: groups.flatMap(([group, own]) => [
+        ...validating(options, group, own),
+        ...own.flatMap(({ guards = [] }) => guards.map((guard) => guarding(options, group, guard))),
+      ]),
     },
     {
       apiVersion: TYPE,
@@ -125,6 +128,19 @@ function validating(
       matchConditions: [excludeBridgeWrites(options)],
     }),
   ];
+}
+
+function guarding(options: WebhookConfigurationOptions, owner: string, guard: AdmissionGuard): Webhook {
+  const [group = '', version = ''] = guard.apiVersion.split('/');
+  return buildWebhook(options, {
+    name: `guard-${guard.name}.${owner}`,
+    path: WEBHOOK_PATHS.validate,
+    operations: [...guard.operations],
+    kinds: guard.resources.map((plural) => ({ group, version, plural, scope: 'Namespaced' })),
+    failurePolicy: 'Ignore',
+    timeoutSeconds: 3,
+    matchConditions: [...guard.matchConditions],
+  });
 }
 
 /**
