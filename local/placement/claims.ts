@@ -6,10 +6,10 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
 import { createSimCache, splitCacheKey, type SimCache } from './cache.js';
+import { SIM_CSI_DRIVER } from './classes.js';
 import { claimNamesOf, SIM_KINDS, type SimClaim, type SimDeployment, type SimVolume } from './kinds.js';
 import { createSimWorkQueue } from './queue.js';
 
-export const SIM_CSI_DRIVER = 'rbd.csi.simulator';
 /** Storage classes with this name prefix are shared by both clusters. */
 const METRO_CLASS = 'metro';
 const PVC_PROTECTION = 'kubernetes.io/pvc-protection';

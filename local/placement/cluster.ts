@@ -4,7 +4,7 @@ import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
 import { respondsOk } from '../responds-ok.js';
-import { applyCrds, readObjects } from '../apply.js';
+import { applyCrds, applyObject, readObjects } from '../apply.js';
 import { prepareControlPlane, type ControlPlane } from '../control-plane.js';
 import type { ControlPlaneOptions } from '../control-plane-options.js';
 import { dataPaths, type DataPaths } from '../paths.js';
@@ -19,7 +19,9 @@ import {
   writePrivateFileAtomically,
   type LocalState,
 } from '../state.js';
+import { buildSimClasses } from './classes.js';
 import type { SimAgentsConfig } from './config.js';
+import { SIM_KINDS } from './kinds.js';
 import { simClusterDir } from './records.js';
 import { sendSimS3Request, type SimS3Profile } from './s3.js';
 
@@ -105,19 +107,23 @@ export async function startSimCluster(site: SimCluster, start: SimClusterStartOp
   });
   await awaitAllOrThrow([
     runner.ensure(await storeSpec(site, start.programs.rclone.path)),
-    startPlane(plane, runner),
+    startPlane(plane, site),
   ]);
   await runner.ensure(await agentsSpec(site, start));
   await runner.save();
 }
 
-async function startPlane(plane: ControlPlane, runner: ProcessRunner): Promise<void> {
+async function startPlane(plane: ControlPlane, { name, runner }: SimCluster): Promise<void> {
   await runner.ensure(plane.specs.etcd);
   const known = runner.started.length;
   await runner.ensure(plane.specs.apiserver);
-  if (runner.started.length === known) return;
+  // An API server that an earlier release started, and that still runs, has no classes yet.
+  const velero = { ...SIM_KINDS.namespace, name: 'velero' };
+  if (runner.started.length === known && (await plane.admin.get(velero)) !== undefined) return;
   for (const folder of ['local/placement/crds/managed', 'deploy/crds/placement/managed'])
     await applyCrds(plane.admin, await readObjects(join(packageRoot(), folder)));
+  await Promise.all(buildSimClasses(name).map((object) => applyObject(plane.admin, object)));
+  await applyObject(plane.admin, { ...SIM_KINDS.namespace, metadata: { name: velero.name } });
 }
 
 /**

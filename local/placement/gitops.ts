@@ -1,14 +1,14 @@
 /**
  * Simulates GitOps. Deploys an application to every cluster in its PlacementDecision, including retained ones, and
  * removes it from the others. A ConfigMap in the Placement's namespace, labeled with the Placement's name, stands in
- * for the Git repository.
+ * for the Git repository. The label may also name a PlacementRule, whose status holds the decisions.
  */
 import { parseAllDocuments } from 'yaml';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject, ObjectKey, TypedObject } from '../../kube/object.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
 import { createSimCache, splitCacheKey } from './cache.js';
-import { SIM_KINDS, type SimDecision } from './kinds.js';
+import { SIM_KINDS, type SimDecision, type SimPlacementRule } from './kinds.js';
 import { createSimWorkQueue } from './queue.js';
 
 /**
@@ -38,15 +38,13 @@ export function createGitopsAgent(context: SimAgentContext): SimAgent {
     labelSelector: SIM_APPLICATION_LABEL,
     onKey: (key) => queue.add(key),
   });
-  const decisions = createSimCache<SimDecision>({
-    ...common,
-    ...SIM_KINDS.decision,
-    onKey: (key) => {
-      const { namespace } = splitCacheKey(key);
-      for (const { metadata } of applications.list())
-        if (metadata.namespace === namespace) queue.add(`${metadata.namespace}/${metadata.name}`);
-    },
-  });
+  const onKey = (key: string): void => {
+    const { namespace } = splitCacheKey(key);
+    for (const { metadata } of applications.list())
+      if (metadata.namespace === namespace) queue.add(`${metadata.namespace}/${metadata.name}`);
+  };
+  const decisions = createSimCache<SimDecision>({ ...common, ...SIM_KINDS.decision, onKey });
+  const rules = createSimCache<SimPlacementRule>({ ...common, ...SIM_KINDS.placementRule, onKey });
   async function reconcile(key: string): Promise<number | undefined> {
     if (link.cut) return REQUEUE_MS * 5;
     const { namespace = '', name } = splitCacheKey(key);
@@ -54,24 +52,20 @@ export function createGitopsAgent(context: SimAgentContext): SimAgent {
     // An application that was removed from Git stays deployed.
     if (application === undefined) return undefined;
     const placement = application.metadata.labels?.[SIM_APPLICATION_LABEL];
-    const matching = decisions
-      .list()
-      .filter(
-        ({ metadata, status }) =>
-          metadata.namespace === namespace &&
-          metadata.labels?.[PLACEMENT_LABEL] === placement &&
-          status !== undefined,
-      );
+    const matching = [
+      ...decisions.list().filter(({ metadata }) => metadata.labels?.[PLACEMENT_LABEL] === placement),
+      ...rules.list().filter(({ metadata }) => metadata.name === placement),
+    ]
+      .filter(({ metadata, status }) => metadata.namespace === namespace && status !== undefined)
+      .map(({ status }): { clusterName: string }[] => status?.decisions ?? []);
     // As with Argo CD's generator, a missing decision is not an empty one. On a restored hub, applications stay where
     // they are.
     if (matching.length === 0) return undefined;
-    const isHere = matching.some(
-      ({ status }) => status?.decisions?.some(({ clusterName }) => clusterName === context.cluster) === true,
-    );
+    const isHere = matching.flat().some(({ clusterName }) => clusterName === context.cluster);
     return isHere ? deploy(context, application) : undeploy(context, application);
   }
   return {
-    run: (signal) => Promise.all([applications.run(signal), decisions.run(signal), queue.run(signal)]),
+    run: (signal) => Promise.all([applications, decisions, rules, queue].map((part) => part.run(signal))),
   };
 }
 

@@ -17,7 +17,37 @@ export const SIM_KINDS = {
   deployment: { apiVersion: 'apps/v1', kind: 'Deployment' },
   configMap: { apiVersion: 'v1', kind: 'ConfigMap' },
   namespace: { apiVersion: 'v1', kind: 'Namespace' },
+  secret: { apiVersion: 'v1', kind: 'Secret' },
+  placementRule: { apiVersion: 'apps.open-cluster-management.io/v1', kind: 'PlacementRule' },
+  policy: { apiVersion: 'policy.open-cluster-management.io/v1', kind: 'Policy' },
+  binding: { apiVersion: 'policy.open-cluster-management.io/v1', kind: 'PlacementBinding' },
+  subscription: { apiVersion: 'operators.coreos.com/v1alpha1', kind: 'Subscription' },
+  clusterConfig: { apiVersion: 'ramendr.openshift.io/v1alpha1', kind: 'DRClusterConfig' },
+  storageClass: { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass' },
+  snapshotClass: { apiVersion: 'snapshot.storage.k8s.io/v1', kind: 'VolumeSnapshotClass' },
+  groupSnapshotClass: {
+    apiVersion: 'groupsnapshot.storage.openshift.io/v1beta1',
+    kind: 'VolumeGroupSnapshotClass',
+  },
+  replicationClass: {
+    apiVersion: 'replication.storage.openshift.io/v1alpha1',
+    kind: 'VolumeReplicationClass',
+  },
+  groupReplicationClass: {
+    apiVersion: 'replication.storage.openshift.io/v1alpha1',
+    kind: 'VolumeGroupReplicationClass',
+  },
+  fenceClass: { apiVersion: 'csiaddons.openshift.io/v1alpha1', kind: 'NetworkFenceClass' },
 } as const;
+
+export interface SimSecret extends KubeObject {
+  data?: Record<string, string>;
+}
+
+export interface SimPlacementRule extends KubeObject {
+  spec?: { clusters?: { name: string }[] };
+  status?: { decisions?: { clusterName: string }[] };
+}
 
 export interface SimCondition {
   type: string;

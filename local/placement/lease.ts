@@ -4,11 +4,22 @@ import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
 import { createSimCache, splitCacheKey } from './cache.js';
-import { findSimCondition, SIM_KINDS, setSimCondition, type SimCondition } from './kinds.js';
+import { toSortedJson } from './canonical.js';
+import { SIM_KINDS, setSimCondition, type SimCondition } from './kinds.js';
 import { createSimWorkQueue } from './queue.js';
 
 const NAME = 'managed-cluster-lease';
 const TYPE = 'ManagedClusterConditionAvailable';
+/** The conditions of a cluster whose agent has registered, which its first Lease stands for. */
+const REGISTERED: Omit<SimCondition, 'lastTransitionTime'>[] = [
+  {
+    type: 'HubAcceptedManagedCluster',
+    status: 'True',
+    reason: 'HubClusterAdminAccepted',
+    message: 'Accepted',
+  },
+  { type: 'ManagedClusterJoined', status: 'True', reason: 'ManagedClusterJoined', message: 'Joined' },
+];
 
 /** Lease timestamps need microsecond precision. */
 const microTime = (): string => new Date().toISOString().replace('Z', '000Z');
@@ -65,19 +76,19 @@ export function createLeaseController(options: {
       const lease = await hub.get<Lease>({ ...SIM_KINDS.lease, namespace: name, name: NAME });
       const age = Date.now() - Date.parse(lease?.spec?.renewTime ?? '1970-01-01T00:00:00Z');
       const isAlive = age < leaseMs;
-      const conditions = setSimCondition(cluster.status?.conditions ?? [], {
+      const before = cluster.status?.conditions ?? [];
+      const registered = isAlive ? REGISTERED.reduce<SimCondition[]>(setSimCondition, before) : before;
+      const conditions = setSimCondition(registered, {
         type: TYPE,
         status: isAlive ? 'True' : 'Unknown',
         reason: isAlive ? 'ManagedClusterAvailable' : 'ManagedClusterLeaseUpdateStopped',
         message: isAlive ? 'Managed cluster is available' : 'Registration agent stopped updating its lease.',
       });
-      if (
-        findSimCondition(cluster.status?.conditions, TYPE)?.status !==
-        findSimCondition(conditions, TYPE)?.status
-      )
+      const clusterClaims = [{ name: 'id.k8s.io', value: `id-${name}` }];
+      if (toSortedJson(conditions) !== toSortedJson(before))
         await hub.patch(
           { ...SIM_KINDS.managedCluster, name },
-          { status: { conditions } },
+          { status: { conditions, ...(isAlive && { clusterClaims }) } },
           { kind: 'merge', subresource: 'status' },
         );
       return Math.min(500, leaseMs / 4);

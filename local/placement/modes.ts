@@ -11,7 +11,7 @@ interface Mode extends KubeObject {
 }
 
 interface Fence extends KubeObject {
-  spec?: { fenceState?: string };
+  spec?: { fenceState?: string; networkFenceClassName?: string };
   status?: { result?: string; message?: string };
 }
 
@@ -49,8 +49,6 @@ export function createModeAgent(context: SimAgentContext): SimAgent {
   return { run: (signal) => Promise.all([modes.run(signal), queue.run(signal)]) };
 }
 
-const FENCE_NAME = /^network-fence-(.+)$/;
-
 /**
  * Creates the agent that fences a cluster off from the shared storage. The cluster's name comes from the NetworkFence's
  * name.
@@ -70,15 +68,19 @@ export function createFenceAgent(context: SimAgentContext): SimAgent {
         settings.now.fenceDelay,
       );
       if (remainingMs > 0) return remainingMs;
-      const cluster = FENCE_NAME.exec(name)?.[1];
-      const { fenceState = 'Fenced' } = fence.spec ?? {};
-      if (cluster !== undefined) await storage.fence(cluster, fenceState === 'Fenced');
-      const message =
-        fenceState === 'Fenced' ? 'fencing operation successful' : 'unfencing operation successful';
-      const status = { result: 'Succeeded', message };
-      if (fence.status?.message !== message)
+      const { fenceState = 'Fenced', networkFenceClassName: className = '' } = fence.spec ?? {};
+      const prefix = className === '' ? 'network-fence-' : `network-fence-${className}-`;
+      const isPossible =
+        className === '' || (await own.get({ ...SIM_KINDS.fenceClass, name: className })) !== undefined;
+      if (isPossible && name.startsWith(prefix))
+        await storage.fence(name.slice(prefix.length), fenceState === 'Fenced');
+      const operation = fenceState === 'Fenced' ? 'fencing' : 'unfencing';
+      const status = isPossible
+        ? { result: 'Succeeded', message: `${operation} operation successful` }
+        : { result: 'Failed', message: `NetworkFenceClass ${className} does not exist` };
+      if (fence.status?.message !== status.message)
         await own.patch({ ...SIM_KINDS.fence, name }, { status }, { kind: 'merge', subresource: 'status' });
-      return undefined;
+      return isPossible ? undefined : 500;
     },
   });
   const fences = createSimCache<Fence>({

@@ -65,12 +65,12 @@ export async function listSelectedClaims({ own }: SimAgentContext, vrg: SimVrg):
 
 /** Resolves a VRG's S3 profiles. An unknown profile is treated as unreachable. */
 function storesOf(
-  { config, settings }: SimAgentContext,
+  { operator, settings }: SimAgentContext,
   vrg: SimVrg,
 ): { name: string; profile: SimS3Profile | undefined }[] {
   return (vrg.spec.s3Profiles ?? [])
     .filter((name) => name !== NO_STORE)
-    .map((name) => ({ name, profile: settings.now.storesFrozen ? undefined : config.stores[name] }));
+    .map((name) => ({ name, profile: settings.now.storesFrozen ? undefined : operator.findS3Profile(name) }));
 }
 
 /**

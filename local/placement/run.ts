@@ -17,6 +17,9 @@ import { createViewAgent } from './view.js';
 import { SimStorage } from './volumes.js';
 import { createVrgAgent } from './vrg.js';
 import { createWorkAgent } from './work.js';
+import { createClusterConfigAgent } from './cluster-config.js';
+import { createSimOperator } from './operator.js';
+import { createPolicyAgent } from './policy.js';
 
 /** Runs the simulator's hub process until the signal aborts. */
 export async function runSimHub(
@@ -49,10 +52,13 @@ export async function runSimAgents(
     log,
     onChange: (image) => enqueueVrgs(image),
   });
+  const own = await openLocalCluster(config.own);
+  const operator = createSimOperator({ config, own, settings, log });
   const context: SimAgentContext = {
     config,
     cluster,
-    own: await openLocalCluster(config.own),
+    own,
+    operator,
     hub: await openLocalCluster(config.hub),
     link: createHubLink(settings),
     settings,
@@ -65,7 +71,10 @@ export async function runSimAgents(
   const agents: SimAgent[] = [
     storage,
     claims,
+    operator,
     vrgs,
+    createClusterConfigAgent(context),
+    createPolicyAgent(context),
     createWorkAgent(context),
     createViewAgent(context),
     createLeaseAgent(context),

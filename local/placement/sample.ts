@@ -28,19 +28,24 @@ export const samplePolicies = (): TypedObject[] => [
   })),
 ];
 
-/** A Placement that the hub does not schedule, and a DRPlacementControl that deploys it to east. */
+/**
+ * A Placement that the hub does not schedule, and a DRPlacementControl that deploys it to east. If `spec.placementRef`
+ * has the kind PlacementRule, a PlacementRule replaces the Placement.
+ */
 export const sampleProtection = (
   metadata: { namespace: string; name: string },
   spec: object = {},
 ): [placement: TypedObject, control: TypedObject] => [
-  {
-    ...SIM_KINDS.placement,
-    metadata: {
-      ...metadata,
-      annotations: { 'cluster.open-cluster-management.io/experimental-scheduling-disable': 'true' },
-    },
-    spec: {},
-  },
+  (spec as { placementRef?: { kind?: string } }).placementRef?.kind === SIM_KINDS.placementRule.kind
+    ? { ...SIM_KINDS.placementRule, metadata, spec: { schedulerName: 'ramen', clusterReplicas: 1 } }
+    : {
+        ...SIM_KINDS.placement,
+        metadata: {
+          ...metadata,
+          annotations: { 'cluster.open-cluster-management.io/experimental-scheduling-disable': 'true' },
+        },
+        spec: {},
+      },
   {
     apiVersion,
     kind: 'DRPlacementControl',

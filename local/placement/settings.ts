@@ -22,6 +22,10 @@ export interface SimSettings {
   viewDead: boolean;
   /** Stops renewing the Lease on the hub. */
   leaseDead: boolean;
+  /** Stops enforcing Policies. */
+  policyOff: boolean;
+  /** Stops the agents that simulate Ramen's operator (VRG and DRClusterConfig), so that the real one can run. */
+  operatorOff: boolean;
   /** Delay before a VRG's new generation is reconciled. */
   vrgDelay: number;
   /** Interval between reconciles of a healthy VRG. */
@@ -62,6 +66,8 @@ export const DEFAULT_SIM_SETTINGS: SimSettings = {
   viewMalformed: 'no',
   viewDead: false,
   leaseDead: false,
+  policyOff: false,
+  operatorOff: false,
   vrgDelay: 0,
   vrgAgain: 5000,
   restoreDelay: 0,

@@ -1,5 +1,5 @@
 import type { SimAgentContext } from './agent.js';
-import { SIM_CSI_DRIVER } from './claims.js';
+import { SIM_CSI_DRIVER } from './classes.js';
 import type { SimProtectedPvc, SimVrg } from './kinds.js';
 import {
   protectClaim,

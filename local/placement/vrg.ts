@@ -12,6 +12,7 @@ import { createSimWorkQueue } from './queue.js';
 import type { VrgReconcileContext } from './vrg-reconcile.js';
 import { reconcilePrimaryVrg } from './vrg-primary.js';
 import { reconcileSecondaryVrg } from './vrg-secondary.js';
+import { OPERATOR_STOPPED_MS } from './operator.js';
 
 const FINALIZER = 'volumereplicationgroups.ramendr.openshift.io/vrg-protection';
 /** Ramen sets this condition once. It keeps its first generation until a hook runs, and no hooks are simulated. */
@@ -62,7 +63,8 @@ async function reconcile(
   key: string,
 ): Promise<number | undefined> {
   const { context, delays } = deps;
-  const { own, settings } = context;
+  const { own, settings, operator } = context;
+  if (!operator.isRunning()) return OPERATOR_STOPPED_MS;
   const vrg = await own.get<SimVrg>({ ...SIM_KINDS.vrg, ...splitCacheKey(key) });
   if (vrg === undefined) return undefined;
   const { uid, generation = 0, deletionTimestamp, finalizers = [], resourceVersion } = vrg.metadata;

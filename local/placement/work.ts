@@ -76,7 +76,7 @@ async function apply(context: SimAgentContext, work: SimManifestWork): Promise<b
     await hub.patch(key, { metadata }, { kind: 'merge' });
   }
   const manifests = work.spec?.workload?.manifests ?? [];
-  await track(context, name, manifests);
+  await track(context, work, manifests);
   const outcomes: (string | undefined)[] = [];
   for (const manifest of manifests) outcomes.push(await applyOne(context, manifest));
   const failed = outcomes.filter((outcome) => outcome !== undefined);
@@ -165,12 +165,31 @@ const objectKeyOf = ({ apiVersion, kind, metadata }: TypedObject): ObjectKey => 
   ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
 });
 
-/** Records the resources before they are applied. */
+const identityOf = ({ apiVersion, kind, namespace = '', name }: ObjectKey): string =>
+  [groupOf(apiVersion), kind, namespace, name].join('/');
+
+/** Deletes the resources that have left a ManifestWork, unless another ManifestWork has applied them too. */
+async function prune({ own }: SimAgentContext, tracked: AppliedWork, kept: ObjectKey[]): Promise<void> {
+  const keptIds = new Set(kept.map(identityOf));
+  const dropped = (tracked.status?.appliedResources ?? []).filter((key) => !keptIds.has(identityOf(key)));
+  if (dropped.length === 0) return;
+  const shared = (await own.list<AppliedWork>(SIM_KINDS.appliedWork)).items
+    .filter(({ metadata }) => metadata.name !== tracked.metadata.name)
+    .flatMap(({ status }) => (status?.appliedResources ?? []).map(identityOf));
+  for (const key of dropped)
+    if (!shared.includes(identityOf(key)))
+      await own.delete(key).catch((error: unknown) => {
+        if (!(error instanceof KubeError && error.reason === 'KindNotFound')) throw error;
+      });
+}
+
+/** Records the resources before they are applied, and prunes those that were recorded before. */
 async function track(
-  { own }: SimAgentContext,
-  name: string,
+  context: SimAgentContext,
+  { metadata: { name }, spec }: SimManifestWork,
   manifests: (KubeObject | null)[],
 ): Promise<void> {
+  const { own } = context;
   const resources = manifests.flatMap((manifest) =>
     manifest?.apiVersion === undefined || manifest.kind === undefined
       ? []
@@ -180,6 +199,7 @@ async function track(
   const present = await own.get<AppliedWork>(key);
   if (present === undefined)
     await own.create({ ...SIM_KINDS.appliedWork, metadata: { name }, spec: { manifestWorkName: name } });
+  else if (spec?.deleteOption?.propagationPolicy !== 'Orphan') await prune(context, present, resources);
   const status = { appliedResources: resources, evictionStartTime: null };
   if (
     toSortedJson(present?.status?.appliedResources) !== toSortedJson(resources) ||
