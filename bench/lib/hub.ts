@@ -36,12 +36,14 @@ export interface PlacementHub {
   writes(): Promise<number>;
 }
 
-const namespace = 'protected';
+/** The namespace of the applications. */
+export const BENCH_NAMESPACE = 'protected';
 const CONCURRENCY = 10;
 
 /** Turns a fresh local environment into a hub. No cleanup is needed, because the environment is deleted afterwards. */
 export async function openPlacementHub({ system, progress }: Bench): Promise<PlacementHub> {
   const { kube, embedded, temporal } = system;
+  const namespace = BENCH_NAMESPACE;
   if (embedded === undefined || temporal === undefined) throw new Error('a hub needs the local environment');
   await withProgressStep(progress, 'starting two clusters', () => embedded.addSites());
   for (const object of [{ ...SIM_KINDS.namespace, metadata: { name: namespace } }, ...samplePolicies()])

@@ -26,6 +26,7 @@ import { wideScenario } from './wide.js';
 import { writesScenario } from './writes.js';
 import { steeringScenario } from './steering.js';
 import { consoleScenario } from './console.js';
+import { placementRamenScenario } from './placement-ramen.js';
 
 /** All scenarios, in the order in which they are run and shown. */
 export const SCENARIOS: readonly Scenario[] = [
@@ -59,6 +60,7 @@ export const SCENARIOS: readonly Scenario[] = [
   terraformIdleScenario,
   placementScenario,
   placementIdleScenario,
+  placementRamenScenario,
   readinessScenario,
   idleScenario,
 ];
