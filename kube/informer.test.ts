@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { KubeClient, KubeList, ListOptions } from './client.js';
+import { KubeError } from './error.js';
 import { createInformer } from './informer.js';
 import type { Cacheable } from './informer.js';
 
@@ -38,3 +39,40 @@ it('a consistency check detects an etcd restore even after the resourceVersion h
   controller.abort();
   await running;
 });
+
+it.each([
+  { reason: 'KindNotFound', code: 404, isReported: false },
+  { reason: 'Forbidden', code: 403, isReported: true },
+])(
+  'an optional kind is synced despite $reason, and is cached once it can be listed [P20.1]',
+  async ({ reason, code, isReported }) => {
+    let isServed = false;
+    const kube = {
+      list: () =>
+        isServed
+          ? Promise.resolve({ metadata: { resourceVersion: '2' }, items: [configMap('late', '2')] })
+          : Promise.reject(new KubeError('not now', { code, reason })),
+      // oxlint-disable-next-line require-yield
+      async *watch(_type: unknown, { signal }: { signal: AbortSignal }) {
+        await new Promise((end) => signal.addEventListener('abort', end, { once: true }));
+      },
+    } as unknown as KubeClient;
+    const errors: unknown[] = [];
+    const informer = createInformer({
+      kube,
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      isOptional: true,
+      backoff: { minMs: 5, maxMs: 5 },
+      onError: (error) => errors.push(error),
+    });
+    const controller = new AbortController();
+    const running = informer.run(controller.signal);
+    await informer.whenSynced();
+    isServed = true;
+    await expect.poll(() => informer.size).toBe(1);
+    expect(errors.length > 0).toBe(isReported);
+    controller.abort();
+    await running;
+  },
+);

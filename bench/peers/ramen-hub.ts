@@ -24,7 +24,12 @@ const LOCAL_SETTINGS = {
 };
 
 export async function startRamenHub(binary: string, { kube, kubeconfig }: System): Promise<RamenHub> {
-  const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: SIM_RAMEN_NAMESPACE, name: RAMEN_SETTINGS.configMap };
+  const key = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    namespace: SIM_RAMEN_NAMESPACE,
+    name: RAMEN_SETTINGS.configMap,
+  };
   const text = (await kube.get<{ data: Record<string, string> }>(key))?.data[RAMEN_SETTINGS.key] ?? '{}';
   const settings = stringify({ ...(parse(text) as object), ...LOCAL_SETTINGS });
   await kube.patch(key, { data: { [RAMEN_SETTINGS.key]: settings } }, { kind: 'merge' });

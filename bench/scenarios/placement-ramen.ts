@@ -54,12 +54,20 @@ export const placementRamenScenario: Scenario = {
       return [];
     }
     const hub = await openPlacementHub(bench);
-    const decisions = await watchObjects<PlacementDecision>(bench.system.kube, SIM_KINDS.decision, BENCH_NAMESPACE);
+    const decisions = await watchObjects<PlacementDecision>(
+      bench.system.kube,
+      SIM_KINDS.decision,
+      BENCH_NAMESPACE,
+    );
     try {
       const few = await hub.deploy(bench.size('moves'));
       const comparison = { bench, hub, decisions, few, many: await hub.deploy(bench.size('applications')) };
       const { bridge = 0, worker = 0, temporal = 0 } = await bench.system.pids();
-      const drover = await measure(comparison, { name: 'Drover', pids: [bridge, worker, temporal], target: 'west' });
+      const drover = await measure(comparison, {
+        name: 'Drover',
+        pids: [bridge, worker, temporal],
+        target: 'west',
+      });
       await Promise.all([hub.embedded.stop('bridge'), hub.embedded.stop('worker')]);
       const operator = await startRamenHub(binary, bench.system);
       const ramen = await Promise.race([
@@ -79,7 +87,9 @@ async function measure(comparison: Comparison, contender: Contender): Promise<Fi
     withProgressStep(bench.progress, `${contender.name}: ${text}`, work);
   await step('settling', () => sleep(SETTLE_MS));
   const seconds = bench.size('seconds');
-  const rest = await step(`${seconds} s at rest`, () => countCosts(bench, contender, () => sleep(seconds * 1000)));
+  const rest = await step(`${seconds} s at rest`, () =>
+    countCosts(bench, contender, () => sleep(seconds * 1000)),
+  );
   const single = await step('failovers, one by one', () =>
     countCosts(bench, contender, async () => {
       const times = [];
@@ -88,9 +98,16 @@ async function measure(comparison: Comparison, contender: Contender): Promise<Fi
     }),
   );
   const all = await step(`${many.length} failovers at once`, () =>
-    countCosts(bench, contender, () => Promise.all(many.map((name) => failOver(comparison, name, contender.target)))),
+    countCosts(bench, contender, () =>
+      Promise.all(many.map((name) => failOver(comparison, name, contender.target))),
+    ),
   );
-  const figure = (name: string, value: number, unit: Figure['unit']): Figure => ({ name, value, unit, better: 'lower' });
+  const figure = (name: string, value: number, unit: Figure['unit']): Figure => ({
+    name,
+    value,
+    unit,
+    better: 'lower',
+  });
   return [
     figure('one, decision', median(single.value.map(({ decided }) => decided)), 's'),
     figure('one, completed', median(single.value.map(({ completed }) => completed)), 's'),
@@ -99,7 +116,11 @@ async function measure(comparison: Comparison, contender: Contender): Promise<Fi
     figure('at once, last completed', Math.max(...all.value.map(({ completed }) => completed)), 's'),
     // The request for each failover is the load generator's write.
     figure('at once, writes each', all.writes / many.length - 1, 'requests'),
-    figure("at once, writes each with the agents'", (all.writes + all.agentWrites) / many.length - 1, 'requests'),
+    figure(
+      "at once, writes each with the agents'",
+      (all.writes + all.agentWrites) / many.length - 1,
+      'requests',
+    ),
     figure('at once, CPU each', all.cpuSeconds / many.length, 'CPU s'),
     figure('at rest, writes per minute', (60 * rest.writes) / seconds, 'requests'),
     figure('at rest, CPU', (100 * rest.cpuSeconds) / seconds, 'CPU %'),
@@ -110,7 +131,14 @@ const sideBySide = (drover: Figure, ramen: Figure): Figure[] => [
   { ...drover, name: `${drover.name}: Drover` },
   { ...ramen, name: `${ramen.name}: Ramen` },
   ...(ramen.value > 0
-    ? [{ ...drover, name: `${drover.name}: ratio`, value: drover.value / ramen.value, unit: 'times' as const }]
+    ? [
+        {
+          ...drover,
+          name: `${drover.name}: ratio`,
+          value: drover.value / ramen.value,
+          unit: 'times' as const,
+        },
+      ]
     : []),
 ];
 
@@ -126,7 +154,10 @@ async function failOver(
     { spec: buildMovePatch({ action: 'Failover', cluster, dryRun: false }) },
     { kind: 'merge' },
   );
-  const decided = await decisions.until(placementDecisionName(name), (one) => decisionFacts([one]).current === cluster);
+  const decided = await decisions.until(
+    placementDecisionName(name),
+    (one) => decisionFacts([one]).current === cluster,
+  );
   const completed = await hub.controls.until(name, (control) => {
     const peerReady = findRamenCondition(control, 'PeerReady');
     const isReady = peerReady?.status === 'True' && peerReady.observedGeneration === metadata.generation;

@@ -40,7 +40,7 @@ function reviewDecisionEdit({ caches, isRamenRunning }: GuardDeps, request: Revi
     message:
       `${kind} ${namespace}/${before.metadata.name} is managed by DRPlacementControl ${name}. ` +
       'A cluster that leaves the decisions loses the application, and its volumes are then deleted on both clusters. ' +
-      `To move the application, run "drover placement relocate ${name} -n ${namespace}". ` +
+      `To move the application, run "drover placement relocate ${name} CLUSTER -n ${namespace}". ` +
       `To edit the decisions anyway, first annotate this object with ${ALLOW_EDIT_ANNOTATION}=true`,
   });
 }
