@@ -6,6 +6,7 @@ import { findUnusedParams } from '../../../api/plan/unused-params.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { UserContext } from './context.js';
+import { listWorkflowReferences } from '../../../api/plan/workflow-references.js';
 
 /** A misspelled parameter would let a plan run with the default of the intended one. */
 export async function findWriteWarning(
@@ -26,12 +27,10 @@ export async function findWriteWarning(
 }
 
 async function readWorkflows({ api, kinds }: UserContext, { metadata, spec }: DRPlan): Promise<DRWorkflow[]> {
-  const references = spec.stages.flatMap(({ workflows }) => workflows.map(({ workflowRef }) => workflowRef));
-  const paths = await Promise.all(
-    references.map(async ({ namespace = metadata.namespace, name }) => {
-      const { collection } = await kinds.locate(api, { ...DR_KIND_NAMES.DRWorkflow, namespace, name });
-      return `${collection}/${name}`;
+  return Promise.all(
+    listWorkflowReferences({ namespace: metadata.namespace ?? 'default', spec }).map(async (reference) => {
+      const { collection } = await kinds.locate(api, { ...DR_KIND_NAMES.DRWorkflow, ...reference });
+      return api.json<DRWorkflow>({ method: 'GET', path: `${collection}/${reference.name}` });
     }),
   );
-  return Promise.all([...new Set(paths)].map((path) => api.json<DRWorkflow>({ method: 'GET', path })));
 }

@@ -7,7 +7,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { keyFor } from '../resources.js';
 import { createFileSet } from './file-set.js';
 import type { FileObject } from './objects.js';
-import { listWorkflowReferences } from './references.js';
+import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 
 /** Objects in the cluster that the files refer to. */
 export interface ReferencedObjects {

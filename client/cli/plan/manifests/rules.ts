@@ -20,7 +20,7 @@ import {
 } from '../../../../api/plan/validate/index.js';
 import type { FileSet } from './file-set.js';
 import { type FileObject, isDrObject } from './objects.js';
-import { listWorkflowReferences } from './references.js';
+import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 import type { ExternalObjects } from './external-objects.js';
 
 /** Returns all errors and warnings for an object. */

@@ -20,6 +20,7 @@ import { formatPreflightFindings, formatPreflightSummary } from './preflight.js'
 import { parsePlanArgument } from '../name-argument.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
 import { describeFence } from '../render/fence.js';
+import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 
 /** Options of `drover run`. */
 export interface RunOptions extends ProposalOptions {
@@ -221,18 +222,12 @@ async function listWarnings(kube: KubeClient, plan: DRPlan, params: readonly Par
 }
 
 async function fetchWorkflows(kube: KubeClient, plan: DRPlan): Promise<DRWorkflow[]> {
-  const references = new Map(
-    plan.spec.stages.flatMap((stage) =>
-      stage.workflows.map(({ workflowRef }) => {
-        const key = keyFor(
-          'DRWorkflow',
-          workflowRef.namespace ?? plan.metadata.namespace ?? 'default',
-          workflowRef.name,
-        );
-        return [`${key.namespace}/${key.name}`, key] as const;
-      }),
-    ),
+  const references = listWorkflowReferences({
+    namespace: plan.metadata.namespace ?? 'default',
+    spec: plan.spec,
+  });
+  const found = await Promise.all(
+    references.map(({ namespace, name }) => kube.get<DRWorkflow>(keyFor('DRWorkflow', namespace, name))),
   );
-  const found = await Promise.all([...references.values()].map((key) => kube.get<DRWorkflow>(key)));
   return found.filter((workflow) => workflow !== undefined);
 }

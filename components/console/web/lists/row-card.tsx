@@ -60,7 +60,7 @@ function RowItem({
     ),
     ...STATE_COLUMNS.flatMap((column) => cells[column] ?? []).map(t.term),
     // It counts failed actions too, so it would make a run that waits after a failure look complete.
-    ...(tone === 'running' ? [cells.Progress ?? []].flat() : []),
+    ...(tone === 'running' && cells.Progress !== undefined ? [cells.Progress] : []),
   ];
   const time = kind.isTaskFlow || LONG_LIVED_KINDS.has(kind.kind) ? undefined : (cells.Next ?? created);
   return (
