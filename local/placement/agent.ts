@@ -1,6 +1,7 @@
 import type { KubeClient } from '../../kube/client.js';
 import type { HubLink } from './cache.js';
 import type { SimAgentsConfig } from './config.js';
+import type { SimMover } from './mover.js';
 import type { SimOperator } from './operator.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
@@ -15,6 +16,7 @@ export interface SimAgentContext {
   link: HubLink;
   settings: SimSettingsHolder;
   storage: SimStorage;
+  mover: SimMover;
   operator: SimOperator;
   log: (line: string) => void;
 }

@@ -6,7 +6,7 @@ import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
 import { createSimCache, splitCacheKey, type SimCache } from './cache.js';
-import { SIM_CSI_DRIVER } from './classes.js';
+import { SIM_CSI_DRIVER, SIM_FILE_DRIVER, SIM_VOLSYNC_CLASS } from './classes.js';
 import { claimNamesOf, SIM_KINDS, type SimClaim, type SimDeployment, type SimVolume } from './kinds.js';
 import { createSimWorkQueue } from './queue.js';
 
@@ -191,6 +191,9 @@ async function bind(
   if (volume === undefined) {
     // The claim was restored and its volume has not been yet.
     if (wanted !== undefined) return REQUEUE_MS;
+    // The volume of an earlier claim with this name is still being deleted or released.
+    const id = imageIdOf(claim);
+    if (volumes.list().some(({ spec }) => spec.csi?.volumeHandle === id)) return REQUEUE_MS;
     volume = await provision(context, claim);
   }
   if (volume.metadata.deletionTimestamp !== undefined) return REQUEUE_MS;
@@ -201,16 +204,22 @@ async function bind(
   await own.patch(volumeKey, { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
   if (wanted === undefined)
     await own.patch(claimKey, { spec: { volumeName: volume.metadata.name } }, { kind: 'merge' });
-  await own.patch(claimKey, { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
+  await own.patch(claimKey, { status: { phase: 'Bound', capacity: volume.spec['capacity'] } }, { kind: 'merge', subresource: 'status' });
   return undefined;
+}
+
+/** A VolSync claim has the same image name on both clusters and after every move, so that its lines are easy to follow. */
+function imageIdOf({ metadata: { namespace = '', name, uid = '' }, spec }: SimClaim): string {
+  if (spec.storageClassName === SIM_VOLSYNC_CLASS) return `${namespace}.${name}.volsync`;
+  const isMetro = spec.storageClassName?.startsWith(METRO_CLASS) === true;
+  return `${isMetro ? 'metro.' : ''}${namespace}.${name}.${uid.slice(0, 8)}`;
 }
 
 /** Provisions an empty volume for a claim. */
 async function provision({ own, storage }: SimAgentContext, claim: SimClaim): Promise<SimVolume> {
   const { namespace = '', name, uid = '' } = claim.metadata;
   const { storageClassName = 'regional', accessModes, resources } = claim.spec;
-  const isMetro = storageClassName.startsWith(METRO_CLASS);
-  const id = `${isMetro ? 'metro.' : ''}${namespace}.${name}.${uid.slice(0, 8)}`;
+  const id = imageIdOf(claim);
   await storage.create(id);
   const volume: SimVolume = {
     ...SIM_KINDS.volume,
@@ -224,7 +233,7 @@ async function provision({ own, storage }: SimAgentContext, claim: SimClaim): Pr
         namespace: string;
         name: string;
       },
-      csi: { driver: SIM_CSI_DRIVER, volumeHandle: id },
+      csi: { driver: storageClassName === SIM_VOLSYNC_CLASS ? SIM_FILE_DRIVER : SIM_CSI_DRIVER, volumeHandle: id },
     },
   };
   const present = await own.get<SimVolume>({ ...SIM_KINDS.volume, name: volume.metadata.name });
@@ -242,9 +251,9 @@ async function reconcileVolume(
   if (volume === undefined) return undefined;
   const { claimRef, csi, persistentVolumeReclaimPolicy: policy } = volume.spec;
   if (claimRef?.uid !== undefined) {
-    const claim =
-      claims.get(claimRef.namespace, claimRef.name) ??
-      (await own.get<SimClaim>({ ...SIM_KINDS.claim, namespace: claimRef.namespace, name: claimRef.name }));
+    const { namespace, name: claimName, uid } = claimRef;
+    if (claims.get(namespace, claimName)?.metadata.uid === uid) return undefined;
+    const claim = await own.get<SimClaim>({ ...SIM_KINDS.claim, namespace, name: claimName });
     if (claim?.metadata.uid === claimRef.uid) return undefined;
     if (policy !== 'Delete') {
       if (volume.status?.phase !== 'Released')

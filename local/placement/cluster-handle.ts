@@ -10,6 +10,7 @@ import { s3ProfileNameOf } from './hub-objects.js';
 import type { SimSettings } from './settings.js';
 import { simClusterDir, type SIM_CLUSTERS } from './records.js';
 import type { SimS3Profile } from './s3.js';
+import { destinationFileOf, type SimDestination } from './mover.js';
 
 export type SimClusterName = (typeof SIM_CLUSTERS)[number];
 /** The processes of a managed cluster that can be killed. */
@@ -29,6 +30,8 @@ export interface SimClusterHandle {
   lines(image: string): Promise<string[]>;
   /** Every line that was ever written to an image on this cluster. */
   written(image: string): Promise<string[]>;
+  /** The lines of the last complete VolSync transfer to this cluster. Empty if the claim has no snapshot here. */
+  snapshot(namespace: string, claim: string): Promise<string[]>;
 }
 
 /**
@@ -78,6 +81,11 @@ export async function openSimCluster(dataDir: string, name: SimClusterName): Pro
     },
     lines: (image) => read(image, 'log'),
     written: (image) => read('journal', image),
+    async snapshot(namespace, claim) {
+      const file = join(paths.data, 'volsync', destinationFileOf({ namespace, name: claim }));
+      const { snapshot } = JSON.parse(await readFile(file, 'utf8').catch(() => '{}')) as Partial<SimDestination>;
+      return (snapshot?.content ?? '').split('\n').slice(0, -1);
+    },
   };
 }
 

@@ -17,7 +17,8 @@ import { createSimWorkQueue } from './queue.js';
  */
 export const SIM_APPLICATION_LABEL = 'simulator.drover.dev/placement';
 const PLACEMENT_LABEL = 'cluster.open-cluster-management.io/placement';
-const OWNER_LABEL = 'simulator.drover.dev/application';
+/** Label on every object that an application has deployed. */
+export const SIM_APPLICATION_OWNER_LABEL = 'simulator.drover.dev/application';
 /** Annotation for objects that outlive their application, like the claims of a StatefulSet. */
 const KEEP = 'simulator.drover.dev/keep';
 const REQUEUE_MS = 200;
@@ -75,7 +76,7 @@ const objectsOf = ({ data, metadata }: Application): { key: ObjectKey; object: T
     if (object === null) return [];
     const namespace = data?.namespace ?? metadata.namespace ?? 'default';
     object.metadata.namespace = namespace;
-    object.metadata.labels = { ...object.metadata.labels, [OWNER_LABEL]: metadata.name };
+    object.metadata.labels = { ...object.metadata.labels, [SIM_APPLICATION_OWNER_LABEL]: metadata.name };
     return [
       {
         object,
@@ -107,7 +108,7 @@ async function deploy({ own }: SimAgentContext, application: Application): Promi
     const present = await own.get(key);
     if (present === undefined)
       await own.create(object, { fieldManager: 'gitops' }).catch(ignoreAlreadyExists);
-    else if (present.metadata.labels?.[OWNER_LABEL] !== object.metadata.labels?.[OWNER_LABEL])
+    else if (present.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL] !== object.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL])
       await own.patch(key, { metadata: { labels: object.metadata.labels } }, { kind: 'merge' });
   }
   return RESYNC_MS;
@@ -127,7 +128,9 @@ async function undeploy(
   for (const { key } of objectsOf(application)) {
     const present = await own.get(key);
     if (present === undefined || present.metadata.annotations?.[KEEP] !== undefined) continue;
-    if (key.kind === SIM_KINDS.claim.kind && settings.now.keepPvcs) continue;
+    // A claim without the label is a VolSync destination that has replaced the application's claim.
+    const isForeign = present.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL] === undefined;
+    if (key.kind === SIM_KINDS.claim.kind && (settings.now.keepPvcs || isForeign)) continue;
     remaining += 1;
     if (present.metadata.deletionTimestamp === undefined) await own.delete(key);
   }

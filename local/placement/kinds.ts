@@ -117,12 +117,24 @@ export interface SimProtectedPvc {
   name: string;
   namespace: string;
   protectedByVolSync: boolean;
-  csiProvisioner: string;
+  csiProvisioner?: string;
   storageID: { id: string; modes?: string[] };
   replicationID: { id: string; modes?: string[] };
   storageClassName?: string;
   conditions: SimCondition[];
   lastSyncTime?: string;
+  lastSyncDuration?: string;
+  /** For VolSync, what the secondary needs to create the claim. */
+  labels?: Record<string, string>;
+  accessModes?: unknown;
+  resources?: unknown;
+  volumeMode?: unknown;
+}
+
+/** An entry of `rdSpec`, `rsSpec` or `rdInfo`. */
+export interface SimVolSyncEntry {
+  protectedPVC: Partial<SimProtectedPvc> & { name: string };
+  rsyncTLS?: { address?: string };
 }
 
 /** A VolumeReplicationGroup. */
@@ -136,7 +148,11 @@ export interface SimVrg extends KubeObject {
     prepareForFinalSync?: boolean;
     runFinalSync?: boolean;
     protectedNamespaces?: string[];
-    async?: { schedulingInterval?: string };
+    async?: {
+      schedulingInterval?: string;
+      peerClasses?: { storageClassName?: string; replicationID?: string; offloaded?: boolean }[];
+    };
+    volSync?: { disabled?: boolean; rdSpec?: SimVolSyncEntry[]; rsSpec?: SimVolSyncEntry[] };
     sync?: object;
   };
   status?: SimVrgStatus;
@@ -147,6 +163,7 @@ export interface SimVrgStatus {
   observedGeneration?: number;
   conditions?: SimCondition[];
   protectedPVCs?: SimProtectedPvc[];
+  rdInfo?: SimVolSyncEntry[];
   prepareForFinalSyncComplete?: boolean;
   finalSyncComplete?: boolean;
   lastUpdateTime?: string;

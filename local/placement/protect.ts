@@ -44,7 +44,8 @@ const storeKeysOf = ({ metadata }: SimVrg) => {
   };
 };
 
-export async function listSelectedClaims({ own }: SimAgentContext, vrg: SimVrg): Promise<SelectedClaim[]> {
+export async function listSelectedClaims(context: SimAgentContext, vrg: SimVrg): Promise<SelectedClaim[]> {
+  const { own } = context;
   const { protectedNamespaces = [], pvcSelector } = vrg.spec;
   const namespaces =
     protectedNamespaces.length > 0 ? protectedNamespaces : [vrg.metadata.namespace ?? 'default'];
@@ -54,13 +55,13 @@ export async function listSelectedClaims({ own }: SimAgentContext, vrg: SimVrg):
   const claims = lists
     .flatMap(({ items }) => items)
     .filter(({ metadata }) => matchesSimSelector(pvcSelector, metadata.labels));
-  return Promise.all(
-    claims.map(async (claim) => {
-      const name = claim.spec.volumeName;
-      const volume = name === undefined ? undefined : await own.get<SimVolume>({ ...SIM_KINDS.volume, name });
-      return { claim, volume, image: volume?.spec.csi?.volumeHandle };
-    }),
-  );
+  return Promise.all(claims.map((claim) => withVolume(context, claim)));
+}
+
+export async function withVolume({ own }: SimAgentContext, claim: SimClaim): Promise<SelectedClaim> {
+  const name = claim.spec.volumeName;
+  const volume = name === undefined ? undefined : await own.get<SimVolume>({ ...SIM_KINDS.volume, name });
+  return { claim, volume, image: volume?.spec.csi?.volumeHandle };
 }
 
 /** Resolves a VRG's S3 profiles. An unknown profile is treated as unreachable. */
@@ -115,7 +116,7 @@ export async function protectClaim(
 }
 
 /** Sets whether a volume is retained when its claim is deleted. */
-async function setRetained({ own }: SimAgentContext, volume: SimVolume, isRetained: boolean): Promise<void> {
+export async function setRetained({ own }: SimAgentContext, volume: SimVolume, isRetained: boolean): Promise<void> {
   const wanted = isRetained ? 'Retain' : 'Delete';
   if (volume.spec.persistentVolumeReclaimPolicy === wanted) return;
   await own.patch(

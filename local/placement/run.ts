@@ -3,6 +3,7 @@
  * behavior of the Open Cluster Management and Ramen agents on a managed cluster, and its effect on data, is modeled on
  * those projects' sources alone, so that a misconception in Drover is not repeated here.
  */
+import { dirname, join } from 'node:path';
 import { openLocalCluster } from '../open-cluster.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
 import type { HubLink } from './cache.js';
@@ -20,6 +21,7 @@ import { createWorkAgent } from './work.js';
 import { createClusterConfigAgent } from './cluster-config.js';
 import { createSimOperator } from './operator.js';
 import { createPolicyAgent } from './policy.js';
+import { SimMover } from './mover.js';
 
 /** Runs the simulator's hub process until the signal aborts. */
 export async function runSimHub(
@@ -52,12 +54,14 @@ export async function runSimAgents(
     log,
     onChange: (image) => enqueueVrgs(image),
   });
+  const mover = new SimMover({ cluster, folder: join(dirname(folder), 'volsync'), peer, storage, settings });
   const own = await openLocalCluster(config.own);
   const operator = createSimOperator({ config, own, settings, log });
   const context: SimAgentContext = {
     config,
     cluster,
     own,
+    mover,
     operator,
     hub: await openLocalCluster(config.hub),
     link: createHubLink(settings),
@@ -82,7 +86,7 @@ export async function runSimAgents(
     createModeAgent(context),
     createFenceAgent(context),
   ];
-  await startSimServer(config.port, settings, storage);
+  await startSimServer(config.port, settings, { storage, mover });
   await Promise.all(agents.map((agent) => agent.run(signal)));
 }
 

@@ -1,6 +1,7 @@
 /** The HTTP server of a simulator process. It serves the settings to tests and the storage to the peer. */
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { errorMessage } from '../../api/core/errors.js';
+import type { SimMover, SimTransfer } from './mover.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
 
@@ -9,14 +10,16 @@ interface Reply {
   body?: unknown;
 }
 
+/** What a managed cluster serves to its peer. */
+interface PeerApi {
+  storage: SimStorage;
+  mover: SimMover;
+}
+
 /** Listens on the loopback interface. */
-export async function startSimServer(
-  port: number,
-  settings: SimSettingsHolder,
-  storage?: SimStorage,
-): Promise<Server> {
+export async function startSimServer(port: number, settings: SimSettingsHolder, api?: PeerApi): Promise<Server> {
   const server = createServer((request, response) => {
-    void handle(request, settings, storage)
+    void handle(request, settings, api)
       .catch((error: unknown): Reply => ({ status: 400, body: { error: errorMessage(error) } }))
       .then(({ status, body }) => {
         response.writeHead(status);
@@ -33,7 +36,7 @@ export async function startSimServer(
 async function handle(
   request: IncomingMessage,
   settings: SimSettingsHolder,
-  storage?: SimStorage,
+  api?: PeerApi,
 ): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://127.0.0.1');
   const [, area = '', id = '', part] = pathname.split('/');
@@ -43,9 +46,13 @@ async function handle(
     const text = (await readBody(request)).toString('utf8');
     return { status: 200, body: settings.change(JSON.parse(text) as Record<string, unknown>) };
   }
-  if (area !== 'storage' || storage === undefined) return { status: 404 };
+  if (!['storage', 'volsync'].includes(area) || api === undefined) return { status: 404 };
   if (settings.now.storagePartition) return { status: 503 };
-  return handleStorage(storage, request, { id, part, from: Number(searchParams.get('from')) });
+  if (area === 'volsync') {
+    const transfer = JSON.parse((await readBody(request)).toString('utf8')) as SimTransfer;
+    return { status: (await api.mover.receive(transfer)) ? 200 : 409 };
+  }
+  return handleStorage(api.storage, request, { id, part, from: Number(searchParams.get('from')) });
 }
 
 async function handleStorage(

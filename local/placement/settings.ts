@@ -4,6 +4,8 @@ export interface SimSettings {
   partition: boolean;
   /** Cuts the connection between the two clusters' storage. */
   storagePartition: boolean;
+  /** Stops every VolSync transfer to or from this cluster halfway, before its snapshot. */
+  syncInterrupted: boolean;
   /** Scales storage time: at 0.02, one minute takes 1.2 s. */
   timeScale: number;
   /** Delay before a ManifestWork is applied. */
@@ -57,6 +59,7 @@ export interface SimSettings {
 export const DEFAULT_SIM_SETTINGS: SimSettings = {
   partition: false,
   storagePartition: false,
+  syncInterrupted: false,
   timeScale: 1,
   applyDelay: 0,
   applyRefused: '',

@@ -85,6 +85,20 @@ export class SimStorage {
     return existsSync(this.#logOf(id)) ? readFile(this.#logOf(id)) : Buffer.alloc(0);
   }
 
+  /** All lines of an image, including the writes that are in progress. */
+  capture(id: string): Promise<Buffer> {
+    return this.#locked(id, () => this.content(id));
+  }
+
+  /** Replaces the content of an image. Returns false if the image does not exist. */
+  overwrite(id: string, content: Buffer): Promise<boolean> {
+    return this.#locked(id, async () => {
+      const image = this.#images.get(id);
+      if (image !== undefined) await this.#save(image, content);
+      return image !== undefined;
+    });
+  }
+
   /** Creates an empty volume. */
   create(id: string): Promise<void> {
     return this.#locked(id, async () => {

@@ -1,23 +1,20 @@
 import type { SimAgentContext } from './agent.js';
 import { SIM_CSI_DRIVER } from './classes.js';
 import type { SimProtectedPvc, SimVrg } from './kinds.js';
+import { listClaimsByMethod, refuseDisabledVolSync } from './method.js';
 import {
   protectClaim,
   restoreClaims,
-  listSelectedClaims,
   unprotectClaim,
+  type ClaimRestoreResult,
   type SelectedClaim,
 } from './protect.js';
-import { hasTrueCondition, type VrgReconcileResult, type VrgReconcileContext } from './vrg-reconcile.js';
+import { addVolSyncSources, restoreVolSyncClaims } from './volsync-primary.js';
+import { hasTrueCondition, parseInterval, type VrgReconcileResult, type VrgReconcileContext } from './vrg-reconcile.js';
 
-const UNIT_MS: Record<string, number> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 const BUSY_MS = 100;
 /** Claims of this storage class require a maintenance mode during a failover. */
 const MODE_CLASS = 'regional-mode';
-
-/** Converts an interval such as `5m` to milliseconds. */
-const parseInterval = (text = '5m'): number =>
-  Number.parseInt(text, 10) * (UNIT_MS[text.at(-1) ?? 'm'] ?? 60_000);
 
 /** Reconciles a VRG whose desired state is primary. */
 export async function reconcilePrimaryVrg(
@@ -31,7 +28,7 @@ export async function reconcilePrimaryVrg(
   // Restore only once for as long as the VRG stays primary.
   if (!hasTrueCondition(vrg, 'ClusterDataReady', 'Restored')) {
     const remainingMs = delays.remainingMs(`restore/${uid}/${generation}`, context.settings.now.restoreDelay);
-    const restored = remainingMs > 0 ? undefined : await restoreClaims(context, vrg);
+    const restored = remainingMs > 0 ? undefined : await restore(deps, vrg);
     if (restored?.kind !== 'restored') {
       const message =
         restored === undefined ? 'Restoring PV cluster data' : `Failed to restore PVs: ${restored.message}`;
@@ -50,12 +47,35 @@ export async function reconcilePrimaryVrg(
             message: 'Initializing VolumeReplicationGroup',
           },
         ],
-        status: { ...retainedStatus(before), ...flags, state: 'Unknown' },
+        status: { ...retainedStatus(before), ...restored?.status, ...flags, state: 'Unknown' },
         requeueMs: remainingMs > 0 ? remainingMs : BUSY_MS * 5,
       };
     }
   }
-  const selected = await listSelectedClaims(context, vrg);
+  const claims = await listClaimsByMethod(deps, vrg);
+  return (
+    refuseDisabledVolSync(vrg, claims) ??
+    addVolSyncSources(deps, vrg, claims.volSync, await reconcileReplicated(deps, vrg, claims.replicated))
+  );
+}
+
+async function restore(
+  deps: VrgReconcileContext,
+  vrg: SimVrg,
+): Promise<ClaimRestoreResult & { status?: { protectedPVCs: SimProtectedPvc[] } }> {
+  const protectedPVCs = await restoreVolSyncClaims(deps, vrg);
+  if (protectedPVCs === undefined) return restoreClaims(deps.context, vrg);
+  return { kind: 'failed', message: 'not every PVC in rdSpec is restored', status: { protectedPVCs } };
+}
+
+/** Reconciles the claims that the storage replicates. */
+async function reconcileReplicated(
+  deps: VrgReconcileContext,
+  vrg: SimVrg,
+  selected: SelectedClaim[],
+): Promise<VrgReconcileResult> {
+  const { context } = deps;
+  const flags = finalSyncFlags(deps, vrg);
   const problems: string[] = [];
   const failures: string[] = [];
   for (const one of selected) {

@@ -1,5 +1,7 @@
 import type { SimVrg } from './kinds.js';
-import { VRG_CLAIM_FINALIZER, releaseClaim, listSelectedClaims, type SelectedClaim } from './protect.js';
+import { listClaimsByMethod, refuseDisabledVolSync } from './method.js';
+import { VRG_CLAIM_FINALIZER, releaseClaim, type SelectedClaim } from './protect.js';
+import { addVolSyncDestinations } from './volsync-secondary.js';
 import type { VrgReconcileResult, VrgReconcileContext } from './vrg-reconcile.js';
 import { buildProtectedPvc } from './vrg-primary.js';
 
@@ -17,9 +19,21 @@ export async function reconcileSecondaryVrg(
   deps: VrgReconcileContext,
   vrg: SimVrg,
 ): Promise<VrgReconcileResult> {
+  const claims = await listClaimsByMethod(deps, vrg);
+  return (
+    refuseDisabledVolSync(vrg, claims) ??
+    addVolSyncDestinations(deps, vrg, claims.volSync, await reconcileReplicated(deps, vrg, claims.replicated))
+  );
+}
+
+/** Reconciles the claims that the storage replicates. */
+async function reconcileReplicated(
+  deps: VrgReconcileContext,
+  vrg: SimVrg,
+  selected: SelectedClaim[],
+): Promise<VrgReconcileResult> {
   const { context } = deps;
   const { action } = vrg.spec;
-  const selected = await listSelectedClaims(context, vrg);
   const progress: ClaimProgress[] = [];
   for (const one of selected) progress.push(await reconcileClaim(deps, vrg, one));
   const unready = progress.filter(({ isReady }) => !isReady);

@@ -13,6 +13,7 @@ import type { VrgReconcileContext } from './vrg-reconcile.js';
 import { reconcilePrimaryVrg } from './vrg-primary.js';
 import { reconcileSecondaryVrg } from './vrg-secondary.js';
 import { OPERATOR_STOPPED_MS } from './operator.js';
+import { finalizeVolSync } from './volsync.js';
 
 const FINALIZER = 'volumereplicationgroups.ramendr.openshift.io/vrg-protection';
 /** Ramen sets this condition once. It keeps its first generation until a hook runs, and no hooks are simulated. */
@@ -28,6 +29,12 @@ const NO_AUTO_CLEANUP = {
   reason: 'Unused',
   message: 'Only virtual machines are cleaned up automatically',
 } as const;
+/** The operator's first update of a VRG writes these selectors if they are missing, which is a new generation. */
+const EMPTY_SELECTORS = {
+  replicationClassSelector: {},
+  volumeSnapshotClassSelector: {},
+  volumeGroupSnapshotClassSelector: {},
+};
 
 /** Creates the agent. `enqueueVrgs` enqueues the VRGs that may own an image, or all VRGs if no image is given. */
 export function createVrgAgent(
@@ -35,7 +42,7 @@ export function createVrgAgent(
   usage: ClaimUsage,
 ): SimAgent & { enqueueVrgs: (image?: string) => void } {
   const { own, settings, log } = context;
-  const deps: VrgReconcileContext = { context, usage, delays: new DelayTracker() };
+  const deps: VrgReconcileContext = { context, usage, delays: new DelayTracker(), classes: new Map() };
   /** The version that was last uploaded to the stores, by VRG. */
   const archived = new Map<string, string>();
   const queue = createSimWorkQueue({ name: 'vrg', log, handle: (key) => reconcile(deps, archived, key) });
@@ -76,7 +83,9 @@ async function reconcile(
   if (deletionTimestamp !== undefined) return finalize(context, vrg);
   if (!finalizers.includes(FINALIZER)) {
     const metadata = { resourceVersion, finalizers: [...finalizers, FINALIZER] };
-    await own.patch({ ...SIM_KINDS.vrg, ...splitCacheKey(key) }, { metadata }, { kind: 'merge' });
+    const spec = vrg.spec.async === undefined ? {} : { async: EMPTY_SELECTORS };
+    await own.patch({ ...SIM_KINDS.vrg, ...splitCacheKey(key) }, { metadata, spec }, { kind: 'merge' });
+    return 1;
   }
   const isPrimary = vrg.spec.replicationState === 'primary';
   const { conditions, status, requeueMs } = await (isPrimary ? reconcilePrimaryVrg : reconcileSecondaryVrg)(
@@ -125,6 +134,7 @@ async function finalize(context: SimAgentContext, vrg: SimVrg): Promise<undefine
       await context.storage.stopMirror(selected.image);
     await releaseClaim(context, vrg, selected);
   }
+  await finalizeVolSync(context, vrg);
   await removeStorageFinalizer(context.own, vrg as never, FINALIZER, SIM_KINDS.vrg);
   return undefined;
 }
