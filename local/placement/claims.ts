@@ -204,7 +204,11 @@ async function bind(
   await own.patch(volumeKey, { status: { phase: 'Bound' } }, { kind: 'merge', subresource: 'status' });
   if (wanted === undefined)
     await own.patch(claimKey, { spec: { volumeName: volume.metadata.name } }, { kind: 'merge' });
-  await own.patch(claimKey, { status: { phase: 'Bound', capacity: volume.spec['capacity'] } }, { kind: 'merge', subresource: 'status' });
+  await own.patch(
+    claimKey,
+    { status: { phase: 'Bound', capacity: volume.spec['capacity'] } },
+    { kind: 'merge', subresource: 'status' },
+  );
   return undefined;
 }
 
@@ -233,7 +237,10 @@ async function provision({ own, storage }: SimAgentContext, claim: SimClaim): Pr
         namespace: string;
         name: string;
       },
-      csi: { driver: storageClassName === SIM_VOLSYNC_CLASS ? SIM_FILE_DRIVER : SIM_CSI_DRIVER, volumeHandle: id },
+      csi: {
+        driver: storageClassName === SIM_VOLSYNC_CLASS ? SIM_FILE_DRIVER : SIM_CSI_DRIVER,
+        volumeHandle: id,
+      },
     },
   };
   const present = await own.get<SimVolume>({ ...SIM_KINDS.volume, name: volume.metadata.name });

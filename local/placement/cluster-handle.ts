@@ -83,7 +83,9 @@ export async function openSimCluster(dataDir: string, name: SimClusterName): Pro
     written: (image) => read('journal', image),
     async snapshot(namespace, claim) {
       const file = join(paths.data, 'volsync', destinationFileOf({ namespace, name: claim }));
-      const { snapshot } = JSON.parse(await readFile(file, 'utf8').catch(() => '{}')) as Partial<SimDestination>;
+      const { snapshot } = JSON.parse(
+        await readFile(file, 'utf8').catch(() => '{}'),
+      ) as Partial<SimDestination>;
       return (snapshot?.content ?? '').split('\n').slice(0, -1);
     },
   };

@@ -108,7 +108,10 @@ async function deploy({ own }: SimAgentContext, application: Application): Promi
     const present = await own.get(key);
     if (present === undefined)
       await own.create(object, { fieldManager: 'gitops' }).catch(ignoreAlreadyExists);
-    else if (present.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL] !== object.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL])
+    else if (
+      present.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL] !==
+      object.metadata.labels?.[SIM_APPLICATION_OWNER_LABEL]
+    )
       await own.patch(key, { metadata: { labels: object.metadata.labels } }, { kind: 'merge' });
   }
   return RESYNC_MS;

@@ -43,7 +43,10 @@ async function usesVolSync(
   if (peerClass !== undefined) return !peerClass.replicationID && peerClass.offloaded !== true;
   let known = classes.get(className);
   if (known === undefined || known.until < Date.now()) {
-    known = { isVolSync: await lacksReplicationClass(context, className), until: Date.now() + CLASS_CACHE_MS };
+    known = {
+      isVolSync: await lacksReplicationClass(context, className),
+      until: Date.now() + CLASS_CACHE_MS,
+    };
     classes.set(className, known);
   }
   return known.isVolSync;

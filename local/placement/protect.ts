@@ -116,7 +116,11 @@ export async function protectClaim(
 }
 
 /** Sets whether a volume is retained when its claim is deleted. */
-export async function setRetained({ own }: SimAgentContext, volume: SimVolume, isRetained: boolean): Promise<void> {
+export async function setRetained(
+  { own }: SimAgentContext,
+  volume: SimVolume,
+  isRetained: boolean,
+): Promise<void> {
   const wanted = isRetained ? 'Retain' : 'Delete';
   if (volume.spec.persistentVolumeReclaimPolicy === wanted) return;
   await own.patch(

@@ -17,7 +17,11 @@ interface PeerApi {
 }
 
 /** Listens on the loopback interface. */
-export async function startSimServer(port: number, settings: SimSettingsHolder, api?: PeerApi): Promise<Server> {
+export async function startSimServer(
+  port: number,
+  settings: SimSettingsHolder,
+  api?: PeerApi,
+): Promise<Server> {
   const server = createServer((request, response) => {
     void handle(request, settings, api)
       .catch((error: unknown): Reply => ({ status: 400, body: { error: errorMessage(error) } }))
@@ -33,11 +37,7 @@ export async function startSimServer(port: number, settings: SimSettingsHolder, 
   return server;
 }
 
-async function handle(
-  request: IncomingMessage,
-  settings: SimSettingsHolder,
-  api?: PeerApi,
-): Promise<Reply> {
+async function handle(request: IncomingMessage, settings: SimSettingsHolder, api?: PeerApi): Promise<Reply> {
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://127.0.0.1');
   const [, area = '', id = '', part] = pathname.split('/');
   if (area === 'healthz') return { status: 200 };

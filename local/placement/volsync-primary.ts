@@ -150,7 +150,9 @@ async function reconcileSource(
   if (isTerminating && !isHeld(claim)) return { entry, isPrepared: true, isFinal: true };
   if (image === undefined) return { entry, isPrepared: false, isFinal: false };
   await holdClaim(context, selected);
-  const address = hasSubmariner(vrg) ? undefined : findEntry(vrg.spec.volSync?.rsSpec, name)?.rsyncTLS?.address;
+  const address = hasSubmariner(vrg)
+    ? undefined
+    : findEntry(vrg.spec.volSync?.rsSpec, name)?.rsyncTLS?.address;
   const isPrepared = hasSubmariner(vrg) || address !== undefined;
   const key = readVolSyncKey(context, vrg);
   if (!isPrepared || key === undefined) return { entry, isPrepared, isFinal: false };

@@ -45,7 +45,9 @@ export async function addVolSyncDestinations(
   const { context, usage } = deps;
   const { mover } = context;
   const rdSpec = vrg.spec.volSync?.rdSpec ?? [];
-  const idle = claims.filter(({ claim: { metadata } }) => !usage.inUse(metadata.namespace ?? '', metadata.name));
+  const idle = claims.filter(
+    ({ claim: { metadata } }) => !usage.inUse(metadata.namespace ?? '', metadata.name),
+  );
   for (const one of idle) await releaseIfDeleted(context, one);
   for (const destination of mover.listOwnedBy(vrg.metadata.uid)) {
     if (findEntry(rdSpec, destination) !== undefined) continue;
@@ -59,7 +61,9 @@ export async function addVolSyncDestinations(
     rsyncTLS: { address: mover.addressOf(claimNameOf(protectedPVC)) },
   }));
   const isInUse = idle.length < claims.length;
-  const hasConflict = claims.some(({ claim }) => findEntry(rdSpec, claimNameOf(claim.metadata)) === undefined);
+  const hasConflict = claims.some(
+    ({ claim }) => findEntry(rdSpec, claimNameOf(claim.metadata)) === undefined,
+  );
   const problems = [...(isInUse ? [IN_USE] : []), ...(hasConflict ? [CONFLICT] : [])];
   const isBusy = problems.length > 0 || open.length < rdSpec.length;
   return {

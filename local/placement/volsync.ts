@@ -29,7 +29,10 @@ export const findEntry = (entries: SimVolSyncEntry[] | undefined, claim: ClaimNa
 export const isHeld = ({ metadata }: SimClaim): boolean =>
   metadata.finalizers?.includes(VOLSYNC_FINALIZER) === true;
 
-export async function findClaim(context: SimAgentContext, name: ClaimName): Promise<SelectedClaim | undefined> {
+export async function findClaim(
+  context: SimAgentContext,
+  name: ClaimName,
+): Promise<SelectedClaim | undefined> {
   const claim = await context.own.get<SimClaim>({ ...SIM_KINDS.claim, ...claimNameOf(name) });
   return claim && withVolume(context, claim);
 }

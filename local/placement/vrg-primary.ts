@@ -10,7 +10,12 @@ import {
   type SelectedClaim,
 } from './protect.js';
 import { addVolSyncSources, restoreVolSyncClaims } from './volsync-primary.js';
-import { hasTrueCondition, parseInterval, type VrgReconcileResult, type VrgReconcileContext } from './vrg-reconcile.js';
+import {
+  hasTrueCondition,
+  parseInterval,
+  type VrgReconcileResult,
+  type VrgReconcileContext,
+} from './vrg-reconcile.js';
 
 const BUSY_MS = 100;
 /** Claims of this storage class require a maintenance mode during a failover. */

@@ -11,6 +11,7 @@ export const PLACEMENT_FAULTS = {
   agents: (_, site) => site.kill('agents'),
   S3: (_, site) => site.kill('s3'),
   partition: (_, site) => site.updateSettings({ partition: true, storagePartition: true }),
+  'interrupted sync': (_, site) => site.updateSettings({ syncInterrupted: true }),
   'stale views': (_, site) => site.updateSettings({ viewDead: true }),
   'bad views': (_, site) => site.updateSettings({ viewMalformed: 'otherKind' }),
 } satisfies Record<string, (env: PlacementTestEnv, site: TestSite) => Promise<void>>;

@@ -16,6 +16,9 @@ const OPTIONS = group('Faults', {
   journeys: setting(count({ min: 8 }), '16', {
     description: 'number of applications that move concurrently',
   }),
+  volsync: setting(count({ min: 0, max: 100 }), '30', {
+    description: 'percentage of applications whose volume is protected by VolSync',
+  }),
   patience: setting(count({ min: 1 }), '900', {
     description: 'seconds after which an unfinished move counts as a violation',
   }),

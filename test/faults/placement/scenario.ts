@@ -3,8 +3,13 @@
  * move.
  */
 import { findRamenCondition } from '../../../api/placement/control.js';
+import { SIM_VOLSYNC_CLASS } from '../../../local/placement/classes.js';
 import type { TestApplication } from '../../placement/support/application.js';
-import type { SimClusterName } from '../../placement/support/environment.js';
+import {
+  findLostLines,
+  type PlacementTestEnv,
+  type SimClusterName,
+} from '../../placement/support/environment.js';
 import type { Random } from '../random.js';
 
 /** @returns the cluster that must be the primary afterwards */
@@ -44,6 +49,15 @@ const MOVES: Record<string, Move> = {
   },
 };
 
+interface Scenario {
+  env: PlacementTestEnv;
+  /** The chance, in percent, that the application uses VolSync. */
+  volsync: number;
+  random: Random;
+  signal: AbortSignal;
+  done: (what: string) => void;
+}
+
 /**
  * Deploys an application, runs moves in random order until they are done or the signal aborts, and then deletes it.
  *
@@ -51,16 +65,25 @@ const MOVES: Record<string, Move> = {
  */
 export async function runPlacementScenario(
   app: TestApplication,
-  { random, signal, done }: { random: Random; signal: AbortSignal; done: (what: string) => void },
+  { env, volsync, random, signal, done }: Scenario,
 ): Promise<void> {
-  await app.deploy({ storageClass: random.pick(['regional', 'regional-mode']) });
+  const isVolSync = random.int(100) < volsync;
+  await app.deploy({
+    storageClass: isVolSync ? SIM_VOLSYNC_CLASS : random.pick(['regional', 'regional-mode']),
+    spec: { placementRef: { kind: random.int(4) === 0 ? 'PlacementRule' : 'Placement', name: 'app' } },
+  });
   done('deploy');
   let primary: SimClusterName = 'east';
   for (const [name, move] of random.shuffle(Object.entries(MOVES)).slice(random.int(4))) {
     if (signal.aborted) break;
-    primary = await move(app, primary, primary === 'east' ? 'west' : 'east');
+    const peer: SimClusterName = primary === 'east' ? 'west' : 'east';
+    // An interrupted sync leaves less on the peer's volume than in its snapshot, so the volume is no measure.
+    const synced = await env[peer].snapshot(app.namespace, 'data');
+    primary = await move(app, primary, peer);
     await app.waitUntilIdleOn(primary);
-    done(name);
+    const lost = findLostLines(synced, await env[primary].lines(`${app.namespace}.data.volsync`));
+    if (lost.length > 0) throw new Error(`${name} lost ${lost.length} lines of the last complete sync`);
+    done(isVolSync ? `${name} (VolSync)` : name);
   }
   await app.remove();
   const violations = app.violations();

@@ -32,6 +32,8 @@ export interface PlacementFaultSession {
   seed: number;
   faults: number;
   journeys: number;
+  /** The percentage of applications that use VolSync. */
+  volsync: number;
   /** No faults are injected after this many seconds. */
   seconds: number;
   log: (line: string) => void;
@@ -62,6 +64,8 @@ export async function runPlacementSession(
     while (!signal.aborted) {
       const app = new TestApplication(env, 'faults');
       await runPlacementScenario(app, {
+        env,
+        volsync: session.volsync,
         random,
         signal,
         done: (move) => void outcome.moves.push(move),

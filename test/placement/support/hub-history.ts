@@ -35,7 +35,7 @@ interface WatchResponse {
 }
 
 const WATCHED_KEY =
-  /^\/registry\/[^/]+\/(manifestworks|managedclusterviews|placementdecisions|drplacementcontrols)\/([^/]+)\/(.+)$/;
+  /^\/registry\/[^/]+\/(manifestworks|managedclusterviews|placementdecisions|placementrules|drplacementcontrols)\/([^/]+)\/(.+)$/;
 const decoded = (text: string): string => Buffer.from(text, 'base64').toString();
 
 /** Starts recording the history of the hub in a data directory. */

@@ -1,8 +1,12 @@
-/** Checks I1 to I5 and P4.4 against every write on the hub for one application. Shares no code with the product. */
+/**
+ * Checks I1 to I5, P4.4 and the VolSync rules against every write on the hub for one application. Shares no code with
+ * the product.
+ */
 import type { SimVrg } from '../../../local/placement/kinds.js';
 import type { HubObjectVersion } from './hub-history.js';
 
 const TOKEN = 'dr.bkbcs.tencent.com/token';
+const RETAINED = 'dr.bkbcs.tencent.com/retained';
 
 /** The state of the hub after the writes so far. */
 interface Hub {
@@ -56,7 +60,7 @@ export function findInvariantViolations(versions: readonly HubObjectVersion[], n
     }
     if (place !== namespace || object === undefined) return [];
     return [
-      ...(resource === 'placementdecisions'
+      ...(resource === 'placementdecisions' || (resource === 'placementrules' && name === 'app')
         ? checkDecisionWrite(hub, version)
         : checkPlanWrite(hub, version)),
     ];
@@ -77,6 +81,7 @@ function* checkManifestWrite(hub: Hub, { namespace: cluster, object }: HubObject
   hub.manifests[cluster] = now;
   yield* checkTokenWrite(hub, cluster, now?.metadata.annotations?.[TOKEN]);
   if (before === undefined || now === undefined) return;
+  yield* checkVolSyncWrite(hub, cluster, before, now);
   if (isPrimary(now) && isFlagged(before) && !isFlagged(now) && hub.unplaced.has(cluster))
     yield `P4.4b: ${cluster} loses its flag after its decision`;
   if (isPrimary(now) && !isPrimary(before)) {
@@ -100,9 +105,44 @@ function* checkManifestWrite(hub: Hub, { namespace: cluster, object }: HubObject
   if (before.spec.replicationState !== now.spec.replicationState) hub.shown[cluster] = [];
 }
 
-function* checkDecisionWrite(hub: Hub, { object }: HubObjectVersion): Generator<string> {
-  yield* checkTokenWrite(hub, 'the decision', object?.metadata.annotations?.[TOKEN]);
-  const now = (object?.['status'] as { decisions?: Hub['decisions'] } | undefined)?.decisions;
+const destinationsOf = ({ spec }: SimVrg): string[] =>
+  (spec.volSync?.rdSpec ?? []).map(({ protectedPVC }) => protectedPVC.name);
+
+function* checkVolSyncWrite(hub: Hub, cluster: string, before: SimVrg, now: SimVrg): Generator<string> {
+  const [had, kept] = [destinationsOf(before), destinationsOf(now)];
+  if (hasSecondarySpec(before) && !hasSecondarySpec(now) && had.some((claim) => !kept.includes(claim)))
+    yield `P19.7: ${cluster} loses an rdSpec entry as it is promoted`;
+  if (isPrimary(before) && isPrimary(now) && kept.some((claim) => !had.includes(claim)))
+    yield `P19.12: ${cluster} gains an rdSpec entry as a primary`;
+  const isRelocatedFrom = hub.plan?.sequence === 'relocate' && hub.plan.home === cluster;
+  if (
+    isRelocatedFrom &&
+    isPrimary(before) &&
+    hasSecondarySpec(now) &&
+    hasReported(
+      hub,
+      cluster,
+      ({ status }) => status?.protectedPVCs?.some((one) => one.protectedByVolSync) === true,
+    ) &&
+    !hasReported(hub, cluster, ({ status }) => status?.finalSyncComplete === true)
+  )
+    yield `P19.10: ${cluster} is demoted before its final sync is complete`;
+}
+
+/** A PlacementRule's entries have no reason: the retained cluster is listed last and named in an annotation. */
+function decisionsOf({ resource, object }: HubObjectVersion): Hub['decisions'] | undefined {
+  const status = object?.['status'] as { decisions?: Hub['decisions'] } | undefined;
+  if (resource !== 'placementrules' || status === undefined) return status?.decisions;
+  const retained = object?.metadata.annotations?.[RETAINED];
+  return (status.decisions ?? []).map(({ clusterName }, index) => ({
+    clusterName,
+    reason: index > 0 || clusterName === retained ? 'RetainedForFailover' : '',
+  }));
+}
+
+function* checkDecisionWrite(hub: Hub, version: HubObjectVersion): Generator<string> {
+  yield* checkTokenWrite(hub, 'the decision', version.object?.metadata.annotations?.[TOKEN]);
+  const now = decisionsOf(version);
   if (now === undefined) return;
   const before = hub.decisions;
   hub.decisions = now;
