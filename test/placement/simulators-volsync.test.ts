@@ -101,7 +101,7 @@ async function deployWithoutKey(prefix: string): Promise<SimVrg> {
 const waitForSnapshot = (): Promise<string[]> =>
   poll(
     () => env.west.snapshot(app.name, 'data'),
-    (lines) => lines.length >= 6,
+    (lines) => lines.length >= 15,
   );
 
 async function deploy(prefix: string): Promise<void> {
