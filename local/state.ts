@@ -96,7 +96,9 @@ export interface HubsOptions {
   /** How their agents are reached (default `native`). */
   transport?: 'native' | 'kafka' | 'http';
   /** The CloudEvents format (default `current`). */
-  protocol?: 'current' | 'directional' | 'seed';
+  protocol?: 'current' | 'v1.7' | 'directional' | 'seed';
+  /** A directory with `global-hub.json` and `<hub>.json` for `--kafka-config`. With it, no broker is started. */
+  kafkaConfigs?: string;
 }
 
 /** The content of `state.json`: what `down`, `status` and the next `up` need to know. */

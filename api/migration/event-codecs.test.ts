@@ -72,7 +72,7 @@ describe.each(EVENT_PROTOCOLS)('protocol %s', (protocol) => {
   it('decodes the messages that it encodes [M9.3]', () => {
     fc.assert(
       fc.property(fc.array(fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/)), fc.nat(), (clusters, time) => {
-        const all = messages(clusters, time, protocol === 'current');
+        const all = messages(clusters, time, protocol !== 'seed');
         expect(all.map((message) => decodeMigrationEvent(encodeMigrationMessage(message, protocol)))).toEqual(
           all,
         );
@@ -101,6 +101,17 @@ it("decodes the field names of the earliest agents, and Go's nulls and timestamp
     total: 1,
     clusters: [{ name: 'a', objects: [{}] }],
   });
+});
+
+it('decodes the bundle of a 1.7 agent, which has the total in an attribute [M9.3]', () => {
+  const event = {
+    ...EARLY,
+    type: 'io.open-cluster-management.operator.multiclusterglobalhubs.managedclustermigration',
+    clustername: 'hub-b',
+    totalclusters: '3',
+    data: { migrationId: 'id', migrationClusterResources: [{ clusterName: 'a', resourceList: [] }] },
+  };
+  expect(decodeMigrationEvent(event)).toMatchObject({ kind: 'bundle', receiver: 'hub-b', total: 3 });
 });
 
 it.each([

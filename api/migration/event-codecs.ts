@@ -1,5 +1,5 @@
 /**
- * Encodes messages as CloudEvents and decodes them. {@link LAYOUTS} holds every difference between the two protocols
+ * Encodes messages as CloudEvents and decodes them. {@link LAYOUTS} holds every difference between the protocols
  * (M9.3).
  */
 import { z } from 'zod';
@@ -18,37 +18,69 @@ import { MAX_MIGRATION_CLUSTERS } from './validate.js';
 export type EventFields = Record<string, unknown>;
 
 interface Layout {
-  types: Record<HubRole | 'report', string>;
-  /** Places the migration ID and the stage in either the attributes or the data. */
+  types: Record<HubRole | 'bundle' | 'report', string>;
+  /** Places the migration ID and the stage in the attributes, the data or both. */
   identify(migrationId: string, stage: string | undefined): { attributes?: object; data?: object };
-  /** The fields that an order to the target carries in addition to the account name. */
-  targetFields(order: StageOrder): object;
-  /** Additional attributes of a report. */
-  reportAttributes: object;
+  /** The fields that an order carries in addition to those of every protocol. */
+  orderFields(order: StageOrder): object;
+  /** The attributes that a message carries in addition to those of every protocol. */
+  attributes(message: MigrationMessage): object;
 }
 
 const CURRENT_TYPE = 'io.open-cluster-management.operator.multiclusterglobalhubs.managedclustermigration';
 const DIRECTIONAL_TYPE = 'migration.open-cluster-management.io/managedclustermigration';
 
+const currentTargetFields = ({ role, peer, account }: StageOrder): object =>
+  role === 'target' ? { fromHub: peer, installNamespace: account?.namespace } : {};
+
+/** Older agents take the time that they may wait in one stage from the data. */
+const minutesIn = (waiting: string, { stage, time, expires = time }: StageOrder): number | undefined =>
+  stage === waiting ? Math.ceil((expires - time) / 60_000) : undefined;
+
 const LAYOUTS: Record<EventProtocol, Layout> = {
   current: {
-    types: { source: CURRENT_TYPE, target: CURRENT_TYPE, report: CURRENT_TYPE },
+    types: { source: CURRENT_TYPE, target: CURRENT_TYPE, bundle: CURRENT_TYPE, report: CURRENT_TYPE },
     identify: (migrationid, migrationstage) => ({ attributes: { migrationid, migrationstage } }),
-    targetFields: ({ peer, account }) => ({ fromHub: peer, installNamespace: account?.namespace }),
-    reportAttributes: {},
+    orderFields: currentTargetFields,
+    attributes: () => ({}),
+  },
+  'v1.7': {
+    types: {
+      source: 'MigrationSourceHubCluster',
+      target: 'MigrationTargetHubCluster',
+      bundle: CURRENT_TYPE,
+      report: CURRENT_TYPE,
+    },
+    // These agents write both places, and the latest patch releases read only the attributes.
+    identify: (migrationId, stage) => ({
+      attributes: { migrationid: migrationId, migrationstage: stage },
+      data: { migrationId, stage },
+    }),
+    orderFields: (order) =>
+      order.role === 'source'
+        ? { rollbackingTimeoutMinutes: minutesIn('Rollbacking', order) }
+        : { ...currentTargetFields(order), registeringTimeoutMinutes: minutesIn('Registering', order) },
+    attributes: (message) => ({
+      clustername: message.receiver,
+      totalclusters: message.kind === 'bundle' ? String(message.total) : undefined,
+    }),
   },
   seed: {
     types: {
       source: `${DIRECTIONAL_TYPE}.source`,
       target: `${DIRECTIONAL_TYPE}.target`,
+      bundle: `${DIRECTIONAL_TYPE}.target`,
       report: DIRECTIONAL_TYPE,
     },
     identify: (migrationId, stage) => ({ data: { migrationId, stage } }),
-    targetFields: ({ account, stage, time, expires = time }) => ({
-      managedServiceAccountInstallNamespace: account?.namespace,
-      registeringTimeoutMinutes: stage === 'Registering' ? Math.ceil((expires - time) / 60_000) : undefined,
-    }),
-    reportAttributes: { clustername: GLOBAL_HUB },
+    orderFields: (order) =>
+      order.role === 'source'
+        ? {}
+        : {
+            managedServiceAccountInstallNamespace: order.account?.namespace,
+            registeringTimeoutMinutes: minutesIn('Registering', order),
+          },
+    attributes: ({ kind }) => (kind === 'report' ? { clustername: GLOBAL_HUB } : {}),
   },
 };
 
@@ -64,6 +96,7 @@ export function encodeMigrationMessage(message: MigrationMessage, protocol: Even
     time: new Date(message.time),
     expirytime: message.expires === undefined ? undefined : new Date(message.expires),
     ...identity.attributes,
+    ...layout.attributes(message),
     ...attributes,
     data: { ...identity.data, ...data },
   };
@@ -78,14 +111,12 @@ function buildEventParts(
     case 'order': {
       const { role, stage, clusters, rollbackStage, account, run } = message;
       const roleFields =
-        role === 'source'
-          ? sourceFields(message)
-          : { managedServiceAccountName: account?.name, ...layout.targetFields(message) };
+        role === 'source' ? sourceFields(message) : { managedServiceAccountName: account?.name };
       return {
         type: layout.types[role],
         stage,
         attributes: { droverrun: run },
-        data: { ...roleFields, managedClusters: clusters, rollbackStage },
+        data: { ...roleFields, ...layout.orderFields(message), managedClusters: clusters, rollbackStage },
       };
     }
     case 'bundle': {
@@ -94,7 +125,7 @@ function buildEventParts(
         resourceList: objects,
       }));
       return {
-        type: layout.types.target,
+        type: layout.types.bundle,
         stage: 'Deploying',
         data: { totalClusters: message.total, migrationClusterResources },
       };
@@ -103,7 +134,7 @@ function buildEventParts(
       return {
         type: layout.types.report,
         stage: message.stage,
-        attributes: { ...layout.reportAttributes, extversion: `1.${message.time}` },
+        attributes: { extversion: `1.${message.time}` },
         data: message.findings,
       };
   }
@@ -126,6 +157,8 @@ function sourceFields({ peer = '', placement, stage, kubeconfig }: StageOrder): 
 const emptyAsOptional = <T extends z.ZodType>(type: T): z.ZodType<z.infer<T> | undefined> =>
   z.preprocess((value) => (value === null || value === '' ? undefined : value), type.optional());
 const name = z.string().regex(/^[a-z0-9][-a-z0-9.]{0,252}$/);
+/** Whether a key of `clusterErrors` can name a cluster. */
+export const isClusterName = (key: string): boolean => name.safeParse(key).success;
 const names = emptyAsOptional(z.array(name).max(MAX_MIGRATION_CLUSTERS));
 const stage = emptyAsOptional(
   z.enum(['Validating', 'Initializing', 'Deploying', 'Registering', 'Rollbacking', 'Cleaning']),
@@ -136,7 +169,8 @@ const objects = emptyAsOptional(z.array(z.record(z.string(), z.unknown())));
 const findingsSchema = z.object({
   errMessage: emptyAsOptional(z.string()),
   managedClusters: names,
-  clusterErrors: emptyAsOptional(z.record(name, z.string())),
+  clusterErrors: emptyAsOptional(z.record(z.string(), z.string())),
+  clustersWithWorks: names,
   failedClusters: names,
   failedClustersReported: emptyAsOptional(z.boolean()),
   resync: emptyAsOptional(z.boolean()),
@@ -150,6 +184,7 @@ const eventSchema = z.object({
   expirytime: emptyAsOptional(timestamp),
   migrationid: emptyAsOptional(name),
   migrationstage: stage,
+  totalclusters: emptyAsOptional(z.coerce.number().int()),
   droverrun: emptyAsOptional(z.string().regex(/^[-a-z0-9]+\/\d+$/)),
   data: findingsSchema.extend({
     migrationId: emptyAsOptional(name),
@@ -200,7 +235,8 @@ export function decodeMigrationEvent(fields: EventFields): MigrationMessage | un
       name: one.clusterName,
       objects: one.resourceList ?? one.resouceList ?? [],
     }));
-    return { ...heading, kind: 'bundle', total: data.totalClusters ?? clusters.length, clusters };
+    const total = data.totalClusters ?? event.totalclusters ?? clusters.length;
+    return { ...heading, kind: 'bundle', total, clusters };
   }
   if (atStage === undefined) return undefined;
   if (sender !== GLOBAL_HUB)

@@ -1,6 +1,8 @@
 /** Troubleshooting advice for each condition reason in M1.4. */
+import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
-import { isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
+import { CANNOT_SEND, isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
+import { WORKS_CONDITION, WORKS_STAY_BEHIND } from './works-warning.js';
 
 /** One problem and the next step to take. */
 export interface MigrationExplanation {
@@ -19,8 +21,9 @@ const UNCHANGED = 'Nothing was changed.';
 const ADVICE: Record<string, string> = {
   'MigrationStarted Waiting':
     'The migration is queued and starts automatically. To cancel it: drover migration cancel NAME',
-  Waiting:
-    'No action is needed yet: the stage continues until its deadline. To watch it: drover migration watch NAME',
+  Waiting: 'The stage continues until its deadline. To watch it: drover migration watch NAME',
+  [WORKS_STAY_BEHIND]:
+    'This applies to each cluster that moves, and the hour starts when it arrives. To list its ManifestWorks, run "kubectl get manifestworks -n CLUSTER" on the source before Cleaning, or "kubectl get appliedmanifestworks" on the cluster.',
   Cancelled:
     'The migration was cancelled or deleted. Clusters that reached the target stay there; create a new migration for the others.',
   ResourceInvalid: `${UNCHANGED} Fix the problem described in the message. ${CREATE_NEW}`,
@@ -49,12 +52,25 @@ const ADVICE: Record<string, string> = {
   Progressing: 'The bridge retries automatically; see its log for details.',
 };
 
-/** Explains each stage condition that is False, and Progressing if the migration has not ended. */
+function findAdvice({ type, reason, message }: Record<'type' | 'reason' | 'message', string>): string {
+  if (/^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message))
+    return 'Nothing was rolled back automatically. Follow the instructions in the message.';
+  if (reason === 'Waiting' && message.startsWith(CANNOT_SEND))
+    return 'Fix the cause in the message. The migration resumes automatically, and does not time out meanwhile.';
+  return ADVICE[`${type} ${reason}`] ?? ADVICE[reason] ?? ADVICE[type] ?? '';
+}
+
+/**
+ * Explains each stage condition that is False, Progressing if the migration has not ended, and the ManifestWorks that
+ * stay behind unless it ended before any cluster could move.
+ */
 export function explainMigration({ metadata, status }: Migration): MigrationExplanation[] {
   const hasEnded = isMigrationEndPhase(status?.phase);
+  const hasRegistered = findMigrationCondition({ status }, MIGRATION_STAGES.Registering.type) !== undefined;
   const types: string[] = [
     ...Object.values(MIGRATION_STAGES).map(({ type }) => type),
     ...(hasEnded ? [] : ['Progressing']),
+    ...(hasEnded && !hasRegistered ? [] : [WORKS_CONDITION]),
   ];
   return (status?.conditions ?? [])
     .filter(
@@ -63,11 +79,10 @@ export function explainMigration({ metadata, status }: Migration): MigrationExpl
         types.includes(condition.type) &&
         !(hasEnded && condition.reason === 'Waiting'),
     )
-    .map(({ type, reason, message }) => {
-      const wasInterrupted = /^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message);
-      const advice = wasInterrupted
-        ? 'Nothing was rolled back automatically. Follow the instructions in the message.'
-        : (ADVICE[`${type} ${reason}`] ?? ADVICE[reason] ?? ADVICE[type] ?? '');
-      return { condition: type, reason, message, next: advice.replaceAll('NAME', metadata.name) };
-    });
+    .map(({ type, reason, message }) => ({
+      condition: type,
+      reason,
+      message,
+      next: findAdvice({ type, reason, message }).replaceAll('NAME', metadata.name),
+    }));
 }

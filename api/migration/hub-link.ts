@@ -5,14 +5,24 @@ import { HUB_ANNOTATIONS } from './names.js';
 /** `native` uses Temporal tasks. The other transports carry CloudEvents. */
 export const TRANSPORTS = ['native', 'kafka', 'http'] as const;
 /**
- * CloudEvent layouts: the one that Global Hub uses today, and an earlier one (`seed`, which users write as
- * `directional`).
+ * CloudEvent layouts: that of Global Hub 1.8 and later, that of 1.6 and 1.7, and `seed`, which only Drover's agent
+ * uses.
  */
-export const EVENT_PROTOCOLS = ['current', 'seed'] as const;
+export const EVENT_PROTOCOLS = ['current', 'v1.7', 'seed'] as const;
 export type EventProtocol = (typeof EVENT_PROTOCOLS)[number];
 
-/** Values that the protocol annotation accepts. `directional` is stored and signed as its older name, `seed`. */
-export const PROTOCOL_NAMES = [...EVENT_PROTOCOLS, 'directional'] as const;
+const PROTOCOL_ALIASES = new Map<string, EventProtocol>([
+  ['v1.6', 'v1.7'],
+  ['directional', 'seed'],
+]);
+
+/** Returns the protocol that a value of the annotation stands for, under the name that is stored and signed. */
+export const findEventProtocol = (value: string): EventProtocol | undefined =>
+  PROTOCOL_ALIASES.get(value) ?? EVENT_PROTOCOLS.find((protocol) => protocol === value);
+
+/** Which value of the protocol annotation fits which agent. */
+export const PROTOCOL_ADVICE =
+  "use current for Drover's agent and for Global Hub 1.8 or later, v1.7 for Global Hub 1.6 and 1.7, and upgrade an older agent";
 
 /** Reads the link annotations and applies their defaults. The Validating stage checks the values. */
 export function readHubLink(hub: HubObject | undefined): {
@@ -42,7 +52,6 @@ export function readHubLinks(hubs: readonly (HubObject | undefined)[]): HubLinks
   const keys = { source: source.key, target: target.key };
   const { transport } = source;
   if (transport !== 'kafka' && transport !== 'http') return { keys };
-  const protocolOf = ({ protocol }: typeof source): EventProtocol =>
-    protocol === 'directional' || protocol === 'seed' ? 'seed' : 'current';
+  const protocolOf = ({ protocol }: typeof source): EventProtocol => findEventProtocol(protocol) ?? 'current';
   return { keys, events: { transport, source: protocolOf(source), target: protocolOf(target) } };
 }

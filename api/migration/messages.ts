@@ -49,7 +49,10 @@ export interface ClusterBundle extends MessageHeader {
 export interface StageFindings {
   errMessage?: string;
   managedClusters?: string[];
+  /** By cluster name. Global Hub's agent also uses keys such as `<hub>/RBAC` for objects that all clusters share. */
   clusterErrors?: Record<string, string>;
+  /** Validating on the source: the clusters that have ManifestWorks of their own. Only Drover's agent checks. */
+  clustersWithWorks?: string[];
   failedClusters?: string[];
   /** Set on an interim report that only lists the clusters that did not register. The rollback result follows. */
   failedClustersReported?: boolean;

@@ -19,6 +19,7 @@ import {
 } from './stages.js';
 import type { ClusterOutcome, ClusterResults } from './stages.js';
 import { listMigrationSteps, stageOfCondition } from './view-steps.js';
+import { WORKS_CONDITION } from './works-warning.js';
 
 export interface MigrationViewOptions {
   /** The data of the migration's result ConfigMap (M1.7). */
@@ -75,8 +76,12 @@ const listMigrationProblems = (migration: Migration): ViewProblem[] =>
         const step = stageOfCondition(condition);
         const { lastUpdateTime, lastTransitionTime } = findMigrationCondition(migration, condition) ?? {};
         const isFailure = step !== undefined && step !== 'Cleaning' && reason !== 'Cancelled';
+        const otherSubject =
+          condition === WORKS_CONDITION
+            ? 'ManifestWorks are not migrated'
+            : 'The migration is not progressing';
         return {
-          subject: step === undefined ? 'The migration is not progressing' : `Stage ${step} did not complete`,
+          subject: step === undefined ? otherSubject : `Stage ${step} did not complete`,
           step,
           tone: isFailure ? 'failure' : 'warning',
           reason,

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { MIGRATION } from '../../api/migration/names.js';
+import { HUB_ANNOTATIONS, MIGRATION } from '../../api/migration/names.js';
+import { buildRunRecordCondition } from '../../api/migration/run-record.js';
 import { mergeClusterResults } from '../../api/migration/results.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { createMigrationReview } from './review.js';
@@ -36,6 +37,36 @@ it('records the creator and rejects changes to that annotation [M1.2] [M1.8]', (
     allowed: false,
   });
 });
+
+it.each([
+  { transport: 'kafka', users: ['a-kafka-user'], annotations: {}, allowed: false },
+  {
+    transport: 'kafka',
+    users: ['a-kafka-user'],
+    annotations: { [ANNOTATIONS.forceDelete]: 'true' },
+    allowed: true,
+  },
+  { transport: 'kafka', users: [], annotations: {}, allowed: true },
+  { transport: 'native', users: ['a-kafka-user'], annotations: {}, allowed: true },
+])(
+  'reviews the deletion of a live migration: %j [M9.12]',
+  async ({ transport, users, annotations, allowed }) => {
+    const kube = {
+      get: () => Promise.resolve({ metadata: { annotations: { [HUB_ANNOTATIONS.transport]: transport } } }),
+      list: () => Promise.resolve({ items: users.map((name) => ({ metadata: { name } })) }),
+    };
+    const deps = {
+      config: { 'migration-namespaces': ['global'] },
+      kube,
+    } as unknown as MigrationControllerDeps;
+    const record = buildRunRecordCondition({ uid: 'u', epoch: 1, operation: 'Migrate', from: 'a', to: 'b' });
+    const oldObject = {
+      ...migration('', 'b', annotations),
+      status: { phase: 'Registering', conditions: [record] },
+    };
+    expect(await createMigrationReview(deps).validate({ ...request, oldObject })).toMatchObject({ allowed });
+  },
+);
 
 it('warns about pending clusters when an ended migration is deleted [M6.3]', async () => {
   expect(await review.validate({ ...request, oldObject: migration('Failed') })).toEqual({

@@ -3,10 +3,13 @@
  */
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
+import { HUB_KINDS, type HubObject } from '../../api/migration/hub-kinds.js';
+import { readHubLink } from '../../api/migration/hub-link.js';
 import { RECORD_ANNOTATIONS } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
 import { validateMigration } from '../../api/migration/validate.js';
+import { findHubKafkaUser } from '../../components/migration/shared/kafka-users.js';
 import {
   allowedResponse,
   annotationPatch,
@@ -18,7 +21,7 @@ import {
 import type { KindReview } from '../core/controller.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { loadClusterResults } from './result-map.js';
-import { hasMigrationEnded } from './state.js';
+import { hasMigrationEnded, hubPairOf, isMigrationLive } from './state.js';
 
 export function createMigrationReview({
   config,
@@ -28,19 +31,10 @@ export function createMigrationReview({
   return {
     async validate(request) {
       const [migration, old] = [request.object, request.oldObject] as (Migration | undefined)[];
-      if (migration === undefined) {
-        const pending =
-          old !== undefined && served.includes(request.namespace) && hasMigrationEnded(old)
-            ? clusterNamesWhere(await loadClusterResults(kube, old), hasPendingWork)
-            : [];
-        return allowedResponse(
-          pending.length === 0
-            ? []
-            : [
-                `deleting the migration undoes nothing, and work is still pending for ${formatFirstFive(pending)}; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
-              ],
-        );
-      }
+      if (migration === undefined)
+        return old !== undefined && served.includes(request.namespace)
+          ? reviewDeletion(kube, old)
+          : allowedResponse();
       if (!served.includes(request.namespace))
         return allowedResponse([
           `Drover serves migrations only in ${served.join(', ')}; this one will not start`,
@@ -55,6 +49,44 @@ export function createMigrationReview({
     },
     stamp,
   };
+}
+
+async function reviewDeletion(
+  kube: MigrationControllerDeps['kube'],
+  migration: Migration,
+): Promise<ReviewResponse> {
+  if (isMigrationLive(migration)) return reviewLiveDeletion(kube, migration);
+  const pending = hasMigrationEnded(migration)
+    ? clusterNamesWhere(await loadClusterResults(kube, migration), hasPendingWork)
+    : [];
+  return allowedResponse(
+    pending.length === 0
+      ? []
+      : [
+          `deleting the migration undoes nothing, and work is still pending for ${formatFirstFive(pending)}; see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
+        ],
+  );
+}
+
+/** Deletion starts a rollback, whose orders the agents cannot read if Global Hub manages their ACLs (M9.12). */
+async function reviewLiveDeletion(
+  kube: MigrationControllerDeps['kube'],
+  migration: Migration,
+): Promise<ReviewResponse> {
+  const { name, annotations, deletionTimestamp } = migration.metadata;
+  if (deletionTimestamp !== undefined) return allowedResponse();
+  const { from } = hubPairOf(migration);
+  // The user comes first: without Global Hub's Kafka, the cluster may not even have the kind ManagedCluster.
+  if ((await findHubKafkaUser(kube, from)) === undefined) return allowedResponse();
+  const source = await kube.get<HubObject>({ ...HUB_KINDS.cluster, name: from });
+  if (readHubLink(source).transport !== 'kafka') return allowedResponse();
+  const risk = `migration ${name} is ${migration.status?.phase}, and Global Hub revokes its agents' access to Kafka when it is deleted, so its clusters could not be rolled back`;
+  return annotations?.[ANNOTATIONS.forceDelete] === 'true'
+    ? allowedResponse([risk])
+    : forbiddenResponse({
+        reason: 'Forbidden',
+        message: `${risk}; run "drover migration cancel ${name}" and delete it once it has ended, or set annotation ${ANNOTATIONS.forceDelete}=true to accept that`,
+      });
 }
 
 function stamp({ object, oldObject, user }: ReviewRequest): ReviewResponse {

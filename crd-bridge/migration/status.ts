@@ -11,6 +11,7 @@ import {
   MIGRATION_STAGES,
   type MigrationStage,
 } from '../../api/migration/stages.js';
+import { WORKS_CONDITION, WORKS_STAY_BEHIND } from '../../api/migration/works-warning.js';
 import type { MigrationUpdate, MigrationStageState } from '../../workflows/migration/contract.js';
 import { setCondition, type ConditionUpdate } from '../core/conditions.js';
 
@@ -79,10 +80,10 @@ export function buildEpochStartStatus(
  */
 export function mergeMigrationStatus(
   status: Status,
-  update: Pick<MigrationUpdate, 'phase' | 'stages'>,
+  update: Pick<MigrationUpdate, 'phase' | 'stages'> & Partial<Pick<MigrationUpdate, 'warnings'>>,
   now: string,
 ): MigrationStatus | undefined {
-  const { phase } = update;
+  const { phase, warnings = [] } = update;
   if (
     isMigrationEndPhase(status?.phase) ||
     MIGRATION_PHASES.indexOf(phase) < MIGRATION_PHASES.indexOf(status?.phase ?? 'Pending')
@@ -93,10 +94,18 @@ export function mergeMigrationStatus(
   );
   const hasStageEnded = ({ type }: ConditionUpdate): boolean =>
     (findMigrationCondition({ status }, type)?.reason ?? 'Waiting') !== 'Waiting';
+  const works = warnings
+    .filter(({ reason }) => reason === WORKS_STAY_BEHIND)
+    .map(({ reason, message }): ConditionUpdate => ({
+      type: WORKS_CONDITION,
+      status: 'False',
+      reason,
+      message,
+    }));
   const next = {
     ...withMigrationConditions(
       status,
-      stages.filter((stage) => stage.reason !== 'Waiting' || !hasStageEnded(stage)),
+      [...stages.filter((stage) => stage.reason !== 'Waiting' || !hasStageEnded(stage)), ...works],
       now,
     ),
     phase,

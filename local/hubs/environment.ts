@@ -1,6 +1,7 @@
 /** Runs hubs alongside the local control plane, which acts as their global hub. */
 import { join } from 'node:path';
 import { GROUP } from '../../api/core/group.js';
+import { GLOBAL_HUB } from '../../api/migration/messages.js';
 import type { KubeClient } from '../../kube/client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { readMigrationTokenKeys } from '../../components/migration/shared/token-keys.js';
@@ -64,17 +65,18 @@ export async function startLocalHubs(global: LocalGlobalHub, options: HubsOption
   const { admin, paths, ports } = global;
   const portOwners = new Map(Object.values(ports).map((port) => [port, 'the global hub']));
   const starts = options.names.map((name) => startLocalHub(name, global, portOwners));
-  const { transport = 'native' } = options;
+  const { transport = 'native', kafkaConfigs } = options;
   const topics = ['gh-migration', ...options.names.map((name) => `gh-status.${name}`)];
   await awaitAllOrThrow([
     ...starts,
     prepareGlobalHub(admin),
-    ...(transport === 'kafka' ? [startKafka(global, topics)] : []),
+    ...(transport === 'kafka' && kafkaConfigs === undefined ? [startKafka(global, topics)] : []),
   ]);
   const hubs = await Promise.all(starts);
   await writeTransportFiles(global, hubs);
-  const events = (of: DataPaths): Record<string, string> => ({
-    [`${transport}-config`]: transportFile(of, transport),
+  const events = (party: string, of: DataPaths): Record<string, string> => ({
+    [`${transport}-config`]:
+      kafkaConfigs === undefined ? transportFile(of, transport) : join(kafkaConfigs, `${party}.json`),
   });
   const tokenKeysFile = join(paths.data, 'voucher-keys');
   await writePrivateFileAtomically(
@@ -92,7 +94,7 @@ export async function startLocalHubs(global: LocalGlobalHub, options: HubsOption
       args: [JSON.stringify(simulator)],
       port: ports.hubSimulator,
     }),
-    ...(transport === 'native' ? [] : [startGateway(global, { ...native, ...events(paths) })]),
+    ...(transport === 'native' ? [] : [startGateway(global, { ...native, ...events(GLOBAL_HUB, paths) })]),
     ...hubs.map(async (hub) => {
       const args = toFlagArgs({
         hub: hub.name,
@@ -100,7 +102,7 @@ export async function startLocalHubs(global: LocalGlobalHub, options: HubsOption
         namespace: AGENT_NAMESPACE,
         'health-port': hub.ports.hubAgent,
         transport,
-        ...(transport === 'native' ? native : events(hub.paths)),
+        ...(transport === 'native' ? native : events(hub.name, hub.paths)),
       });
       await ensureHubComponent(hub, 'hubAgent', { args, env: global.temporal, port: hub.ports.hubAgent });
       await registerHub(admin, hub, options);

@@ -44,26 +44,46 @@ export async function startKafka(
   const address = `127.0.0.1:${ports.kafka}`;
   // Stored next to the hubs, and deleted with them.
   const folder = join(paths.root, 'clusters', '.kafka');
-  const file = join(folder, 'server.properties');
-  await writePrivateFileAtomically(
-    file,
-    properties({ address, controller: `127.0.0.1:${ports.kafkaController}`, data: join(folder, 'data') }),
-  );
-  const java = [...JVM, '-cp', join(await fetchLibraries(progress), '*')];
-  if (!existsSync(join(folder, 'data', 'meta.properties')))
-    await mustRun('java', [...java, 'kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file]);
   await runner.ensure({
     name: 'kafka',
-    command: 'java',
-    args: [...java, 'kafka.Kafka', file],
+    ...(await prepareKafka({ folder, ports, progress })),
     log: join(paths.logs, 'kafka.log'),
     ready: () => ensureTopics(address, topics),
     readyTimeoutMs: 90_000,
   });
 }
 
+/**
+ * Downloads the broker, and writes its settings and its storage into a directory.
+ *
+ * @param options.settings are added to the broker's properties, or replace them
+ * @param options.formatArgs are passed to Kafka's storage tool, for example to add a SCRAM user
+ * @returns the command that runs the broker
+ */
+export async function prepareKafka(options: {
+  folder: string;
+  ports: Record<'kafka' | 'kafkaController', number>;
+  progress: LocalProgress;
+  settings?: Record<string, string>;
+  formatArgs?: string[];
+}): Promise<{ command: string; args: string[] }> {
+  const { folder, ports, progress, settings = {}, formatArgs = [] } = options;
+  const file = join(folder, 'server.properties');
+  const defaults = properties({
+    address: `127.0.0.1:${ports.kafka}`,
+    controller: `127.0.0.1:${ports.kafkaController}`,
+    data: join(folder, 'data'),
+  });
+  const overrides = Object.entries(settings).map(([name, value]) => `${name}=${value}\n`);
+  await writePrivateFileAtomically(file, defaults + overrides.join(''));
+  const java = [...JVM, '-cp', join(await fetchLibraries(progress), '*')];
+  const format = ['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file, ...formatArgs];
+  if (!existsSync(join(folder, 'data', 'meta.properties'))) await mustRun('java', [...java, ...format]);
+  return { command: 'java', args: [...java, 'kafka.Kafka', file] };
+}
+
 /** Creates any missing topics, and returns whether they all existed already. */
-async function ensureTopics(address: string, topics: readonly string[]): Promise<boolean> {
+export async function ensureTopics(address: string, topics: readonly string[]): Promise<boolean> {
   const { Admin } = await import('@platformatic/kafka');
   const admin = new Admin({ clientId: 'drover-up', bootstrapBrokers: [address], retries: 0 });
   try {
@@ -87,6 +107,7 @@ controller.listener.names=CONTROLLER
 listeners=PLAINTEXT://${address},CONTROLLER://${controller}
 log.dirs=${data}
 auto.create.topics.enable=false
+compression.type=snappy
 group.initial.rebalance.delay.ms=0
 log.cleaner.dedupe.buffer.size=4194304
 offsets.topic.num.partitions=1

@@ -2,7 +2,14 @@
 import type { SignedStatement } from '../../api/migration/signed-token.js';
 import type { ArrivalTally } from './contract-steps.js';
 import type { MigrationWarning } from './contract.js';
-import { permanentFailuresOf, startStageDeadline, timeoutFailure, type StageDeadline } from './deadline.js';
+import {
+  OVERRUN_MS,
+  permanentFailuresOf,
+  registeringGraceMs,
+  startStageDeadline,
+  timeoutFailure,
+  type StageDeadline,
+} from './deadline.js';
 import {
   failAllClusters,
   namesExcept,
@@ -55,6 +62,8 @@ async function deploy(ports: MigrationPorts, { clusters }: ClusterBatch): Promis
   return { done, failures: {}, warnings };
 }
 
+const REGISTERING = { cancellable: true, prompt: true };
+
 /** A cluster is done once it is proven on the target. */
 async function register(
   ports: MigrationPorts,
@@ -71,10 +80,17 @@ async function register(
     if (response.done.length > 0 && proven.size < clusters.length) onProgress(proven.size);
   };
   const withoutCopy: ClusterBatchResult['failures'] = {};
+  let isTargetSilent = false;
+  const awaitProven: typeof target.awaitProven = (selection) => async (bounds) => {
+    const response = await target.awaitProven(selection)(bounds);
+    isTargetSilent = !response.ok && response.failure.reason === 'Timeout';
+    return response;
+  };
   /** @returns the clusters that the target cannot accept, which must not be flipped */
   const pollTarget = async (): Promise<string[]> => {
-    const response = await target.awaitProven({ clusters: namesExcept(clusters, proven), waitMs: 0 })({
-      withinMs: times.lastAttemptMs,
+    const response = await awaitProven({ clusters: namesExcept(clusters, proven), waitMs: 0 })({
+      // No decision depends on a poll, so it does not wait again for a target that has just failed to answer (M4.9).
+      withinMs: isTargetSilent ? OVERRUN_MS : registeringGraceMs(times),
     });
     if (!response.ok) return [];
     recordArrivals(response.value);
@@ -84,20 +100,14 @@ async function register(
 
   // A cluster that is flipped late would have no time to arrive (M3.5). Early arrivals are secured while the others are
   // still pending.
-  const flips = await startStageDeadline(ports, times.switchMs / 2, { cancellable: true }).forClusters(
+  const flips = await startStageDeadline(ports, times.switchMs / 2, REGISTERING).forClusters(
     clusters,
     source.flipPrepared,
     ({ open }) => (Object.keys(open).length > 0 ? pollTarget() : undefined),
   );
   // Klusterlets get their half of the time even if an outage delayed the flips.
-  const deadline = startStageDeadline(ports, Math.max(end - ports.now(), times.switchMs / 2), {
-    cancellable: true,
-  });
-  const waited = await deadline.forClusters(
-    namesExcept(flips.done, proven),
-    target.awaitProven,
-    recordArrivals,
-  );
+  const deadline = startStageDeadline(ports, Math.max(end - ports.now(), times.switchMs / 2), REGISTERING);
+  const waited = await deadline.forClusters(namesExcept(flips.done, proven), awaitProven, recordArrivals);
   // Poll once more, in case a cancellation ended the wait early or the response to a successful flip was lost.
   if (proven.size < clusters.length) await pollTarget();
   const failures = Object.entries({ ...withoutCopy, ...flips.failures, ...waited.failures }).filter(

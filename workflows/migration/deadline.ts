@@ -4,6 +4,7 @@
  */
 import type { MigrationFailure } from '../../api/migration/stages.js';
 import type { ClusterSelection, ClusterTally } from './contract-steps.js';
+import type { MigrationTimes } from './contract.js';
 import {
   MIGRATION_CANCELLED,
   failAllClusters,
@@ -38,11 +39,27 @@ const MAX_ROUNDS = 100;
 /** Steps for more clusters also use longer rounds, because each round records their names. */
 const CLUSTERS_PER_ROUND = 100;
 
-/** @param options.cancellable whether cancelling the migration stops these steps */
+const MIN_GRACE_MS = 10_000;
+/** The part of a last attempt that is kept for the step to be picked up and to answer. */
+const ANSWER_MS = 5000;
+/** In a prompt stage, a step that has not answered this long after the deadline makes way for the last attempt. */
+export const OVERRUN_MS = 2000;
+
+/** The time for a last attempt of Registering: half of the timeout, but at least 10 s and at most the usual (M4.9). */
+export const registeringGraceMs = ({ switchMs, lastAttemptMs }: MigrationTimes): number =>
+  Math.min(lastAttemptMs, Math.max(MIN_GRACE_MS, switchMs / 2));
+
+/** Whether only an outage of Drover explains that a last attempt starts this late. Agents may still be reconnecting. */
+export const followsOutage = (now: number, end: number): boolean => now > end + MIN_GRACE_MS;
+
+/**
+ * @param options.cancellable whether cancelling the migration stops these steps
+ * @param options.prompt whether `forClusters` ends soon after the deadline even if the hub does not answer (M4.9)
+ */
 export function startStageDeadline(
   ports: Pick<MigrationPorts, 'now' | 'times' | 'isCancelled'>,
   ms: number,
-  { cancellable = false } = {},
+  { cancellable = false, prompt = false } = {},
 ): StageDeadline {
   const end = ports.now() + ms;
   const { lastAttemptMs } = ports.times;
@@ -52,6 +69,19 @@ export function startStageDeadline(
     cancellable && ports.isCancelled()
       ? Promise.resolve({ ok: false, failure: MIGRATION_CANCELLED })
       : call({ withinMs, cancellable });
+  /** How long a step may wait for its clusters, and how long the workflow waits for its answer. */
+  const planRound = (clusters: number): { waitMs: number; withinMs: number } => {
+    const leftMs = remainingMs();
+    if (leftMs > 0)
+      return {
+        waitMs: Math.min(leftMs, roundMs * Math.ceil(clusters / CLUSTERS_PER_ROUND)),
+        withinMs: leftMs + (prompt ? OVERRUN_MS : lastAttemptMs),
+      };
+    if (!prompt || followsOutage(ports.now(), end))
+      return { waitMs: lastAttemptMs, withinMs: 2 * lastAttemptMs };
+    const graceMs = registeringGraceMs(ports.times);
+    return { waitMs: Math.max(graceMs / 2, graceMs - ANSWER_MS), withinMs: graceMs };
+  };
 
   return {
     hasPassed: () => remainingMs() === 0,
@@ -67,13 +97,8 @@ export function startStageDeadline(
       let open = [...clusters];
       while (open.length > 0) {
         const isLast = remainingMs() === 0;
-        const waitMs = isLast
-          ? lastAttemptMs
-          : Math.min(remainingMs(), roundMs * Math.ceil(open.length / CLUSTERS_PER_ROUND));
-        const answer = await attempt(
-          step({ clusters: open, waitMs }),
-          Math.max(remainingMs(), waitMs) + lastAttemptMs,
-        );
+        const { waitMs, withinMs } = planRound(open.length);
+        const answer = await attempt(step({ clusters: open, waitMs }), withinMs);
         if (!answer.ok) {
           if (!isLast && answer.failure.reason === 'Timeout') continue;
           Object.assign(result.failures, failAllClusters(open, answer.failure));

@@ -1,9 +1,12 @@
 /**
  * Request and reply with an agent over CloudEvents: when orders are sent, and which report is decisive (M9.4 to M9.6).
  */
+import { PROTOCOL_ADVICE } from '../../api/migration/hub-link.js';
 import type { HubRole } from '../../api/migration/messages.js';
-import type { MigrationFailure } from '../../api/migration/stages.js';
+import { HUB_ANNOTATIONS } from '../../api/migration/names.js';
+import { CANNOT_SEND, type MigrationFailure } from '../../api/migration/stages.js';
 import type { SendEventInput, HubReport } from './contract-events.js';
+import { followsOutage, registeringGraceMs } from './deadline.js';
 import { MIGRATION_CANCELLED, type StepCall } from './ports.js';
 import type { MigrationRunContext } from './run.js';
 
@@ -15,6 +18,8 @@ export interface EventPorts {
   reports: readonly HubReport[];
   /** Waits until a report or a cancellation makes the test true, or until the timeout. */
   until(test: () => boolean, ms: number): Promise<unknown>;
+  /** False while replaying a run that reported only the first failure of each send, and never its end. */
+  reportsEveryBlock(): boolean;
 }
 
 /** A run that reaches its agents through CloudEvents. */
@@ -52,6 +57,8 @@ const MAX_SENDS = 3;
 const RETRY_DELAY_MS = 5000;
 /** A send that takes longer is restarted, so that the event does not carry a deadline that has already passed. */
 const SEND_TIMEOUT_MS = 20_000;
+/** A send that takes longer met an outage of the gateway or the broker. */
+const SLOW_SEND_MS = 5000;
 
 export const startStageWindow = ({ ports }: MigrationRunContext, ms: number): StageWindow => ({
   end: ports.now() + ms,
@@ -102,17 +109,23 @@ export async function requestFromAgent(
 ): Promise<AgentReply> {
   const { ports, events } = run;
   const { role, stage } = request;
+  let hadOutage = false;
   for (let sends = 1; ; sends += 1) {
     const repliesSeen = repliesTo(run, request).length;
     const resyncs = countResyncs(run, role);
+    const sendingSince = ports.now();
     const { isLast, refusal: rejection } = await send(run, request, span);
+    hadOutage ||= ports.now() - sendingSince > SLOW_SEND_MS || followsOutage(ports.now(), span.end);
     const hasUpdate = (): boolean =>
       repliesTo(run, request).length > repliesSeen ||
       isStopped(run) ||
       (!isLast && countResyncs(run, role) > resyncs);
     const remainingMs = span.end - ports.now();
+    // The target only observes in Registering, so the run need not outwait its order (M4.9).
+    const isPrompt = stage === 'Registering' && role === 'target' && !hadOutage;
+    const lastWaitMs = isPrompt ? registeringGraceMs(ports.times) : ports.times.lastAttemptMs;
     const waitMs = isLast
-      ? ports.times.lastAttemptMs
+      ? lastWaitMs
       : Math.min(remainingMs, sends < MAX_SENDS ? span.ms / MAX_SENDS : remainingMs);
     if (rejection === undefined) await events.until(hasUpdate, waitMs);
     if (role === 'source' && sends > 1) await awaitRealResult(run, request);
@@ -121,7 +134,7 @@ export async function requestFromAgent(
     if (isStopped(run)) return { failure: MIGRATION_CANCELLED };
 
     const hasFailed = rejection !== undefined || repliesTo(run, request).length > repliesSeen;
-    const message = `${hubNameForRole(run, role)}: ${rejection ?? reportErrorOf(report) ?? `its agent has not reported on ${stage}`}`;
+    const message = `${hubNameForRole(run, role)}: ${rejection ?? reportErrorOf(report) ?? describeSilence(run, request)}`;
     const isFinalResult = stage === 'Validating' && Object.keys(report?.clusterErrors ?? {}).length > 0;
     const errors = rejection === undefined ? repliesTo(run, request).length : sends;
     if (isFinalResult || (hasFailed && errors >= MAX_SENDS && !isLast))
@@ -129,6 +142,13 @@ export async function requestFromAgent(
     if (isLast) return { report, failure: { reason: 'Timeout', message } };
     if (hasFailed) await ports.sleep(RETRY_DELAY_MS);
   }
+}
+
+/** An agent drops the events of another protocol without a report, so that is a likely cause if it never reported. */
+function describeSilence({ events, input }: CloudEventsRun, { role, stage }: AgentRequest): string {
+  const silence = `its agent has not reported on ${stage}`;
+  if (events.reports.some((report) => report.role === role && report.resync !== true)) return silence;
+  return `${silence}; check that it is running and understands protocol ${input.voucher.value.events?.[role]}: in annotation ${HUB_ANNOTATIONS.protocol} of the hub, ${PROTOCOL_ADVICE}`;
 }
 
 /**
@@ -153,7 +173,8 @@ async function send(
   request: AgentRequest,
   { end }: StageWindow,
 ): Promise<{ isLast: boolean; refusal?: string }> {
-  const { ports, events, rounds, credential } = run;
+  const { ports, events, ledger, rounds, credential } = run;
+  let shown: string | undefined;
   for (let failures = 0; !isStopped(run); failures += 1) {
     const now = ports.now();
     const isLast = now >= end;
@@ -168,10 +189,15 @@ async function send(
     })({
       withinMs: SEND_TIMEOUT_MS,
     });
+    const hub = hubNameForRole(run, request.role);
+    if (answer.ok && shown !== undefined && events.reportsEveryBlock())
+      ledger.setBlocked(`waiting for a report from ${hub}`);
     if (answer.ok) return { isLast };
     if (answer.failure.reason === 'Error') return { isLast, refusal: answer.failure.message };
-    if (failures === 0)
-      run.ledger.setBlocked(`cannot send to ${hubNameForRole(run, request.role)}: ${answer.failure.message}`);
+    const { message } = answer.failure;
+    if (shown === undefined || (message !== shown && events.reportsEveryBlock()))
+      ledger.setBlocked(`${CANNOT_SEND} ${hub}: ${message}`);
+    shown = message;
     // Back off, so that an outage of several days does not fill the history.
     await events.until(() => isStopped(run), failures * 1000);
   }

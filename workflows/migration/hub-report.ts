@@ -12,6 +12,7 @@ export function isHubReport(value: unknown): value is HubReport {
   if (!isObject(value)) return false;
   const { eventId, errMessage = '', managedClusters = [], failedClusters = [], clusterErrors = {} } = value;
   return (
+    (value.clustersWithWorks === undefined || isStringArray(value.clustersWithWorks)) &&
     isObject(clusterErrors) &&
     [[eventId, errMessage], managedClusters, failedClusters, Object.values(clusterErrors)].every(
       isStringArray,

@@ -7,6 +7,7 @@ import {
   condition,
   defineSignal,
   isCancellation,
+  patched,
   scheduleActivity,
   setHandler,
   sleep,
@@ -84,6 +85,7 @@ export function createEventPorts({ voucher }: MigrationInput): EventPorts {
   const gateway = { who: 'the gateway', taskQueue: gatewayQueue(voucher.value.cluster) };
   return {
     reports,
+    reportsEveryBlock: () => patched('migration-reports-every-block'),
     send: (dispatch) => (bounds) =>
       callStep('sendEvent', { ...dispatch, voucher }, { ...gateway, ...bounds }),
     until: (test, ms) => condition(test, Math.max(1, Math.ceil(ms))),

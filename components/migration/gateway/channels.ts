@@ -1,13 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
-import { protocolOfEventType, type EventFields } from '../../../api/migration/event-codecs.js';
-import { orderTopic, ownerOfTopic, SHARED_STATUS_TOPIC } from '../../../api/migration/topics.js';
+import type { EventFields } from '../../../api/migration/event-codecs.js';
 import { PeerUnavailableError, SendRejectedError, type EventChannel } from '../shared/events/channel.js';
 import { httpConfigSchema, openHttpChannel } from '../shared/events/http-channel.js';
-import { kafkaConfigSchema, openKafkaChannel } from '../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../shared/events/settings.js';
-import type { RemoteComponent } from '../shared/remote-component.js';
 import type { GatewayConfig } from './config.js';
+import { startGatewayKafka, type GatewayChannelDeps } from './kafka.js';
 
 /** The gateway's transports. */
 export interface GatewayChannels {
@@ -18,49 +16,23 @@ export interface GatewayChannels {
 
 const HTTP_RETRY_DELAYS_MS = [0, 1000, 2000];
 
-/**
- * Opens the configured transports.
- *
- * @param parts.onEvent receives each event, with the hub that the transport authenticated as the sender
- */
+/** Opens the configured transports. */
 export async function openGatewayChannels(
   config: GatewayConfig,
-  parts: {
-    component: RemoteComponent;
-    log: Logger;
-    onEvent: (event: EventFields | undefined, sender: unknown) => Promise<void>;
-  },
+  deps: GatewayChannelDeps,
 ): Promise<GatewayChannels> {
-  const { component, log, onEvent } = parts;
-  const {
-    'http-config': httpFile,
-    'kafka-config': kafkaFile,
-    'trust-shared-status-topic': trustsShared,
-  } = config;
-  const kafkaConfig = kafkaFile === undefined ? undefined : readTransportConfig(kafkaFile, kafkaConfigSchema);
-  const kafka =
-    kafkaConfig &&
-    (await component.waitFor('Kafka', () =>
-      openKafkaChannel(kafkaConfig, {
-        log,
-        group: `drover-gateway-${config.global}`,
-        topics: (existing) =>
-          existing.filter(
-            (topic) => ownerOfTopic(topic) !== undefined || (trustsShared && topic === SHARED_STATUS_TOPIC),
-          ),
-        wants: (type) => protocolOfEventType(type) !== undefined,
-        receive: ({ event, via }) => onEvent(event, ownerOfTopic(via) ?? event?.source),
-      }),
-    ));
+  const { log, onEvent } = deps;
+  const { 'http-config': httpFile, 'kafka-config': kafkaFile } = config;
   const http =
     httpFile === undefined
       ? undefined
       : await openHttpChannel(readTransportConfig(httpFile, httpConfigSchema), ({ event, via }) =>
           onEvent(event, via),
         );
+  const kafka = kafkaFile === undefined ? undefined : startGatewayKafka(kafkaFile, config, deps);
   return {
     async send(transport, event) {
-      if (transport === 'kafka' && kafka !== undefined) return kafka.send(orderTopic(kafka.topics()), event);
+      if (transport === 'kafka' && kafka !== undefined) return kafka.send(event);
       if (transport === 'http' && http !== undefined) return postWithRetries(http, event, log);
       throw new SendRejectedError(`it was started without --${transport}-config`);
     },

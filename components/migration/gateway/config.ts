@@ -16,7 +16,8 @@ const OPTIONS = {
   ...EVENT_TRANSPORT_OPTIONS,
   ...group('CloudEvents', {
     'trust-shared-status-topic': setting(onOff, 'false', {
-      description: 'also read the gh-status topic, although any hub can impersonate another there',
+      description:
+        'also read the status topic that hubs share, although any hub can impersonate another there',
     }),
   }),
   ...REMOTE_COMPONENT_PROBES,

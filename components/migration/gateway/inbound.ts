@@ -1,6 +1,11 @@
 import { cutText } from '../../../api/core/text.js';
-import { decodeMigrationEvent, type EventFields } from '../../../api/migration/event-codecs.js';
+import {
+  decodeMigrationEvent,
+  isClusterName,
+  type EventFields,
+} from '../../../api/migration/event-codecs.js';
 import type { StageFindings } from '../../../api/migration/messages.js';
+import { formatFirstFive } from '../../../api/migration/stages.js';
 import type { HubReport } from '../../../workflows/migration/contract-events.js';
 import {
   listLiveMigrationRuns,
@@ -71,10 +76,20 @@ export async function routeInboundEvent(
  * kept whole.
  */
 function truncateFindings({ errMessage, clusterErrors = {}, ...lists }: StageFindings): StageFindings {
-  const errors = Object.entries(clusterErrors).slice(0, MAX_ERRORS);
+  const errors = Object.entries(clusterErrors);
+  // Global Hub's agent only counts the errors in its message, and has their causes in the map (M9.13).
+  const causes = errors.some(([, text]) => errMessage?.includes(text))
+    ? []
+    : errors.map(([key, text]) => `${key}: ${text}`);
+  const summary = [errMessage, formatFirstFive(causes, '; ')].filter(Boolean).join(': ');
   return {
     ...lists,
-    errMessage: errMessage && cutText(errMessage, MAX_TEXT),
-    clusterErrors: Object.fromEntries(errors.map(([name, text]) => [name, cutText(text, MAX_TEXT)])),
+    errMessage: summary === '' ? undefined : cutText(summary, MAX_TEXT),
+    clusterErrors: Object.fromEntries(
+      errors
+        .filter(([key]) => isClusterName(key))
+        .slice(0, MAX_ERRORS)
+        .map(([name, text]) => [name, cutText(text, MAX_TEXT)]),
+    ),
   };
 }

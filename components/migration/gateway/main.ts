@@ -53,6 +53,7 @@ async function run(context: ComponentContext<GatewayConfig>): Promise<void> {
   };
   const channels: GatewayChannels = await openGatewayChannels(config, {
     component,
+    kube,
     log,
     async onEvent(event, sender) {
       const outcome = await routeInboundEvent(inbound, event, sender);

@@ -11,5 +11,5 @@ export async function findGlobalHubManager(kube: KubeClient, namespace: string):
     name: NAME,
   });
   if (found === undefined || (found.spec.replicas === 0 && !found.status?.replicas)) return undefined;
-  return `Deployment ${namespace}/${NAME} has replicas and runs migrations itself; Drover starts no migrations in that namespace until it is scaled to 0`;
+  return `Deployment ${namespace}/${NAME} has replicas and runs migrations itself, so Drover starts none in that namespace; create the migration in another namespace, and name that one in --migration-namespaces`;
 }

@@ -18,7 +18,7 @@ export interface RemoteComponent {
   metrics: ComponentMetrics;
   /** Retries `open` until it succeeds. Meanwhile, the log and `/readyz` report what the component is waiting for. */
   waitFor<T>(dependency: string, open: () => Promise<T>): Promise<T>;
-  /** Makes `/readyz` succeed from now on. */
+  /** Makes `/readyz` succeed whenever the component waits for no dependency. */
   ready(): void;
 }
 
@@ -37,30 +37,35 @@ export async function startRemoteComponent(
 ): Promise<RemoteComponent> {
   const sdk = await openSdkMetrics();
   installTemporalRuntime(log, { about: () => ({}), metrics: sdk.exporter });
-  let missing = ['starting'];
-  const metrics = createComponentMetrics({ program, isReady: () => missing.length === 0, sdk });
+  let hasStarted = false;
+  const awaited = new Map<string, string>();
+  const missing = (): string[] => (hasStarted || awaited.size > 0 ? [...awaited.values()] : ['starting']);
+  const metrics = createComponentMetrics({ program, isReady: () => missing().length === 0, sdk });
   await serveHealth({
     host: config['health-host'],
     ports: [config['health-port'], config['metrics-port']].filter((port) => port !== undefined),
-    notReady: () => missing,
+    notReady: missing,
     metrics: metrics.page,
   });
   return {
     metrics,
     async waitFor(dependency, open) {
+      awaited.set(dependency, `waiting for ${dependency}`);
       for (;;) {
         try {
-          return await open();
+          const opened = await open();
+          awaited.delete(dependency);
+          return opened;
         } catch (error) {
           const problem = `waiting for ${dependency}: ${errorMessage(error)}`;
-          if (problem !== missing[0]) log.warn(problem);
-          missing = [problem];
+          if (problem !== awaited.get(dependency)) log.warn(problem);
+          awaited.set(dependency, problem);
           await sleep(RETRY_MS);
         }
       }
     },
     ready() {
-      missing = [];
+      hasStarted = true;
       log.info(`${program} is ready`);
     },
   };

@@ -14,6 +14,8 @@ import {
 import type { SimulatedHub, SimulatedObjects, SimulatorWorld } from './world.js';
 
 const ACCEPTED_ON = 'open-cluster-management.io/automatically-accepted-on';
+/** A label on the ClusterManager. */
+export const IMPORT_CONTROLLER = 'simulator.drover.dev/import-controller';
 /** A cluster stays Available for this many lease periods after its last heartbeat. */
 const GRACE_PERIODS = 5;
 
@@ -69,19 +71,23 @@ export async function runHubControllers(
   }
 }
 
-/** With import disabled, the ManifestWork keeps its content but becomes read-only. */
+/**
+ * With import disabled, the ManifestWork keeps its content but becomes read-only, unless the hub has the earlier import
+ * controller (M12.4).
+ */
 async function renderKlusterletWork(hub: SimulatedHub, cluster: SimulatedObjects['cluster']): Promise<void> {
   const metadata = { namespace: cluster.metadata.name, name: `${cluster.metadata.name}-klusterlet` };
   const work = hub.cached('work', metadata.name, metadata.namespace);
   const manifests = bootstrapSecrets(hub, cluster);
-  const workload =
-    (isImportDisabled(cluster) ? work?.spec.workload : undefined) ?? (manifests && { manifests });
+  const { labels = {} } = hub.cached('manager', 'cluster-manager')?.metadata ?? {};
+  const isFrozen = isImportDisabled(cluster) && labels[IMPORT_CONTROLLER] !== 'earlier';
+  const workload = (isFrozen ? work?.spec.workload : undefined) ?? (manifests && { manifests });
   if (workload === undefined) return;
   const readOnly = {
     resourceIdentifier: { resource: 'secrets', name: '*' },
     updateStrategy: { type: 'ReadOnly' },
   };
-  const spec = { workload, ...(isImportDisabled(cluster) && { manifestConfigs: [readOnly] }) };
+  const spec = { workload, ...(isFrozen && { manifestConfigs: [readOnly] }) };
   if (work === undefined) await hub.api.create({ ...HUB_TYPES.work, metadata, spec });
   else if (!isDeepStrictEqual(work.spec, spec)) await hub.api.replace({ ...work, spec });
 }

@@ -136,6 +136,7 @@ export function createBroker(
       world.global.create(buildMigrationLease(hubPairResource(run), run, 'system'));
       return migrateByEvents(epoch, {
         reports,
+        reportsEveryBlock: () => true,
         send:
           (dispatch) =>
           async ({ withinMs }) => {

@@ -38,7 +38,7 @@ async function runMigration(
   return { world, broker, outcome, orders, verdict: [outcome.phase, ...(await auditWorld(world, outcome))] };
 }
 
-it.each(['current', 'seed'] as const)(
+it.each(['current', 'v1.7', 'seed'] as const)(
   'protocol %s migrates clusters, and each order is newer than the previous one (restart fault 5) [M9.3] [M9.4] [M9.7]',
   async (protocol) => {
     const { verdict, orders } = await runMigration({

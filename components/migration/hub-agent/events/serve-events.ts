@@ -6,7 +6,7 @@ import { GLOBAL_HUB } from '../../../../api/migration/messages.js';
 import { orderTopic, statusTopic } from '../../../../api/migration/topics.js';
 import { SendRejectedError, type EventChannel, type EventReceiver } from '../../shared/events/channel.js';
 import { httpConfigSchema, openHttpChannel } from '../../shared/events/http-channel.js';
-import { kafkaConfigSchema, openKafkaChannel } from '../../shared/events/kafka-channel.js';
+import { kafkaConfigSchema, openKafkaChannel, type KafkaConfig } from '../../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../../shared/events/settings.js';
 import type { ComponentContext } from '../../../../runtime/run-program.js';
 import type { RemoteComponent } from '../../shared/remote-component.js';
@@ -62,19 +62,22 @@ async function openChannel(
     // The gateway relays bundles, so hubs do not need each other's addresses or tokens.
     return { ...http, send: (_, event) => http.send(GLOBAL_HUB, event) };
   }
-  const settings = readTransportConfig(config['kafka-config'] ?? '', kafkaConfigSchema);
+  const readSettings = (): KafkaConfig =>
+    readTransportConfig(config['kafka-config'] ?? '', kafkaConfigSchema);
+  // An invalid file stops the agent. Each attempt reads it again, so a corrected Secret needs no restart.
+  let settings = readSettings();
   const kafka = await component.waitFor('Kafka', () =>
-    openKafkaChannel(settings, {
+    openKafkaChannel((settings = readSettings()), {
       group: `drover-hub-${name}`,
-      topics: (existing) => [orderTopic(existing)],
+      topics: (existing) => [orderTopic(settings.topics, existing)],
       wants: (type) => protocolOfEventType(type) !== undefined,
       receive,
       log,
     }),
   );
-  return {
-    ...kafka,
-    send: (to, event) =>
-      kafka.send(to === GLOBAL_HUB ? statusTopic(kafka.topics(), name) : orderTopic(kafka.topics()), event),
-  };
+  const topicFor = (to: string): string =>
+    to === GLOBAL_HUB
+      ? statusTopic(settings.topics, kafka.topics(), name)
+      : orderTopic(settings.topics, kafka.topics());
+  return { ...kafka, send: (to, event) => kafka.send(topicFor(to), event) };
 }

@@ -39,7 +39,10 @@ export const SOURCE_STAGES: Record<
   (job: OrderContext, clusters: string[]) => Promise<StageFindings>
 > = {
   async Validating(job, listed) {
-    const { clusters, claims, objections } = await checkSourceHub(job, specFromOrder(job, listed));
+    const { clusters, claims, objections, clustersWithWorks } = await checkSourceHub(
+      job,
+      specFromOrder(job, listed),
+    );
     if (job.order.placement) job.observations.set(selectionKey(job), clusters.join());
     const claimed = [];
     for (const [cluster, uid] of Object.entries(claims)) {
@@ -50,7 +53,11 @@ export const SOURCE_STAGES: Record<
           message: `the migration with UID ${uid} has already sent it to another hub; roll back that migration, or see "Manual recovery" under "Troubleshoot hub migrations" in the Drover manual`,
         });
     }
-    return { managedClusters: clusters, ...findingsFromObjections([...claimed, ...objections]) };
+    return {
+      managedClusters: clusters,
+      clustersWithWorks,
+      ...findingsFromObjections([...claimed, ...objections]),
+    };
   },
   // Clusters are claimed here, not in Validating, because the source is not notified if Validating fails on the target.
   async Initializing(job, clusters) {

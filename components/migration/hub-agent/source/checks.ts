@@ -9,10 +9,8 @@ import {
 } from '../../../../api/migration/hub-kinds.js';
 import { CLUSTER_ANNOTATIONS } from '../../../../api/migration/names.js';
 import type { MigrationSpec } from '../../../../api/migration/schema.js';
-import { formatFirstFive } from '../../../../api/migration/stages.js';
 import { MAX_MIGRATION_CLUSTERS } from '../../../../api/migration/validate.js';
 import type { ValidationObjection } from '../../../../workflows/migration/contract-steps.js';
-import type { MigrationWarning } from '../../../../workflows/migration/contract.js';
 import { forEachClusterInParallel } from '../each-cluster.js';
 import { isAutoImportDisabled } from '../evidence.js';
 import {
@@ -30,7 +28,8 @@ export interface SourceValidation {
   /** For each cluster that another migration has claimed, that migration's UID. */
   claims: Record<string, string>;
   objections: ValidationObjection[];
-  warnings: MigrationWarning[];
+  /** The clusters that have ManifestWorks that the target does not recreate. */
+  clustersWithWorks: string[];
 }
 
 /**
@@ -51,15 +50,20 @@ export async function checkSourceHub(
   spec: MigrationSpec,
 ): Promise<SourceValidation> {
   const selected = await resolveSelectedClusters(context, spec);
-  if (!Array.isArray(selected)) return { clusters: [], claims: {}, objections: [selected], warnings: [] };
-  const findings: SourceValidation = { clusters: selected, claims: {}, objections: [], warnings: [] };
+  if (!Array.isArray(selected))
+    return { clusters: [], claims: {}, objections: [selected], clustersWithWorks: [] };
+  const findings: SourceValidation = {
+    clusters: selected,
+    claims: {},
+    objections: [],
+    clustersWithWorks: [],
+  };
   if ((await ifInstalled(context.kube.list(HUB_KINDS.klusterletConfig, { limit: 1 }))) === undefined)
     findings.objections.push({
       reason: 'HubClusterInvalid',
       message: `${context.name} does not have the KlusterletConfig CRD; a source hub requires the multicluster engine`,
     });
   const provisioned = await findProvisionedNamespaces(context);
-  const withWorks: string[] = [];
   await forEachClusterInParallel(context, selected, async (name) => {
     const cluster = await readManagedCluster(context, name);
     if (cluster === undefined)
@@ -78,7 +82,7 @@ export async function checkSourceHub(
       works.push(work.metadata.name);
     // The target recreates the ManifestWorks for the klusterlet and the add-ons.
     if (works.some((work) => !work.startsWith(klusterletWorkName(name)) && !work.startsWith('addon-')))
-      withWorks.push(name);
+      findings.clustersWithWorks.push(name);
     const bytes = movedObjectsSize(
       toPortableObjects({ cluster, addonConfig: await readAddonConfig(context, name) }),
     );
@@ -88,11 +92,6 @@ export async function checkSourceHub(
     if (message !== undefined)
       findings.objections.push({ reason: 'ClusterValidateFailed', cluster: name, message });
   });
-  if (withWorks.length > 0)
-    findings.warnings.push({
-      reason: 'WorksStayBehind',
-      message: `the ManifestWorks of ${formatFirstFive(withWorks.sort())} are not migrated; create them on ${spec.to} within an hour, or the work agent removes the resources that they applied`,
-    });
   return findings;
 }
 

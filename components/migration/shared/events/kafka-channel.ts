@@ -1,9 +1,11 @@
 /** The Kafka binding of CloudEvents, in binary mode, with the type as the key. */
 import { readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Admin,
   Consumer,
+  GenericError,
   Producer,
   stringSerializers,
   type BaseOptions,
@@ -11,8 +13,11 @@ import {
 } from '@platformatic/kafka';
 import type { Logger } from 'pino';
 import { z } from 'zod';
+import { migrationTopicsSchema } from '../../../../api/migration/topics.js';
 import { parseCloudEvent, toCloudEvent, type EventChannel, type EventReceiver } from './channel.js';
 import { createChunkAssembler, type ChunkAssembler } from './chunks.js';
+import { explainKafkaError, isKafkaDenial, KafkaFailure } from './kafka-errors.js';
+import { enableFramedSnappy } from './snappy.js';
 
 const file = z
   .string()
@@ -32,7 +37,10 @@ export const kafkaConfigSchema = z.strictObject({
     .optional(),
   /** The consumer group, if the ACLs require a specific one. */
   group: z.string().optional(),
+  topics: migrationTopicsSchema,
 });
+
+export type KafkaConfig = z.infer<typeof kafkaConfigSchema>;
 
 export interface KafkaSubscription {
   group: string;
@@ -48,25 +56,44 @@ export interface KafkaSubscription {
 export interface KafkaChannel extends EventChannel {
   /** The topics that existed at the last poll. */
   topics(): readonly string[];
+  /** Why nothing can be received until a user changes the topics or the ACLs, if that is so. */
+  receiveFailure(): KafkaFailure | undefined;
 }
 
 const RETRY_MS = 2000;
 const POLL_MS = 10_000;
 const ALL_REPLICAS = -1;
 
-/** Connects and consumes until the channel is closed. Rejects if no broker responds. */
+/** An address has no server name, and Node.js deprecates sending one. */
+const isAddress = (broker: string): boolean => isIP(broker.replace(/:\d+$/, '').replace(/^\[|]$/g, '')) !== 0;
+
+const buildClientOptions = ({ brokers, tls, sasl }: KafkaConfig, clientId: string): BaseOptions => ({
+  clientId,
+  bootstrapBrokers: brokers,
+  retries: 2,
+  retryDelay: 500,
+  // An OpenShift Route chooses the broker by the server name in the handshake (M9.11).
+  ...(tls && { tls, tlsServerName: !brokers.every(isAddress) }),
+  ...(sasl && { sasl }),
+});
+
+/**
+ * Connects and consumes until the channel is closed.
+ *
+ * @throws KafkaFailure if no broker accepts the connection
+ */
 export async function openKafkaChannel(
-  { brokers, group, ...security }: z.infer<typeof kafkaConfigSchema>,
+  config: KafkaConfig,
   subscription: KafkaSubscription,
 ): Promise<KafkaChannel> {
-  const options: BaseOptions = {
-    clientId: subscription.group,
-    bootstrapBrokers: brokers,
-    retries: 2,
-    retryDelay: 500,
-    ...security,
+  enableFramedSnappy();
+  const { brokers, group } = config;
+  const options = buildClientOptions(config, subscription.group);
+  const rethrow = (error: unknown): never => {
+    throw explainKafkaError(error, brokers);
   };
-  let existing = await listTopics(options);
+  let existing = await listTopics(options).catch(rethrow);
+  let receiveFailure: KafkaFailure | undefined;
   const producer = new Producer({ ...options, serializers: stringSerializers });
   const closing = new AbortController();
 
@@ -75,7 +102,10 @@ export async function openKafkaChannel(
     const chosen = async (): Promise<string[]> =>
       subscription.topics((existing = await listTopics(options))).sort();
     const topics = await chosen();
-    if (topics.length === 0) throw new Error('none of the expected topics exists');
+    if (topics.length === 0)
+      throw new KafkaFailure(
+        `Kafka at ${brokers.join(', ')}: no topic matches ${config.topics.status}; correct topics (see --kafka-config), or grant the Kafka user Describe and Read on them`,
+      );
     const consumer = new Consumer({
       ...options,
       groupId: group ?? subscription.group,
@@ -86,8 +116,10 @@ export async function openKafkaChannel(
     const failed = new Promise((_, reject) => consumer.on('error', reject));
     let isOpen = true;
     const changed = async (): Promise<void> => {
-      do await sleep(POLL_MS, undefined, { signal: closing.signal });
-      while (isOpen && (await chosen()).join() === topics.join());
+      do {
+        await sleep(POLL_MS, undefined, { signal: closing.signal });
+        if (isOpen) receiveFailure = undefined;
+      } while (isOpen && (await chosen()).join() === topics.join());
     };
     try {
       await Promise.race([consume(consumer, topics, subscription), changed(), failed]);
@@ -101,7 +133,10 @@ export async function openKafkaChannel(
     while (!closing.signal.aborted) {
       await session().catch(async (error: Error) => {
         if (closing.signal.aborted) return;
-        subscription.log.warn(`cannot consume from Kafka, retrying: ${error.message}`);
+        if (error instanceof KafkaFailure || isKafkaDenial(error))
+          receiveFailure = explainKafkaError(error, brokers);
+        const { message } = GenericError.isGenericError(error) ? explainKafkaError(error, brokers) : error;
+        subscription.log.warn(`cannot consume from Kafka, retrying: ${message}`);
         await sleep(RETRY_MS);
       });
     }
@@ -109,6 +144,7 @@ export async function openKafkaChannel(
 
   return {
     topics: () => existing,
+    receiveFailure: () => receiveFailure,
     async send(topic, fields) {
       // Binary mode: each attribute is a header, and the data is the value.
       const { data, datacontenttype, ...attributes } = toCloudEvent(fields).toJSON() as Record<
@@ -119,10 +155,8 @@ export async function openKafkaChannel(
         value === undefined ? [] : [[`ce_${name}`, value]],
       );
       const headers = new Map([...named, ['content-type', datacontenttype ?? '']]);
-      await producer.send({
-        acks: ALL_REPLICAS,
-        messages: [{ topic, key: attributes.type, value: JSON.stringify(data), headers }],
-      });
+      const messages = [{ topic, key: attributes.type, value: JSON.stringify(data), headers }];
+      await producer.send({ acks: ALL_REPLICAS, messages }).catch(rethrow);
     },
     async close() {
       closing.abort();
