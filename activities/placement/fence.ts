@@ -1,165 +1,132 @@
-/** Fencing of a DRCluster, and the DRCluster's own ManifestWork (P14.2). */
-import { canonicalJson } from '../../api/core/json.js';
-import {
-  DR_CLUSTER_WORK_NAME,
-  OCM_APIS,
-  RAMEN_GROUP,
-  RAMEN_LABELS,
-  networkFenceName,
-  fenceViewName,
-  fenceWorkName,
-} from '../../api/placement/names.js';
+/** Finds, writes and removes the NetworkFences of a DRCluster, which are on its peer (P14.2, P23). */
+import { fenceWorkName, OCM_APIS, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { DRCluster, ManifestWork } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult, WriteResult } from '../../workflows/placement/contract-activities.js';
+import {
+  CREATED_BY_RAMEN,
+  DR_CLUSTER_ANNOTATION,
+  manifestsOf,
+  updateClusterWork,
+  type Manifest,
+} from './cluster-work.js';
+import { planFences } from './fence-plan.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
-import { retryHubWrite } from './retry-write.js';
+import { removeHubObject } from './remove-object.js';
 import { ensureView } from './views.js';
 
-const FENCE_API = 'csiaddons.openshift.io/v1alpha1';
-const STORAGE = 'drcluster.ramendr.openshift.io';
+const FENCE_API = { apiGroup: 'csiaddons.openshift.io', version: 'v1alpha1' };
+/** Ramen's label on the ManifestWorks of fences. */
+const FENCE_LABELS = { app: 'NF' };
 
-/** Builds the NetworkFence spec from a DRCluster, or reports which fields are missing. */
-export function buildNetworkFenceSpec(
-  { metadata, spec }: DRCluster,
-  fenceState: 'Fenced' | 'Unfenced',
-): { ok: true; spec: object } | { ok: false; message: string } {
-  const annotation = (name: string): string => metadata.annotations?.[`${STORAGE}/${name}`] ?? '';
-  const [driver, secret, namespace, clusterID] = [
-    'storage-driver',
-    'storage-secret-name',
-    'storage-secret-namespace',
-    'storage-clusterid',
-  ].map(annotation) as [string, string, string, string];
-  const missing = [
-    ...((spec.cidrs ?? []).length === 0 ? ['spec.cidrs'] : []),
-    ...(driver === '' ? [`annotation ${STORAGE}/storage-driver`] : []),
-    ...(clusterID === '' ? [`annotation ${STORAGE}/storage-clusterid`] : []),
-  ];
-  if (missing.length > 0)
-    return {
-      ok: false,
-      message: `DRCluster ${metadata.name} cannot be fenced without ${missing.join(', ')}`,
-    };
-  return {
-    ok: true,
-    spec: {
-      driver,
-      fenceState,
-      cidrs: spec.cidrs,
-      parameters: { clusterID },
-      ...(secret !== '' && { secret: { name: secret, namespace } }),
-    },
-  };
+export interface FenceSpec {
+  fenceState?: string;
+  cidrs?: string[];
 }
 
-/** Returns the desired state in the NetworkFence manifest. */
-export const fenceStateInWork = (work: ManifestWork): string =>
-  (
-    work.spec.workload?.manifests?.find(({ kind }) => kind === 'NetworkFence') as
-      | { spec?: { fenceState?: string } }
-      | undefined
-  )?.spec?.fenceState ?? '';
+/** A NetworkFence manifest. */
+export interface FenceWork {
+  work: ManifestWork;
+  peer: string;
+  name: string;
+  spec: FenceSpec;
+}
 
-/** Writes a cluster's NetworkFence to its peer. */
-export async function writeNetworkFence(
+/** Finds a cluster's fences by their manifests, because classes and policies may have changed since (P23.3). */
+export async function listFences(
   hub: PlacementHubClient,
-  drCluster: DRCluster,
-  { state, peer }: { state: 'Fenced' | 'Unfenced'; peer: string },
-): Promise<WriteResult> {
-  const cluster = drCluster.metadata.name;
-  const fence = buildNetworkFenceSpec(drCluster, state);
-  if (!fence.ok) return { kind: 'Rejected', message: fence.message };
-  await ensureView(hub, {
-    apiVersion: OCM_APIS.view,
-    kind: 'ManagedClusterView',
-    metadata: {
-      name: fenceViewName(cluster),
-      namespace: peer,
-      labels: { [RAMEN_LABELS.excludeFromBackup]: 'true' },
-    },
-    spec: {
-      scope: {
-        apiGroup: 'csiaddons.openshift.io',
-        version: 'v1alpha1',
-        kind: 'NetworkFence',
-        name: networkFenceName(cluster),
-        updateIntervalSeconds: 1,
-      },
-    },
+  cluster: string,
+  peers: readonly string[],
+): Promise<FenceWork[]> {
+  const [labelled, named] = await Promise.all([
+    hub.list<ManifestWork>(
+      { apiVersion: OCM_APIS.work, kind: 'ManifestWork' },
+      { labelSelector: `app=${FENCE_LABELS.app}` },
+    ),
+    // Earlier releases wrote this one without the label.
+    Promise.all(peers.map((peer) => hub.work(peer, fenceWorkName(cluster, peer)))),
+  ]);
+  const own = [
+    ...labelled.filter((work) => ownerOf(work) === cluster),
+    ...named.filter((work) => work !== undefined).filter((work) => (ownerOf(work) ?? cluster) === cluster),
+  ];
+  return [...new Map(own.map((work) => [work.metadata.uid, work])).values()].flatMap((work) => {
+    const fence = manifestsOf(work).find(({ kind }) => kind === 'NetworkFence') as KubeObject | undefined;
+    if (fence === undefined) return [];
+    return [{ work, peer: work.metadata.namespace ?? '', name: fence.metadata.name, spec: fence['spec'] ?? {} }];
   });
-  const manifest = {
-    apiVersion: FENCE_API,
-    kind: 'NetworkFence',
-    metadata: { name: networkFenceName(cluster) },
-    spec: fence.spec,
-  };
-  return putWork(hub, { namespace: peer, name: fenceWorkName(cluster, peer), manifests: [manifest] });
 }
 
-/**
- * Creates the DRCluster's ManifestWork if it is missing. It grants the work agent permissions on the resources that
- * Drover sends.
- */
-export const writeClusterWork = (hub: PlacementHubClient, cluster: string): Promise<WriteResult> =>
-  putWork(hub, {
-    namespace: cluster,
-    name: DR_CLUSTER_WORK_NAME,
-    manifests: [
-      agentRole('volrepgroup-edit', RAMEN_GROUP, 'volumereplicationgroups'),
-      agentRole('mmode-edit', RAMEN_GROUP, 'maintenancemodes'),
-      agentRole('networkfence-edit', 'csiaddons.openshift.io', 'networkfences'),
-    ],
-    isKept: true,
-  });
+const ownerOf = ({ metadata }: ManifestWork): string | undefined => metadata.annotations?.[DR_CLUSTER_ANNOTATION];
 
-const agentRole = (name: string, group: string, resource: string): object => ({
-  apiVersion: 'rbac.authorization.k8s.io/v1',
-  kind: 'ClusterRole',
-  metadata: {
-    name: `open-cluster-management:klusterlet-work-sa:agent:${name}`,
-    labels: { 'open-cluster-management.io/aggregate-to-work': 'true' },
-  },
-  rules: [
-    {
-      apiGroups: [group],
-      resources: [resource],
-      verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
-    },
-  ],
+const viewNameOf = (fence: string): string => `${fence}-nf-mcv`;
+
+export const buildFenceView = ({ peer, name }: { peer: string; name: string }): KubeObject => ({
+  apiVersion: OCM_APIS.view,
+  kind: 'ManagedClusterView',
+  metadata: { name: viewNameOf(name), namespace: peer, labels: { [RAMEN_LABELS.excludeFromBackup]: 'true' } },
+  spec: { scope: { ...FENCE_API, kind: 'NetworkFence', name, updateIntervalSeconds: 1 } },
 });
 
-function putWork(
+/** Writes every fence that the cluster needs on the peer. */
+export async function fenceCluster(
   hub: PlacementHubClient,
-  options: {
-    namespace: string;
-    name: string;
-    manifests: object[];
-    /** Leave an existing ManifestWork unchanged. */ isKept?: boolean;
-  },
+  drCluster: DRCluster,
+  peer: string,
 ): Promise<WriteResult> {
-  const { namespace, name, manifests, isKept = false } = options;
-  return retryHubWrite(async () => {
-    const found = await hub.work(namespace, name);
-    if (found === undefined) {
-      const work: KubeObject = {
-        apiVersion: OCM_APIS.work,
-        kind: 'ManifestWork',
-        metadata: { name, namespace, labels: { [RAMEN_LABELS.createdByRamen]: 'true' } },
-        spec: { workload: { manifests } },
-      };
-      await hub.kube.create(work);
-      return { kind: 'Written' };
-    }
-    if (found.metadata.deletionTimestamp !== undefined)
-      return { kind: 'Deleting', message: `ManifestWork ${namespace}/${name} is being deleted` };
-    if (isKept || canonicalJson(found.spec.workload?.manifests) === canonicalJson(manifests))
-      return { kind: 'Unchanged' };
-    await hub.kube.patch(
-      HUB_OBJECT_KEYS.work(namespace, name),
-      { metadata: { resourceVersion: found.metadata.resourceVersion }, spec: { workload: { manifests } } },
-      { kind: 'merge' },
-    );
-    return { kind: 'Written' };
+  const plan = await planFences(hub, drCluster, peer);
+  if (!plan.ok) return { kind: 'Rejected', message: plan.message };
+  const writes = plan.fences.map(async ({ name, work, storage }) => {
+    await ensureView(hub, buildFenceView({ peer, name }));
+    const place = { drCluster: drCluster.metadata.name, namespace: peer, name: work, labels: FENCE_LABELS };
+    return updateClusterWork(hub, place, ([current]) => {
+      // A CIDR that was blocked stays listed, or unfencing would leave it blocked.
+      const cidrs = [...new Set([...(specOf(current).cidrs ?? []), ...(drCluster.spec.cidrs ?? [])])];
+      return [
+        {
+          apiVersion: `${FENCE_API.apiGroup}/${FENCE_API.version}`,
+          kind: 'NetworkFence',
+          metadata: { name, labels: CREATED_BY_RAMEN },
+          spec: { ...storage, fenceState: 'Fenced', cidrs },
+        },
+      ];
+    });
   });
+  return combine(await Promise.all(writes));
 }
+
+/** Sets every fence of the cluster on the peer to Unfenced, and changes nothing else. */
+export async function unfenceCluster(hub: PlacementHubClient, cluster: string, peer: string): Promise<WriteResult> {
+  const unfence = (manifest: Manifest): Manifest =>
+    manifest['kind'] === 'NetworkFence' ? { ...manifest, spec: { ...specOf(manifest), fenceState: 'Unfenced' } } : manifest;
+  const writes = (await listFences(hub, cluster, [peer]))
+    .filter((fence) => fence.peer === peer)
+    .map(({ work }) =>
+      updateClusterWork(
+        hub,
+        { drCluster: cluster, namespace: peer, name: work.metadata.name, labels: FENCE_LABELS },
+        (current) => (current.length > 0 ? current.map(unfence) : manifestsOf(work).map(unfence)),
+      ),
+    );
+  return combine(await Promise.all(writes));
+}
+
+/** Requests the deletion of the fences whose ManifestWorks have these UIDs, and deletes their views. */
+export async function removeFences(
+  hub: PlacementHubClient,
+  cluster: string,
+  { peer, uids }: { peer: string; uids: readonly string[] },
+): Promise<RemoveResult> {
+  const fences = (await listFences(hub, cluster, [peer])).filter(({ work }) => uids.includes(work.metadata.uid ?? ''));
+  for (const { name, work } of fences) {
+    await hub.kube.delete(HUB_OBJECT_KEYS.view(peer, viewNameOf(name)));
+    await removeHubObject(hub, HUB_OBJECT_KEYS.work(peer, work.metadata.name), work.metadata.uid ?? '');
+  }
+  return { kind: fences.length > 0 ? 'Requested' : 'Gone' };
+}
+
+const specOf = (manifest: Manifest | undefined): FenceSpec => manifest?.['spec'] ?? {};
+
+const combine = (results: readonly WriteResult[]): WriteResult =>
+  results.find((result) => 'message' in result) ??
+  results.find(({ kind }) => kind === 'Written') ?? { kind: 'Unchanged' };

@@ -1,20 +1,12 @@
 /** `placement.observeDrCluster`: reads the hub's state of a DRCluster (P14.2, P14.3). */
 import { isFencedNow } from '../../api/placement/fenced.js';
 import { isManagedClusterAvailable, viewState } from '../../api/placement/managed-objects.js';
-import {
-  DR_CLUSTER_WORK_NAME,
-  DRPC,
-  NO_S3,
-  RAMEN_API,
-  fenceViewName,
-  fenceWorkName,
-} from '../../api/placement/names.js';
+import { DR_CLUSTER_WORK_NAME, DRPC, NO_S3, RAMEN_API } from '../../api/placement/names.js';
 import { isMetro } from '../../api/placement/policy.js';
 import type {
   DRCluster,
   DRPlacementControl,
   DRPolicy,
-  ManagedClusterView,
   ManifestWork,
   RamenCondition,
 } from '../../api/placement/types.js';
@@ -25,7 +17,9 @@ import {
   maintenanceModeInWork,
   buildMaintenanceView,
 } from './claims.js';
-import { buildNetworkFenceSpec, fenceStateInWork } from './fence.js';
+import { missingManagedCluster } from './cluster-config.js';
+import { readCidrValidation } from './fence-plan.js';
+import { observeFences } from './observe-fence.js';
 import type { PlacementHubClient } from './hub.js';
 import { decisionFacts } from './decision.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
@@ -49,11 +43,12 @@ export async function observeDrCluster(
     [...new Set(some.flatMap(({ spec }) => spec.drClusters))].filter((each) => each !== name).sort();
   const peers = peersIn(own.filter(isMetro));
   const work = await hub.work(name, DR_CLUSTER_WORK_NAME);
-  const fenceable = drCluster === undefined ? undefined : buildNetworkFenceSpec(drCluster, 'Fenced');
   const problem = await findClusterProblem(hub, name, work);
-  // A fence on any other peer protects nothing, but unfencing must still remove it.
-  const others = peersIn(own).filter((each) => !peers.includes(each));
-  const fence = (await readFence(hub, name, peers)) ?? markMisplaced(await readFence(hub, name, others));
+  const { fence, fenceable } = await observeFences(
+    hub,
+    { name, drCluster },
+    { metroPeers: peers, allPeers: peersIn(own), mayWrite: !leaseHeld },
+  );
   // Read the claims first. A plan is recorded before it makes a claim, so none of these claims can be mistaken for one
   // without a plan.
   const modes = await listMaintenanceWorks(hub, name);
@@ -67,46 +62,33 @@ export async function observeDrCluster(
     ...(drCluster !== undefined && {
       deleting: drCluster.metadata.deletionTimestamp !== undefined,
       generation: drCluster.metadata.generation ?? 0,
+      cidrs: await readCidrValidation(hub, drCluster),
     }),
     ...(listsStore && drCluster !== undefined && { store: await probeStore(stores, drCluster) }),
     ...(work !== undefined && { clusterWork: clusterWorkFacts(work) }),
     ...(problem !== undefined && { problem }),
-    fenceable:
-      fenceable === undefined || fenceable.ok ? { ok: true } : { ok: false, message: fenceable.message },
+    fenceable,
     ...(fence !== undefined && { fence }),
     ...(heldBy !== undefined && { heldBy }),
     maintenanceModes: await readMaintenanceModes(hub, name, { works: modes, drpcs }),
   };
 }
 
-/**
- * The work agent deletes what no ManifestWork contains. If Ramen's `ramen-dr-cluster` installed the operator, Drover's
- * smaller one must therefore never take its place (P21.3).
- */
+/** Without settings, `ramen-dr-cluster` cannot be written whole, and a part of it could uninstall the operator (P21.3). */
 async function findClusterProblem(
   hub: PlacementHubClient,
   name: string,
   work: ManifestWork | undefined,
 ): Promise<DrClusterObservation['problem']> {
-  if ((await hub.managedCluster(name)) === undefined)
-    return {
-      reason: 'ManagedClusterNotFound',
-      message: `ManagedCluster ${name} does not exist; import the cluster into the hub, or delete this DRCluster`,
-    };
+  if ((await hub.managedCluster(name)) === undefined) return missingManagedCluster(name);
   if (work !== undefined) return undefined;
   const read = await readRamenSettings(hub);
-  const reason = 'DrClustersDeployFailed';
-  const missing = `ManifestWork ${name}/${DR_CLUSTER_WORK_NAME} is missing`;
-  if (read.kind === 'bad') return { reason, message: `${missing} and cannot be created: ${read.message}` };
-  if (!read.settings.installsOperator) return undefined;
+  if (read.kind !== 'bad') return undefined;
   return {
-    reason,
-    message: `${missing}, and Drover cannot rebuild the part that installs Ramen's operator; restore it from a backup before the work agent uninstalls the operator, or, if the operator is installed another way, set drClusterOperator.deploymentAutomationEnabled: false in Ramen's ConfigMap`,
+    reason: 'DrClustersDeployFailed',
+    message: `ManifestWork ${name}/${DR_CLUSTER_WORK_NAME} is missing and cannot be created: ${read.message}`,
   };
 }
-
-const markMisplaced = (fence: DrClusterObservation['fence']): DrClusterObservation['fence'] =>
-  fence && { ...fence, isMisplaced: true };
 
 function clusterWorkFacts({
   metadata,
@@ -136,49 +118,6 @@ async function probeStore(
   const listed = await withS3Profile(stores, profile, (store, signal) => store.list(signal));
   if ('kind' in listed) return { kind: 'Failed', message: listed.message };
   return listed.ok ? { kind: 'Listed' } : { kind: 'Failed', message: listed.message };
-}
-
-async function readFence(
-  hub: PlacementHubClient,
-  name: string,
-  peers: readonly string[],
-): Promise<DrClusterObservation['fence']> {
-  for (const peer of peers) {
-    const work = await hub.work(peer, fenceWorkName(name, peer));
-    if (work === undefined) continue;
-    const [view, managed] = await Promise.all([
-      hub.view(peer, fenceViewName(name)),
-      hub.managedCluster(peer),
-    ]);
-    const observed = isManagedClusterAvailable(managed)
-      ? observedFenceResult(view, fenceStateInWork(work))
-      : {};
-    return {
-      peer,
-      uid: work.metadata.uid ?? '',
-      deleting: work.metadata.deletionTimestamp !== undefined,
-      state: fenceStateInWork(work),
-      ...observed,
-    };
-  }
-  return undefined;
-}
-
-/**
- * Returns the result for the state that the manifest requests. A NetworkFence has no observedGeneration, so its message
- * is used to determine which state the result is for.
- */
-function observedFenceResult(
-  view: ManagedClusterView | undefined,
-  state: string,
-): { result?: string; message?: string } {
-  if (view === undefined || viewState(view) !== 'found') return {};
-  const fence = view.status?.result as
-    | { spec?: { fenceState?: string }; status?: { result?: string; message?: string } }
-    | undefined;
-  const { result, message = '' } = fence?.status ?? {};
-  const isOfOtherState = result === 'Succeeded' && /unfenc/i.test(message) !== (state === 'Unfenced');
-  return fence?.spec?.fenceState !== state || isOfOtherState ? {} : { result, message };
 }
 
 /** Finds the DRPlacementControl that still needs the fence because two clusters would otherwise write (P14.2). */

@@ -3,6 +3,8 @@
  * applies.
  */
 import { isVrg } from '../../api/placement/managed-objects.js';
+import { readFile } from 'node:fs/promises';
+import tls from 'node:tls';
 import { createGunzip } from 'node:zlib';
 import type { Readable } from 'node:stream';
 import { parseJson } from '../../api/core/json.js';
@@ -32,7 +34,9 @@ export interface S3Store {
 /** Opens a profile's store. */
 export async function openS3(profile: S3Profile, credentials: S3Credentials): Promise<S3Store> {
   const { s3CompatibleEndpoint: endpoint, s3Bucket: name, s3Region: region, caCertificates } = profile;
-  const ca = caCertificates === undefined ? undefined : Buffer.from(caCertificates, 'base64').toString();
+  const ca = caCertificates
+    ? [...(await readDefaultCas()), Buffer.from(caCertificates, 'base64').toString()].join('\n')
+    : undefined;
   const bucket = await openS3Bucket({ endpoint, name, region, ca }, credentials);
   return {
     async read(key, signal) {
@@ -58,6 +62,17 @@ export async function openS3(profile: S3Profile, credentials: S3Credentials): Pr
     },
     close: () => bucket.close(),
   };
+}
+
+/** A `ca` option replaces the default CAs, but a profile's certificates must add to them (P18.10). */
+async function readDefaultCas(): Promise<readonly string[]> {
+  // Node.js 20 lacks this function, which also covers --use-system-ca.
+  const { getCACertificates } = tls as { getCACertificates?: () => string[] };
+  if (getCACertificates !== undefined) return getCACertificates();
+  const file = process.env['NODE_EXTRA_CA_CERTS'];
+  // Node.js has warned at startup if the file is unreadable.
+  const extra = file ? await readFile(file, 'utf8').catch(() => '') : '';
+  return [...tls.rootCertificates, extra];
 }
 
 const unknown = (message: string): StoredVrg => ({ kind: 'unknown', message });

@@ -2,9 +2,9 @@
  * Delivers a Secret to managed clusters through an OCM Policy. The Policy holds only templates, so no key appears in a
  * ManifestWork or a workflow history (P19.3, P21.5).
  */
-import { RAMEN_LABELS } from '../../api/placement/names.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeMeta, ObjectKey, TypedObject } from '../../kube/object.js';
+import { CREATED_BY_RAMEN } from './cluster-work.js';
 import type { PlacementHubClient } from './hub.js';
 import { ensureHubObject, type EnsureResult } from './hub-objects.js';
 
@@ -15,7 +15,6 @@ export const PLACEMENT_RULE_TYPE = { apiVersion: `${RULE_GROUP}/v1`, kind: 'Plac
 const BINDING_TYPE = { apiVersion: `${POLICY_GROUP}/v1`, kind: 'PlacementBinding' };
 /** A change of this annotation makes OCM resolve the Policy's hub templates again. */
 const TRIGGER = `${POLICY_GROUP}/trigger-update`;
-const CREATED_BY_RAMEN = { [RAMEN_LABELS.createdByRamen]: 'true' };
 
 /** The three hub objects of a delivery. They are in the namespace of the hub's Secret. */
 export interface SecretDeliveryNames {

@@ -122,7 +122,6 @@ export const maintenanceViewName = (replicationId: string): string => `${replica
 /** Names for a cluster's NetworkFence, whose hub objects are in the namespace of its peer. */
 export const networkFenceName = (cluster: string): string => `network-fence-${cluster}`;
 export const fenceWorkName = (cluster: string, peer: string): string => `${cluster}-${peer}-nf-mw`;
-export const fenceViewName = (cluster: string): string => `network-fence-${cluster}-nf-mcv`;
 export const DR_CLUSTER_WORK_NAME = 'ramen-dr-cluster';
 /** The key of a VRG in an S3 store. */
 export const vrgStoreKey = (vrgNamespace: string, drpc: string): string =>

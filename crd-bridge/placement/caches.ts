@@ -2,6 +2,7 @@
  * The bridge's informer caches of hub objects. A hub has thousands of large ManifestWorks and views, so only the fields
  * that the bridge reads are kept.
  */
+import { isClassViewName } from '../../api/placement/cluster-classes.js';
 import { isVrg, objectsInList, vrgInWork } from '../../api/placement/managed-objects.js';
 import { DRPC, OCM_APIS, RAMEN_API } from '../../api/placement/names.js';
 import type {
@@ -76,6 +77,7 @@ function trimView(view: ManagedClusterView): ManagedClusterView {
     metadata: withoutManagedFields(view.metadata),
     status: {
       conditions,
+      ...(isClassViewName(view.metadata.name) && { result }),
       ...(isVrg(result) && { result: { ...result, metadata: withoutManagedFields(result.metadata) } }),
     },
   };

@@ -2,6 +2,7 @@
  * The DRCluster controller. Each DRCluster has a workflow for its S3 store, fencing and MaintenanceModes (P14.2,
  * P14.3).
  */
+import { CLUSTER_CONFIG_WORK_NAME, clusterIdOf, isClassViewName } from '../../api/placement/cluster-classes.js';
 import { findRamenCondition } from '../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
 import {
@@ -10,6 +11,7 @@ import {
   RAMEN_FINALIZERS,
   RAMEN_LABELS,
 } from '../../api/placement/names.js';
+import { isMetro } from '../../api/placement/policy.js';
 import type { DRCluster } from '../../api/placement/types.js';
 import type { Cacheable } from '../../kube/informer.js';
 import { taskQueues } from '../../workflows/core/contract.js';
@@ -34,9 +36,11 @@ import {
   ramenEntityView,
   enqueueWhenRamenStops,
 } from './ramen-entity.js';
+import { watchRamenSettings } from './settings-watch.js';
 
-export const createDrClusterController = (deps: PlacementControllerDeps): Controller =>
-  createEntityController(deps, {
+export function createDrClusterController(deps: PlacementControllerDeps): Controller {
+  const settings = watchRamenSettings(deps, () => deps.caches.clusters.list().map(keyOf));
+  const controller = createEntityController(deps, {
     cache: deps.caches.clusters,
     kind: clusterKind(deps),
     projection: {
@@ -51,8 +55,10 @@ export const createDrClusterController = (deps: PlacementControllerDeps): Contro
     },
     around: async (_cluster, reconcile) => (deps.isRamenRunning() ? undefined : reconcile()),
     watches: [enqueueWhenRamenStops(deps, deps.caches.clusters)],
-    refreshWatches: clusterRefreshTriggers(deps),
+    refreshWatches: [...clusterRefreshTriggers(deps), settings],
   });
+  return { ...controller, sweeps: [...(controller.sweeps ?? []), settings] };
+}
 
 function clusterKind(deps: PlacementControllerDeps): EntityKind<DRCluster> {
   return {
@@ -106,6 +112,8 @@ function mergeStatus(cluster: DRCluster, update: DrClusterUpdate): DRCluster['st
   };
 }
 
+const OWN_WORKS = new Set([DR_CLUSTER_WORK_NAME, CLUSTER_CONFIG_WORK_NAME]);
+
 function clusterRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
   const { clusters, decisions, managed, policies, views, works } = deps.caches;
   const fencing = (): string[] =>
@@ -113,8 +121,15 @@ function clusterRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
       .list()
       .filter(({ status }) => status?.phase === 'Fencing' || status?.phase === 'Unfencing')
       .map(keyOf);
+  const fenced = (): string[] =>
+    clusters
+      .list()
+      .filter(({ spec }) => spec.clusterFence === 'Fenced')
+      .map(keyOf);
   const affectedKeys = ({ metadata: { name, namespace = '', labels = {} } }: Cacheable): string[] => {
-    if (name === DR_CLUSTER_WORK_NAME || RAMEN_LABELS.maintenanceModes in labels) return [`/${namespace}`];
+    if (OWN_WORKS.has(name) || RAMEN_LABELS.maintenanceModes in labels) return [`/${namespace}`];
+    // A cluster is fenced with the classes of its peer.
+    if (isClassViewName(name) || name.endsWith('-crd-mcv')) return [`/${namespace}`, ...fenced()];
     // The objects of a fence are in the peer's namespace.
     return /-nf-(mw|mcv)$/.test(name) ? clusters.list().map(keyOf) : [];
   };
@@ -129,10 +144,14 @@ function clusterRefreshTriggers(deps: PlacementControllerDeps): WatchHandler[] {
     ),
     enqueueOnFieldChange(
       policies,
-      ({ spec }) => spec.drClusters,
+      (policy) => [policy.spec.drClusters, isMetro(policy)],
       ({ spec }) => spec.drClusters.map((name) => `/${name}`),
     ),
-    enqueueOnFieldChange(managed, isManagedClusterAvailable, (cluster) => [keyOf(cluster), ...fencing()]),
+    enqueueOnFieldChange(
+      managed,
+      (cluster) => [isManagedClusterAvailable(cluster), clusterIdOf(cluster)],
+      (cluster) => [keyOf(cluster), ...fencing()],
+    ),
     enqueueOnFieldChange(decisions, ({ status }) => status?.decisions, fencing),
   ];
 }

@@ -1,6 +1,9 @@
-/** The controller for Ramen's DRPolicies. It manages a condition and a finalizer, and starts no workflow (P14.1). */
+/** The controller for Ramen's DRPolicies. It manages their status and a finalizer, and starts no workflow (P14.1, P22). */
+import { clusterIdOf, isClassViewName } from '../../api/placement/cluster-classes.js';
 import { findRamenCondition } from '../../api/placement/control.js';
-import { RAMEN_FINALIZERS, RAMEN_GROUP } from '../../api/placement/names.js';
+import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS, RAMEN_GROUP } from '../../api/placement/names.js';
+import { UNLABELLED_CLASSES_ANNOTATION } from '../../api/placement/policy.js';
+import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 import type { DRPolicy } from '../../api/placement/types.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import { enqueueOn, type Controller } from '../core/controller.js';
@@ -8,21 +11,33 @@ import { createStatusController } from '../core/status-controller.js';
 import type { PlacementCaches } from './caches.js';
 import { mergeRamenConditions, type RamenConditionUpdates } from './conditions.js';
 import type { PlacementControllerDeps } from './deps.js';
+import { decidePolicyClasses, type PolicyClassStatus } from './policy-classes.js';
+import { enqueueOnFieldChange } from './refresh-triggers.js';
 import { labelForBackup, enqueueWhenRamenStops } from './ramen-entity.js';
 
 const FINALIZER = RAMEN_FINALIZERS.drPolicy;
 
 export function createRamenPolicyController(deps: PlacementControllerDeps): Controller {
-  const { clusters, controls, policies } = deps.caches;
+  const { clusters, controls, managed, policies, views } = deps.caches;
+  const policiesOf = (cluster = ''): string[] =>
+    policies
+      .list()
+      .filter(({ spec }) => spec.drClusters.includes(cluster))
+      .map(keyOf);
   const controller = createStatusController(deps, {
     cache: policies,
     async reconcile(policy) {
-      await (policy.metadata.deletionTimestamp === undefined ? validate : release)(deps, policy);
+      if (policy.metadata.deletionTimestamp === undefined) return validate(deps, policy);
+      await release(deps, policy);
       return undefined;
     },
     watches: [
       enqueueWhenRamenStops(deps, policies),
       enqueueOn(clusters, () => policies.list().map(keyOf)),
+      enqueueOn(views, ({ object: { metadata } }) =>
+        isClassViewName(metadata.name) ? policiesOf(metadata.namespace) : [],
+      ),
+      enqueueOnFieldChange(managed, clusterIdOf, ({ metadata }) => policiesOf(metadata.name)),
       enqueueOn(controls, ({ kind, object }) =>
         kind === 'gone' ? [`/${object.spec.drPolicyRef.name ?? ''}`] : [],
       ),
@@ -31,20 +46,55 @@ export function createRamenPolicyController(deps: PlacementControllerDeps): Cont
   return { ...controller, name: `DRPolicy.${RAMEN_GROUP}` };
 }
 
-async function validate(deps: PlacementControllerDeps, policy: DRPolicy): Promise<void> {
+/** @returns when to reconcile again, in milliseconds */
+async function validate(deps: PlacementControllerDeps, policy: DRPolicy): Promise<number | undefined> {
   const { caches, writer } = deps;
+  const { found, conditions, recheckMs } = readPolicyClasses(deps, policy);
   await labelForBackup(deps, caches.policies, policy);
-  await writer.metadata(caches.policies, refOf(policy), ({ metadata: { finalizers = [] } }) => ({
+  // The annotation comes first, so that an unlabelled class is never listed without it (P22.5).
+  await writer.metadata(caches.policies, refOf(policy), ({ metadata: { finalizers = [], annotations } }) => ({
     finalizers: [...new Set([...finalizers, FINALIZER])],
+    ...(found !== undefined && { annotations: withUnlabelledClasses(annotations, found.unlabelled) }),
   }));
+  const observedGeneration = policy.metadata.generation;
+  const updates = Object.entries(conditions).map(([type, each]) => [type, each && { ...each, observedGeneration }] as const);
   await writer.status(caches.policies, refOf(policy), (current) => ({
     ...current.status,
+    ...found?.lists,
     conditions: mergeRamenConditions(
       current.status?.conditions,
-      { Validated: validatedCondition(caches, current) },
+      { Validated: validatedCondition(caches, current), ...Object.fromEntries(updates) },
       new Date().toISOString(),
     ),
   }));
+  return recheckMs;
+}
+
+function readPolicyClasses({ caches, config }: PlacementControllerDeps, policy: DRPolicy): PolicyClassStatus {
+  if (new Set(policy.spec.drClusters).size !== 2) return { conditions: {} };
+  return decidePolicyClasses(policy, {
+    managedCluster: (name) => caches.managed.get(undefined, name),
+    view: (cluster, name) => caches.views.get(cluster, name),
+    isInUse: caches.controls
+      .list()
+      .some(
+        (control) =>
+          control.spec.drPolicyRef.name === policy.metadata.name &&
+          (control.metadata.annotations?.[RAMEN_ANNOTATIONS.lastCluster] ?? recordedPlanOf(control)) !== undefined,
+      ),
+    waitMs: config['placement-answer-wait'],
+    now: Date.now(),
+  });
+}
+
+function withUnlabelledClasses(
+  annotations: Record<string, string> | undefined,
+  names: readonly string[],
+): Record<string, string> | undefined {
+  if (names.length > 0) return { ...annotations, [UNLABELLED_CLASSES_ANNOTATION]: names.join() };
+  if (annotations === undefined) return undefined;
+  const { [UNLABELLED_CLASSES_ANNOTATION]: _removed, ...others } = annotations;
+  return others;
 }
 
 function validatedCondition({ clusters }: PlacementCaches, policy: DRPolicy): RamenConditionUpdates[string] {

@@ -201,6 +201,31 @@ subjects:
     name: drover-bridge
     namespace: drover-system
 ---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-placement-bridge
+  namespace: ramen-system
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [ramen-hub-operator-config]
+    verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-placement-bridge
+  namespace: ramen-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: drover-placement-bridge
+subjects:
+  - kind: ServiceAccount
+    name: drover-bridge
+    namespace: drover-system
+---
 # For users who move applications and recover stuck ones. Bind it in the applications' namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -36,6 +36,10 @@ interface Fencing {
   event?: PlacementEvent;
 }
 
+/** The bridge signals when one of these may have been fixed, so they need no polling. */
+const WATCHED_PROBLEMS = new Set(['ClusterIDMissing', 'WorkNotApplied', 'LeaseHeld']);
+const MAX_REPORTED_PROBLEMS = 5;
+
 export function decideDrClusterActions(
   obs: DrClusterObservation,
   { generation, spec }: { generation: number; spec: DrClusterDesired },
@@ -63,6 +67,7 @@ export function decideDrClusterActions(
       observedGeneration: generation,
       conditions: {
         Validated: validated,
+        ...configConditions(obs, generation),
         ...(fencing.fenced !== undefined && { Fenced: fencing.fenced }),
         ...(fencing.clean !== undefined && { Clean: fencing.clean }),
       },
@@ -84,6 +89,7 @@ export function decideDrClusterActions(
       validated.status !== 'True' ||
       fencing.isInProgress ||
       obs.clusterWork === undefined ||
+      (obs.configProblems ?? []).some(({ reason }) => !WATCHED_PROBLEMS.has(reason)) ||
       obs.maintenanceModes.some(isActivating),
     canRelease: false,
   };
@@ -133,20 +139,63 @@ function deletionActions(
   generation: number,
   memory: ClusterMemory,
 ): DrClusterActions {
+  // `ramen-dr-cluster` goes last, because the cluster needs it to remove everything else (P21.6).
+  const isCleared = (obs.configProblems ?? []).length === 0;
   const removes: RemoveTask['target'][] = [
-    ...(obs.fence === undefined
+    ...(obs.fence === undefined ? [] : [fenceRemoval(obs.fence)]),
+    ...(obs.clusterWork === undefined || !isCleared
       ? []
-      : [{ kind: 'fenceWork' as const, peer: obs.fence.peer, uid: obs.fence.uid }]),
-    ...(obs.clusterWork === undefined ? [] : [{ kind: 'clusterWork' as const, uid: obs.clusterWork.uid }]),
+      : [{ kind: 'clusterWork' as const, uid: obs.clusterWork.uid }]),
   ];
+  const isDone = isCleared && removes.length === 0;
+  const awaited = {
+    reason: 'Deleting',
+    message: `waiting for work agents to remove ManifestWork ramen-dr-cluster${obs.fence === undefined ? '' : ` and the fences on ${obs.fence.peer}`}; if a cluster is lost, remove the finalizers of its ManifestWorks`,
+  };
+  const configProblems = isCleared ? obs.configProblems && [awaited] : obs.configProblems;
   return {
     writes: [],
     removes,
     memory,
-    isInProgress: removes.length > 0,
-    canRelease: removes.length === 0,
-    update: { observedGeneration: generation, conditions: {}, maintenanceModes: [] },
+    isInProgress: !isDone,
+    canRelease: isDone,
+    update: {
+      observedGeneration: generation,
+      conditions: isDone ? {} : configConditions({ configProblems }, generation),
+      maintenanceModes: [],
+    },
   };
+}
+
+const fenceRemoval = ({
+  peer,
+  uid,
+  otherUids,
+}: NonNullable<DrClusterObservation['fence']>): RemoveTask['target'] => ({
+  kind: 'fenceWork',
+  peer,
+  uid,
+  ...(otherUids !== undefined && { otherUids }),
+});
+
+/** The conditions Configured (P21) and CIDRsValidated (P23.4). */
+function configConditions(
+  { configProblems, cidrs }: Pick<DrClusterObservation, 'configProblems' | 'cidrs'>,
+  observedGeneration: number,
+): Record<string, PlacementCondition> {
+  const conditions: Record<string, PlacementCondition> = {};
+  const set = (type: string, ok: boolean, reason: string, message: string): void => {
+    conditions[type] = { status: ok ? 'True' : 'False', reason, message, observedGeneration };
+  };
+  if (configProblems !== undefined) {
+    const [first] = configProblems;
+    const messages = configProblems.slice(0, MAX_REPORTED_PROBLEMS).map(({ message }) => message);
+    const more = configProblems.length - messages.length;
+    if (first === undefined) set('Configured', true, 'Succeeded', "the hub holds the cluster's current configuration");
+    else set('Configured', false, first.reason, [...messages, ...(more > 0 ? [`${more} more`] : [])].join('. Also: '));
+  }
+  if (cidrs !== undefined) set('CIDRsValidated', cidrs.ok, cidrs.reason, cidrs.message);
+  return conditions;
 }
 
 function validatedCondition(
@@ -163,6 +212,7 @@ function validatedCondition(
   if (obs.problem !== undefined) return no(obs.problem.reason, obs.problem.message);
   if (obs.clusterWork?.notApplied !== undefined)
     return no('DrClustersDeployFailed', obs.clusterWork.notApplied);
+  if (obs.cidrs?.ok === false) return no('ValidationFailed', obs.cidrs.message);
   switch (store?.kind) {
     case undefined:
       return no('Initializing', 'the S3 store has not been checked yet');
@@ -244,7 +294,7 @@ function fencing(obs: DrClusterObservation, condition: ConditionBuilder): Fencin
       fenced: condition('True', 'Fenced', 'fenced'),
       clean: condition('False', 'Fenced', 'the cluster is fenced'),
     };
-  const mustWrite = at === undefined || (at.state !== 'Fenced' && !at.deleting);
+  const mustWrite = at === undefined || at.isIncomplete === true || (at.state !== 'Fenced' && !at.deleting);
   return {
     phase: 'Fencing',
     removes: [],
@@ -292,9 +342,9 @@ function unfencing(obs: DrClusterObservation, condition: ConditionBuilder, wasFe
   return {
     ...base,
     writes: [],
-    removes: isDone ? [{ kind: 'fenceWork', peer: at.peer, uid: at.uid }] : [],
+    removes: isDone ? [fenceRemoval(at)] : [],
     fenced: isDone
       ? condition('False', 'Unfenced', 'not fenced')
-      : condition('True', 'Unfencing', 'waiting for the NetworkFence result'),
+      : condition('True', 'Unfencing', at.message ?? 'waiting for the NetworkFence result'),
   };
 }

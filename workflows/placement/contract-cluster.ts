@@ -7,6 +7,18 @@ export interface ObserveClusterTask {
   store: boolean;
 }
 
+/** The reason and message of a condition that is False. */
+export interface ClusterProblem {
+  reason: string;
+  message: string;
+}
+
+export interface CidrValidation {
+  ok: boolean;
+  reason: 'Succeeded' | 'InvalidCIDRsFormat' | 'DetectedCIDRsUnconfigured';
+  message: string;
+}
+
 /** What `drCluster` reads (P14.2, P14.3). */
 export interface DrClusterObservation {
   at: string;
@@ -19,17 +31,26 @@ export interface DrClusterObservation {
   /** The ManifestWork `ramen-dr-cluster`. Undefined if not found. */
   clusterWork?: { uid: string; deleting: boolean; notApplied?: string };
   /** Why the cluster is not usable. While this is set, `ramen-dr-cluster` is not created (P14.2, P21.3). */
-  problem?: { reason: string; message: string };
+  problem?: ClusterProblem;
+  /**
+   * The parts of the cluster's configuration that are not current or, during deletion, not yet removed (P21). Undefined
+   * in the histories of releases that configured nothing, as is `cidrs`.
+   */
+  configProblems?: ClusterProblem[];
+  cidrs?: CidrValidation;
   /** Names of the DRPolicies that reference this cluster. */
   policies: string[];
   /** The other clusters in the Metro policies among them. The first by name performs the fencing (P23.1). */
   peers: string[];
-  /** Whether `cidrs` and the storage annotations are set. If not, the result is `FenceError`. */
+  /** Whether the needed fences are known and have valid `cidrs`. If not, the result is `FenceError`. */
   fenceable: { ok: true } | { ok: false; message: string };
-  /** The NetworkFence ManifestWork on `peer` and the state in its view. Undefined if not found. */
+  /** The NetworkFence ManifestWorks on `peer` and the state in their views, as one. Undefined if there is none. */
   fence?: {
     peer: string;
     uid: string;
+    otherUids?: string[];
+    /** A needed fence is missing, is not Fenced, or lacks a CIDR. */
+    isIncomplete?: true;
     deleting: boolean;
     state: string;
     /** The view's result, if fresh. */ result?: string;
@@ -65,6 +86,6 @@ export type DrClusterMutation =
 
 export type DrClusterRemoval =
   /** The NetworkFence ManifestWork and view on the peer. */
-  | { kind: 'fenceWork'; peer: string; uid: string }
+  | { kind: 'fenceWork'; peer: string; uid: string; otherUids?: string[] }
   /** The ManifestWork `ramen-dr-cluster`. */
   | { kind: 'clusterWork'; uid: string };

@@ -51,7 +51,7 @@ export const peerClassesField = (description: string) =>
         .array(peerClass)
         .max(RAMEN_MAX_ITEMS)
         .optional()
-        .describe('Drover passes these on, but never discovers or clears them.'),
+        .describe('The StorageClasses that both clusters report and can replicate.'),
     })
     .optional()
     .describe(description);
@@ -60,7 +60,7 @@ export const ramenPolicyStatusSchema = z
   .object({
     conditions: conditionsSchema
       .optional()
-      .describe('Validated: both DRClusters exist and have been validated.'),
+      .describe('Validated, PeerClassesDiscovered and StorageClassesLabelled.'),
     async: peerClassesField('Storage that is replicated on a schedule.'),
     sync: peerClassesField('Storage that both clusters share.'),
   })
