@@ -45,7 +45,11 @@ export function validateCidrs(cidrs: readonly string[], detected: readonly strin
       reason: 'DetectedCIDRsUnconfigured',
       message: `the cluster reaches its storage from ${list(missing)}, which a fence would not block; add them to spec.cidrs`,
     };
-  return { ok: true, reason: 'Succeeded', message: 'spec.cidrs covers every storage client that the cluster reports' };
+  return {
+    ok: true,
+    reason: 'Succeeded',
+    message: 'spec.cidrs covers every storage client that the cluster reports',
+  };
 }
 
 const list = (cidrs: readonly string[]): string =>

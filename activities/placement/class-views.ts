@@ -32,7 +32,10 @@ export async function listClassViews(
   hub: PlacementHubClient,
   cluster: string,
 ): Promise<Map<string, ManagedClusterView>> {
-  const views = await hub.list<ManagedClusterView>(VIEW_TYPE, { namespace: cluster, labelSelector: CLASS_VIEW_LABEL });
+  const views = await hub.list<ManagedClusterView>(VIEW_TYPE, {
+    namespace: cluster,
+    labelSelector: CLASS_VIEW_LABEL,
+  });
   return new Map(views.map((view) => [view.metadata.name, view]));
 }
 
@@ -99,7 +102,12 @@ const buildView = (cluster: string, name: string, scope: Scope, labels = {}): Ty
   metadata: {
     name,
     namespace: cluster,
-    labels: { ...labels, ...CREATED_BY_RAMEN, [CLASS_VIEW_LABEL]: '', [RAMEN_LABELS.excludeFromBackup]: 'true' },
+    labels: {
+      ...labels,
+      ...CREATED_BY_RAMEN,
+      [CLASS_VIEW_LABEL]: '',
+      [RAMEN_LABELS.excludeFromBackup]: 'true',
+    },
     // Ramen's hub operator watches views with this annotation, should it take over again.
     annotations: { [`drpolicy.${RAMEN_GROUP}`]: cluster },
   },

@@ -36,7 +36,10 @@ export async function configureCluster(hub: PlacementHubClient, name: string): P
     hub.drCluster(name),
     hub.managedCluster(name),
     hub.list<DRPolicy>({ apiVersion: RAMEN_API, kind: 'DRPolicy' }),
-    readRamenSettings(hub).catch((error: unknown) => ({ kind: 'bad' as const, message: errorMessage(error) })),
+    readRamenSettings(hub).catch((error: unknown) => ({
+      kind: 'bad' as const,
+      message: errorMessage(error),
+    })),
   ]);
   const own = policies.filter(({ spec }) => spec.drClusters.includes(name));
   const deliverSecrets: Part = async () => {
@@ -121,7 +124,8 @@ async function writeClusterConfig(
 ): Promise<ClusterProblem[]> {
   const { name } = managed.metadata;
   const clusterID = clusterIdOf(managed);
-  if (clusterID === undefined) return [{ reason: 'ClusterIDMissing', message: describeMissingClusterId(name) }];
+  if (clusterID === undefined)
+    return [{ reason: 'ClusterIDMissing', message: describeMissingClusterId(name) }];
   const result = await updateClusterWork(
     hub,
     { drCluster: name, namespace: name, name: CLUSTER_CONFIG_WORK_NAME },
@@ -146,7 +150,9 @@ export function buildClusterConfig(
   policies: readonly Pick<DRPolicy, 'spec'>[],
 ): Manifest {
   const schedules = [...new Set(policies.flatMap(({ spec }) => spec.schedulingInterval || []))].sort();
-  const { replicationSchedules: listed = [] } = (current?.['spec'] ?? {}) as { replicationSchedules?: string[] };
+  const { replicationSchedules: listed = [] } = (current?.['spec'] ?? {}) as {
+    replicationSchedules?: string[];
+  };
   const isCurrent = hasAllFields(current, { metadata: { name }, spec: { clusterID } });
   if (current !== undefined && isCurrent && [...listed].sort().join() === schedules.join()) return current;
   return {
@@ -164,7 +170,8 @@ async function removeConfiguration(hub: PlacementHubClient, cluster: string): Pr
   const works = [...(config === undefined ? [] : [config]), ...(await listMaintenanceWorks(hub, cluster))];
   for (const work of works.filter(({ metadata }) => metadata.deletionTimestamp === undefined)) {
     const mode = maintenanceModeInWork(work);
-    if (mode !== undefined) await hub.kube.delete(HUB_OBJECT_KEYS.view(cluster, maintenanceViewName(mode.targetID)));
+    if (mode !== undefined)
+      await hub.kube.delete(HUB_OBJECT_KEYS.view(cluster, maintenanceViewName(mode.targetID)));
     await hub.kube.delete(HUB_OBJECT_KEYS.work(cluster, work.metadata.name));
   }
   return works.map(({ metadata }) => ({

@@ -11,8 +11,9 @@ export type Manifest = Record<string, unknown>;
 export const DR_CLUSTER_ANNOTATION = 'drcluster.ramendr.openshift.io/drcluster-name';
 export const CREATED_BY_RAMEN = { [RAMEN_LABELS.createdByRamen]: 'true' };
 
-export const manifestsOf = (work: { spec: { workload?: { manifests?: Manifest[] } } } | undefined): Manifest[] =>
-  work?.spec.workload?.manifests ?? [];
+export const manifestsOf = (
+  work: { spec: { workload?: { manifests?: Manifest[] } } } | undefined,
+): Manifest[] => work?.spec.workload?.manifests ?? [];
 
 /**
  * Creates a ManifestWork, or replaces its manifests if they differ.

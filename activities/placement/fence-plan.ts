@@ -25,7 +25,10 @@ export interface WantedFence {
 export type FencePlan = { ok: true; fences: WantedFence[] } | { ok: false; message: string };
 
 /** Validates `spec.cidrs` against what the cluster last reported. */
-export async function readCidrValidation(hub: PlacementHubClient, drCluster: DRCluster): Promise<CidrValidation> {
+export async function readCidrValidation(
+  hub: PlacementHubClient,
+  drCluster: DRCluster,
+): Promise<CidrValidation> {
   const { name } = drCluster.metadata;
   const config = readClusterConfig(name, await hub.view(name, clusterConfigViewName(name)));
   return validateCidrs(drCluster.spec.cidrs ?? [], config.kind === 'Found' ? config.cidrs : []);
@@ -36,16 +39,25 @@ export async function planFences(
   drCluster: DRCluster,
   peer: string,
 ): Promise<FencePlan> {
-  const [cidrs, classes] = await Promise.all([readCidrValidation(hub, drCluster), readFenceClasses(hub, peer)]);
+  const [cidrs, classes] = await Promise.all([
+    readCidrValidation(hub, drCluster),
+    readFenceClasses(hub, peer),
+  ]);
   const cannot = `DRCluster ${drCluster.metadata.name} cannot be fenced`;
   if (!cidrs.ok) return { ok: false, message: `${cannot}: ${cidrs.message}` };
   if (!Array.isArray(classes))
-    return { ok: false, message: `${cannot} until the NetworkFenceClasses of ${peer} are known: ${classes.message}` };
+    return {
+      ok: false,
+      message: `${cannot} until the NetworkFenceClasses of ${peer} are known: ${classes.message}`,
+    };
   return buildFencePlan(drCluster, peer, classes);
 }
 
 /** A peer that has no usable DRClusterConfig has no classes. A view that has not answered is waited for. */
-async function readFenceClasses(hub: PlacementHubClient, peer: string): Promise<string[] | { message: string }> {
+async function readFenceClasses(
+  hub: PlacementHubClient,
+  peer: string,
+): Promise<string[] | { message: string }> {
   const view = await hub.view(peer, clusterConfigViewName(peer));
   const config = readClusterConfig(peer, view);
   if (config.kind === 'NoAnswer' && view !== undefined) return config;
@@ -53,7 +65,11 @@ async function readFenceClasses(hub: PlacementHubClient, peer: string): Promise<
   const types = ['sc', 'nfc'] as const;
   const names = types.flatMap((type) => config.names[type].map((name) => classViewName(name, type)));
   const views = await Promise.all(names.map((name) => hub.view(peer, name)));
-  const read = readClasses({ cluster: peer, names: config.names }, types, (name) => views[names.indexOf(name)]);
+  const read = readClasses(
+    { cluster: peer, names: config.names },
+    types,
+    (name) => views[names.indexOf(name)],
+  );
   return read.kind === 'Found' ? selectFenceClasses(read.classes) : read;
 }
 
@@ -66,7 +82,11 @@ export const selectFenceClasses = ({ sc, nfc }: Record<'sc' | 'nfc', StorageClas
     .map(({ name }) => name);
 
 /** One fence per class, or without classes one from the DRCluster's storage annotations. */
-export function buildFencePlan({ metadata, spec }: DRCluster, peer: string, classes: readonly string[]): FencePlan {
+export function buildFencePlan(
+  { metadata, spec }: DRCluster,
+  peer: string,
+  classes: readonly string[],
+): FencePlan {
   const cluster = metadata.name;
   const annotation = (name: string): string => metadata.annotations?.[`${STORAGE}/storage-${name}`] ?? '';
   const cannot = (missing: string): FencePlan => ({
@@ -78,7 +98,8 @@ export function buildFencePlan({ metadata, spec }: DRCluster, peer: string, clas
     ...((spec.cidrs ?? []).length === 0 ? ['spec.cidrs'] : []),
     ...unset.map((name) => `annotation ${STORAGE}/storage-${name}`),
   ].join(', ');
-  if (unset.length > 0) return cannot(`${missing}; a NetworkFenceClass on ${peer} can replace the annotations`);
+  if (unset.length > 0)
+    return cannot(`${missing}; a NetworkFenceClass on ${peer} can replace the annotations`);
   if (missing !== '') return cannot(missing);
   const byClass = classes.map((networkFenceClassName) => ({
     name: networkFenceName(`${networkFenceClassName}-${cluster}`),
@@ -92,5 +113,8 @@ export function buildFencePlan({ metadata, spec }: DRCluster, peer: string, clas
     parameters: { clusterID: annotation('clusterid') },
     ...(secret.name !== '' && { secret }),
   };
-  return { ok: true, fences: [{ name: networkFenceName(cluster), work: fenceWorkName(cluster, peer), storage }] };
+  return {
+    ok: true,
+    fences: [{ name: networkFenceName(cluster), work: fenceWorkName(cluster, peer), storage }],
+  };
 }

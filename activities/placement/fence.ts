@@ -53,11 +53,14 @@ export async function listFences(
   return [...new Map(own.map((work) => [work.metadata.uid, work])).values()].flatMap((work) => {
     const fence = manifestsOf(work).find(({ kind }) => kind === 'NetworkFence') as KubeObject | undefined;
     if (fence === undefined) return [];
-    return [{ work, peer: work.metadata.namespace ?? '', name: fence.metadata.name, spec: fence['spec'] ?? {} }];
+    return [
+      { work, peer: work.metadata.namespace ?? '', name: fence.metadata.name, spec: fence['spec'] ?? {} },
+    ];
   });
 }
 
-const ownerOf = ({ metadata }: ManifestWork): string | undefined => metadata.annotations?.[DR_CLUSTER_ANNOTATION];
+const ownerOf = ({ metadata }: ManifestWork): string | undefined =>
+  metadata.annotations?.[DR_CLUSTER_ANNOTATION];
 
 const viewNameOf = (fence: string): string => `${fence}-nf-mcv`;
 
@@ -96,9 +99,15 @@ export async function fenceCluster(
 }
 
 /** Sets every fence of the cluster on the peer to Unfenced, and changes nothing else. */
-export async function unfenceCluster(hub: PlacementHubClient, cluster: string, peer: string): Promise<WriteResult> {
+export async function unfenceCluster(
+  hub: PlacementHubClient,
+  cluster: string,
+  peer: string,
+): Promise<WriteResult> {
   const unfence = (manifest: Manifest): Manifest =>
-    manifest['kind'] === 'NetworkFence' ? { ...manifest, spec: { ...specOf(manifest), fenceState: 'Unfenced' } } : manifest;
+    manifest['kind'] === 'NetworkFence'
+      ? { ...manifest, spec: { ...specOf(manifest), fenceState: 'Unfenced' } }
+      : manifest;
   const writes = (await listFences(hub, cluster, [peer]))
     .filter((fence) => fence.peer === peer)
     .map(({ work }) =>
@@ -117,7 +126,9 @@ export async function removeFences(
   cluster: string,
   { peer, uids }: { peer: string; uids: readonly string[] },
 ): Promise<RemoveResult> {
-  const fences = (await listFences(hub, cluster, [peer])).filter(({ work }) => uids.includes(work.metadata.uid ?? ''));
+  const fences = (await listFences(hub, cluster, [peer])).filter(({ work }) =>
+    uids.includes(work.metadata.uid ?? ''),
+  );
   for (const { name, work } of fences) {
     await hub.kube.delete(HUB_OBJECT_KEYS.view(peer, viewNameOf(name)));
     await removeHubObject(hub, HUB_OBJECT_KEYS.work(peer, work.metadata.name), work.metadata.uid ?? '');

@@ -21,7 +21,8 @@ export async function observeFences(
   const metroPeer = metroPeers.find((each) => all.some(({ peer }) => peer === each));
   const peer = metroPeer ?? all[0]?.peer;
   const fencer = metroPeer ?? metroPeers[0];
-  const plan = drCluster === undefined || fencer === undefined ? undefined : await planFences(hub, drCluster, fencer);
+  const plan =
+    drCluster === undefined || fencer === undefined ? undefined : await planFences(hub, drCluster, fencer);
   const fenceable = plan === undefined || plan.ok ? ({ ok: true } as const) : plan;
   if (peer === undefined) return { fenceable };
   const isAvailable = isManagedClusterAvailable(await hub.managedCluster(peer));
@@ -32,7 +33,9 @@ export async function observeFences(
         const wanted = buildFenceView(fence);
         // Hub backups do not contain views.
         const view =
-          mayWrite && !isTerminating(fence) ? await ensureView(hub, wanted) : await hub.view(peer, wanted.metadata.name);
+          mayWrite && !isTerminating(fence)
+            ? await ensureView(hub, wanted)
+            : await hub.view(peer, wanted.metadata.name);
         return { ...fence, ...(isAvailable && readFenceResult(view, fence.spec)) };
       }),
   );
@@ -83,7 +86,8 @@ function readFenceResult(view: ManagedClusterView | undefined, wanted: FenceSpec
   if (view === undefined || viewState(view) !== 'found') return {};
   const { spec, status } = (view.status?.result ?? {}) as { spec?: FenceSpec; status?: FenceResult };
   const { result, message = '' } = status ?? {};
-  const isOfOtherState = result === 'Succeeded' && /unfenc/i.test(message) !== (wanted.fenceState === 'Unfenced');
+  const isOfOtherState =
+    result === 'Succeeded' && /unfenc/i.test(message) !== (wanted.fenceState === 'Unfenced');
   const isApplied = spec?.fenceState === wanted.fenceState && String(spec?.cidrs) === String(wanted.cidrs);
   return isApplied && !isOfOtherState && result !== undefined ? { result, message } : {};
 }

@@ -89,11 +89,18 @@ function buildAgentRole(name: string, group: string, resource: string, verbs = E
   };
 }
 
-function buildConfigMap(current: readonly Manifest[], { document }: RamenSettings, namespace: string): Manifest {
+function buildConfigMap(
+  current: readonly Manifest[],
+  { document }: RamenSettings,
+  namespace: string,
+): Manifest {
   const { leaderElection, ramenControllerType } = document;
   const settings = {
     ...document,
-    leaderElection: { ...(isObject(leaderElection) && leaderElection), resourceName: `dr-cluster.${RAMEN_GROUP}` },
+    leaderElection: {
+      ...(isObject(leaderElection) && leaderElection),
+      resourceName: `dr-cluster.${RAMEN_GROUP}`,
+    },
     // An operator that takes its role from this field must not start as a hub.
     ...(ramenControllerType === 'dr-hub' && { ramenControllerType: 'dr-cluster' }),
   };
@@ -101,7 +108,8 @@ function buildConfigMap(current: readonly Manifest[], { document }: RamenSetting
   const existing = findSame(current, configMap);
   const text = (existing?.['data'] as Record<string, string> | undefined)?.[RAMEN_SETTINGS.key];
   const read = readYaml(text ?? '');
-  if (existing !== undefined && read.ok && canonicalJson(read.value) === canonicalJson(settings)) return existing;
+  if (existing !== undefined && read.ok && canonicalJson(read.value) === canonicalJson(settings))
+    return existing;
   // Ramen parses YAML 1.1, in which strings such as "on" need quotes.
   const yaml = stringify(settings, { compat: 'yaml-1.1', aliasDuplicateObjects: false, lineWidth: 0 });
   return { ...configMap, data: { [RAMEN_SETTINGS.key]: yaml } };

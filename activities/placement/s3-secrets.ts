@@ -108,7 +108,9 @@ async function listDeliveries(hub: PlacementHubClient): Promise<Map<string, stri
   });
   return new Map(
     rules
-      .filter(({ metadata }) => metadata.name.startsWith(RULE_PREFIX) && metadata.ownerReferences === undefined)
+      .filter(
+        ({ metadata }) => metadata.name.startsWith(RULE_PREFIX) && metadata.ownerReferences === undefined,
+      )
       .map(({ metadata, spec }) => [
         metadata.name.slice(RULE_PREFIX.length),
         (spec?.clusters ?? []).map(({ name }) => name),
@@ -128,7 +130,9 @@ function findNameProblem(
   if (policies.some((policy) => `${namespace}.${policy}`.length > MAX_POLICY_NAME))
     return invalid(`its Policy's namespace and name exceed ${MAX_POLICY_NAME - 1} characters`);
   const taken = policies.slice(1).find((policy) => secrets.has(policy));
-  return taken === undefined ? undefined : invalid(`its Policy for Velero would replace that of Secret ${taken}`);
+  return taken === undefined
+    ? undefined
+    : invalid(`its Policy for Velero would replace that of Secret ${taken}`);
 }
 
 async function deliverSecret(
@@ -150,7 +154,9 @@ async function deliverSecret(
   if (KEYS.some((key) => !found.data?.[key]))
     return { reason: 'S3SecretInvalid', message: `${where} lacks ${KEYS.join(' or ')}; set both` };
   const finalizers = settings.veleroNamespace === undefined ? [FINALIZER] : [FINALIZER, VELERO.finalizer];
-  const held = await setFinalizers(hub, found, [...new Set([...(found.metadata.finalizers ?? []), ...finalizers])]);
+  const held = await setFinalizers(hub, found, [
+    ...new Set([...(found.metadata.finalizers ?? []), ...finalizers]),
+  ]);
   for (const secret of buildClusterSecrets(name, settings, hub.ramenNamespace)) {
     const listed = current.get(secret.name) ?? [];
     const result = await writeSecretDelivery(hub, {
@@ -166,11 +172,17 @@ async function deliverSecret(
 }
 
 /** The Secret for Ramen's operator, and the credentials file that the cluster derives from it for Velero. */
-function buildClusterSecrets(name: string, settings: RamenSettings, hubNamespace: string): SecretDelivery['secret'][] {
+function buildClusterSecrets(
+  name: string,
+  settings: RamenSettings,
+  hubNamespace: string,
+): SecretDelivery['secret'][] {
   const namespace = operatorNamespaceOf(settings, hubNamespace);
   const own = { namespace, name, data: hubSecretTemplates({ namespace: hubNamespace, name }, KEYS) };
   if (settings.veleroNamespace === undefined) return [own];
-  const values = KEYS.map((key) => `((lookup "v1" "Secret" "${namespace}" "${name}").data.${key} | base64dec)`);
+  const values = KEYS.map(
+    (key) => `((lookup "v1" "Secret" "${namespace}" "${name}").data.${key} | base64dec)`,
+  );
   const file = String.raw`[default]\n  aws_access_key_id = %s\n  aws_secret_access_key = %s\n`;
   const data = { [VELERO.key]: `{{ (printf "${file}" ${values.join(' ')}) | base64enc }}` };
   return [own, { namespace: settings.veleroNamespace, name: VELERO.prefix + name, data }];
@@ -197,5 +209,9 @@ async function removeFinalizer(hub: PlacementHubClient, name: string, finalizer:
 async function setFinalizers(hub: PlacementHubClient, secret: Secret, finalizers: string[]): Promise<Secret> {
   const { name, resourceVersion, finalizers: before = [] } = secret.metadata;
   if (before.join() === finalizers.join()) return secret;
-  return hub.kube.patch(secretKey(hub, name), { metadata: { resourceVersion, finalizers } }, { kind: 'merge' });
+  return hub.kube.patch(
+    secretKey(hub, name),
+    { metadata: { resourceVersion, finalizers } },
+    { kind: 'merge' },
+  );
 }

@@ -2,11 +2,12 @@
  * Delivers a Secret to managed clusters through an OCM Policy. The Policy holds only templates, so no key appears in a
  * ManifestWork or a workflow history (P19.3, P21.5).
  */
+import { keyOf } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeMeta, ObjectKey, TypedObject } from '../../kube/object.js';
 import { CREATED_BY_RAMEN } from './cluster-work.js';
 import type { PlacementHubClient } from './hub.js';
-import { ensureHubObject, type EnsureResult } from './hub-objects.js';
+import { ensureHubObject, hasAllFields, type EnsureResult } from './hub-objects.js';
 
 const POLICY_GROUP = 'policy.open-cluster-management.io';
 const RULE_GROUP = 'apps.open-cluster-management.io';
@@ -61,12 +62,23 @@ export async function writeSecretDelivery(
   const missing = await findMissingDeliveryCrds(hub);
   if (missing !== undefined) return { kind: 'MissingCrd', message: missing };
   let kind: 'Written' | 'Unchanged' = 'Unchanged';
-  for (const object of [buildRule(delivery), buildPolicy(delivery), buildBinding(delivery)]) {
+  for (const object of buildObjects(delivery)) {
     const result = await ensureHubObject(hub, object);
     if (result.kind === 'Written') kind = 'Written';
     else if (result.kind !== 'Unchanged') return result;
   }
   return { kind };
+}
+
+/** Whether {@link writeSecretDelivery} would find nothing to do. */
+export async function isSecretDeliveryCurrent(
+  hub: PlacementHubClient,
+  delivery: SecretDelivery,
+): Promise<boolean> {
+  const checks = buildObjects(delivery).map(async (object) =>
+    hasAllFields(await hub.get(keyOf(object)), object),
+  );
+  return (await Promise.all(checks)).every(Boolean);
 }
 
 /** Deletes the three objects. The copies on the managed clusters stay. Returns whether any of the three existed. */
@@ -101,6 +113,9 @@ export async function findMissingDeliveryCrds(hub: PlacementHubClient): Promise<
     ? undefined
     : `the hub has no CRD for ${missing.join(', ')}; install OCM's governance-policy-framework and application-manager add-ons`;
 }
+
+const buildObjects = (delivery: SecretDelivery): TypedObject[] =>
+  [buildRule, buildPolicy, buildBinding].map((build) => build(delivery));
 
 const buildMetadata = ({ names, owner }: SecretDelivery, name: string): KubeMeta => ({
   name,

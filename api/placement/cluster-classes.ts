@@ -53,7 +53,9 @@ export interface StorageClassFacts {
   /** The provisioner or driver. */
   provisioner: string;
   /** Ramen's labels, without their prefix. */
-  labels: Partial<Record<'storageid' | 'replicationid' | 'groupreplicationid' | 'offloaded' | 'global', string>>;
+  labels: Partial<
+    Record<'storageid' | 'replicationid' | 'groupreplicationid' | 'offloaded' | 'global', string>
+  >;
   /** Of a replication class. */
   interval?: string;
   /** Of a NetworkFenceClass: the storage IDs in its annotation. */
@@ -79,7 +81,10 @@ export function clusterIdOf(cluster: ManagedCluster | undefined): string | undef
 export const describeMissingClusterId = (cluster: string): string =>
   `ManagedCluster ${cluster} has no claim id.k8s.io, so its storage classes cannot be discovered; create ClusterClaim id.k8s.io on ${cluster}`;
 
-export function readClusterConfig(cluster: string, view: ManagedClusterView | undefined): ClusterConfigAnswer {
+export function readClusterConfig(
+  cluster: string,
+  view: ManagedClusterView | undefined,
+): ClusterConfigAnswer {
   const config = `DRClusterConfig ${cluster}`;
   const state = view === undefined ? 'processing' : viewState(view);
   if (view?.status?.conditions?.[0]?.reason === 'ResourceGVKInvalid')
@@ -165,7 +170,8 @@ function resultOf(view: ManagedClusterView | undefined, kind: string): Record<st
 
 function describeSilence(cluster: string, name: string, view: ManagedClusterView | undefined): string {
   const where = `ManagedClusterView ${cluster}/${name}`;
-  if (view === undefined) return `${where} does not exist yet; see condition Configured of DRCluster ${cluster}`;
+  if (view === undefined)
+    return `${where} does not exist yet; see condition Configured of DRCluster ${cluster}`;
   const cause = viewState(view) === 'found' ? undefined : view.status?.conditions?.[0]?.message;
   return `${where} has no result${quote(cause)}; check the view agent of ${cluster}`;
 }

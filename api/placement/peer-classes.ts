@@ -58,7 +58,9 @@ export function discoverPeerClasses(
     else {
       const method = findMethod(pair, interval);
       if (method === undefined)
-        found.unpaired.push(`${name} (no replication class for ${interval} or snapshot class matches on both)`);
+        found.unpaired.push(
+          `${name} (no replication class for ${interval} or snapshot class matches on both)`,
+        );
       else {
         found.async.push({ ...entry, ...method });
         found.unlabelled.push(...findMissingLabels(pair, method, interval));
@@ -82,7 +84,9 @@ function findPair(clusters: readonly [ClusterClasses, ClusterClasses], name: str
 const classesFor = ({ cluster, storageClass }: Side, type: PairedType): StorageClassFacts[] =>
   cluster.classes[type].filter(
     ({ labels: { storageid = '' }, provisioner }) =>
-      storageid !== '' && storageid === storageClass.labels.storageid && provisioner === storageClass.provisioner,
+      storageid !== '' &&
+      storageid === storageClass.labels.storageid &&
+      provisioner === storageClass.provisioner,
   );
 
 const replicationIdsOf = (side: Side, label: IdLabel, interval: string): string[] =>
@@ -94,13 +98,16 @@ const replicationIdsOf = (side: Side, label: IdLabel, interval: string): string[
 function findMethod(pair: Pair, interval: string): Method | undefined {
   const [first, second] = pair;
   const commonIds = (label: IdLabel): string[] =>
-    replicationIdsOf(first, label, interval).filter((id) => replicationIdsOf(second, label, interval).includes(id));
+    replicationIdsOf(first, label, interval).filter((id) =>
+      replicationIdsOf(second, label, interval).includes(id),
+    );
   const isOffloaded = first.storageClass.labels.offloaded !== undefined;
   if (isOffloaded !== (second.storageClass.labels.offloaded !== undefined)) return undefined;
   // As in Ramen, only the first cluster's StorageClass restricts the group classes.
   const ownGroup = first.storageClass.labels.groupreplicationid ?? '';
   const groupReplicationID = commonIds('groupreplicationid').find((id) => ownGroup === '' || id === ownGroup);
-  const group = groupReplicationID === undefined ? undefined : ({ groupReplicationID, grouping: true } as const);
+  const group =
+    groupReplicationID === undefined ? undefined : ({ groupReplicationID, grouping: true } as const);
   if (isOffloaded) {
     const isGlobal = pair.every(
       ({ cluster }) =>
@@ -122,7 +129,9 @@ function findMissingLabels(pair: Pair, method: Method, interval: string): PeerCl
   if (id === undefined) return [];
   const label = method.groupReplicationID === undefined ? 'replicationid' : 'groupreplicationid';
   return pair
-    .filter((side) => !replicationIdsOf(side, label, interval).includes(side.storageClass.labels[label] ?? ''))
+    .filter(
+      (side) => !replicationIdsOf(side, label, interval).includes(side.storageClass.labels[label] ?? ''),
+    )
     .map(({ cluster, storageClass }) => ({
       cluster: cluster.name,
       storageClass: storageClass.name,

@@ -2,7 +2,11 @@
  * The DRCluster controller. Each DRCluster has a workflow for its S3 store, fencing and MaintenanceModes (P14.2,
  * P14.3).
  */
-import { CLUSTER_CONFIG_WORK_NAME, clusterIdOf, isClassViewName } from '../../api/placement/cluster-classes.js';
+import {
+  CLUSTER_CONFIG_WORK_NAME,
+  clusterIdOf,
+  isClassViewName,
+} from '../../api/placement/cluster-classes.js';
 import { findRamenCondition } from '../../api/placement/control.js';
 import { isManagedClusterAvailable } from '../../api/placement/managed-objects.js';
 import {

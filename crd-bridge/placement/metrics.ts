@@ -2,14 +2,18 @@
 import type { Histogram, Registry } from 'prom-client';
 import { parseDuration } from '../../api/core/duration.js';
 import { findRamenCondition } from '../../api/placement/control.js';
-import { schedulingIntervalMs } from '../../api/placement/policy.js';
-import type { DRPlacementControl } from '../../api/placement/types.js';
+import { isMetro, schedulingIntervalMs } from '../../api/placement/policy.js';
+import type { DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
 import { createHistogram } from '../../runtime/histogram.js';
 import { createCallbackGauge } from '../core/callback-gauge.js';
 import type { PlacementCaches } from './caches.js';
 
 const OBJECT_LABELS = ['obj_type', 'obj_name', 'obj_namespace'] as const;
 type Label = (typeof OBJECT_LABELS)[number] | 'policyname' | 'scheduling_interval' | 'state';
+
+/** Without a schedule nothing syncs, and a sync delay divided by an interval of zero would always alert (P18.9). */
+const hasSchedule = (policy: DRPolicy | undefined): boolean =>
+  policy !== undefined && !isMetro(policy) && schedulingIntervalMs(policy) > 0;
 
 const DRPC_GAUGES: readonly {
   name: string;
@@ -52,7 +56,7 @@ const DRPC_GAUGES: readonly {
 /** Registers the metrics. Gauges are read from the caches on each scrape. */
 export function createPlacementMetrics(
   registry: Registry,
-  caches: Pick<PlacementCaches, 'controls' | 'policies'>,
+  caches: Pick<PlacementCaches, 'clusters' | 'controls' | 'policies'>,
 ): { stepSeconds: Histogram<'action' | 'step'> } {
   const controls = (): DRPlacementControl[] => caches.controls.list();
   const labelsOf = (
@@ -70,10 +74,14 @@ export function createPlacementMetrics(
     };
     return Object.fromEntries(names.map((name) => [name, all[name]]));
   };
-  for (const metric of DRPC_GAUGES)
+  const syncing = (): DRPlacementControl[] =>
+    controls().filter(({ spec }) => hasSchedule(caches.policies.get(undefined, spec.drPolicyRef.name ?? '')));
+  for (const metric of DRPC_GAUGES) {
+    const measured = metric.labelNames.includes('scheduling_interval') ? syncing : controls;
     createCallbackGauge(registry, metric).add(() =>
-      controls().map((control) => [labelsOf(control, metric.labelNames), metric.value(control)]),
+      measured().map((control) => [labelsOf(control, metric.labelNames), metric.value(control)]),
     );
+  }
   createCallbackGauge(registry, {
     name: 'ramen_policy_schedule_interval_seconds',
     help: 'Interval between syncs for a policy.',
@@ -81,7 +89,20 @@ export function createPlacementMetrics(
   }).add(() =>
     caches.policies
       .list()
+      .filter(hasSchedule)
       .map((policy) => [{ policyname: policy.metadata.name }, schedulingIntervalMs(policy) / 1000]),
+  );
+  createCallbackGauge(registry, {
+    name: 'ramen_invalid_cidrs_detected',
+    help: "1 while a DRCluster's CIDRsValidated condition is False.",
+    labelNames: ['obj_type', 'obj_name'],
+  }).add(() =>
+    caches.clusters
+      .list()
+      .map((cluster) => [
+        { obj_type: 'DRCluster', obj_name: cluster.metadata.name },
+        Number(findRamenCondition(cluster, 'CIDRsValidated')?.status === 'False'),
+      ]),
   );
   createCallbackGauge(registry, {
     name: 'drover_placement_stuck',

@@ -62,7 +62,8 @@ export function decidePolicyClasses(policy: DRPolicy, sources: PolicyClassSource
   const unpaired = [
     ...found.unpaired,
     ...(isMixed ? found[unused] : []).map(
-      ({ storageClassName = '' }) => `${storageClassName} (it needs a ${unused === 'sync' ? 'Metro' : 'Regional'} policy)`,
+      ({ storageClassName = '' }) =>
+        `${storageClassName} (it needs a ${unused === 'sync' ? 'Metro' : 'Regional'} policy)`,
     ),
   ];
   const unlabelled = async.length > 0 ? found.unlabelled : [];
@@ -83,9 +84,16 @@ function readCluster(name: string, { managedCluster, view }: PolicyClassSources)
   if (id === undefined) return { reason: 'ClusterIDMissing', message: describeMissingClusterId(name) };
   const config = readClusterConfig(name, view(name, clusterConfigViewName(name)));
   if (config.kind !== 'Found')
-    return { reason: config.kind === 'NoCrd' ? 'DRClusterConfigUnsupported' : 'NoAnswer', message: config.message };
-  const read = readClasses({ cluster: name, names: config.names }, PAIRED_CLASS_TYPES, (each) => view(name, each));
-  return read.kind === 'Found' ? { name, id, classes: read.classes } : { reason: 'NoAnswer', message: read.message };
+    return {
+      reason: config.kind === 'NoCrd' ? 'DRClusterConfigUnsupported' : 'NoAnswer',
+      message: config.message,
+    };
+  const read = readClasses({ cluster: name, names: config.names }, PAIRED_CLASS_TYPES, (each) =>
+    view(name, each),
+  );
+  return read.kind === 'Found'
+    ? { name, id, classes: read.classes }
+    : { reason: 'NoAnswer', message: read.message };
 }
 
 const discovered = (
@@ -105,7 +113,9 @@ function reportUnknown(
   // Nothing is deployed before the policy is Validated, so the wait starts no earlier.
   const since =
     before?.status === 'Unknown' && validated?.status === 'True'
-      ? Math.max(...[before, validated].map(({ lastTransitionTime = '' }) => Date.parse(lastTransitionTime) || 0))
+      ? Math.max(
+          ...[before, validated].map(({ lastTransitionTime = '' }) => Date.parse(lastTransitionTime) || 0),
+        )
       : now;
   const recheckMs = since + waitMs - now;
   const hasGivenUp = before?.status === 'False' && before.reason === reason;
@@ -126,7 +136,11 @@ function reportPairs(count: number, unpaired: readonly string[]): RamenCondition
 
 function labelledCondition(unlabelled: PeerClassDiscovery['unlabelled']): RamenConditionUpdates[string] {
   if (unlabelled.length === 0)
-    return { status: 'True', reason: 'Succeeded', message: 'no paired StorageClass lacks a replication label' };
+    return {
+      status: 'True',
+      reason: 'Succeeded',
+      message: 'no paired StorageClass lacks a replication label',
+    };
   const fixes = unlabelled.map(
     ({ cluster, storageClass, label }) =>
       `on ${cluster}, run \`kubectl label --overwrite storageclass ${storageClass} ${label}\``,
@@ -144,4 +158,5 @@ function describeModeChange(policy: DRPolicy): string {
 }
 
 const abbreviate = (items: readonly string[]): string =>
-  items.slice(0, MAX_LISTED).join(', ') + (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '');
+  items.slice(0, MAX_LISTED).join(', ') +
+  (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '');

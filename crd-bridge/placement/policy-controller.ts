@@ -57,7 +57,9 @@ async function validate(deps: PlacementControllerDeps, policy: DRPolicy): Promis
     ...(found !== undefined && { annotations: withUnlabelledClasses(annotations, found.unlabelled) }),
   }));
   const observedGeneration = policy.metadata.generation;
-  const updates = Object.entries(conditions).map(([type, each]) => [type, each && { ...each, observedGeneration }] as const);
+  const updates = Object.entries(conditions).map(
+    ([type, each]) => [type, each && { ...each, observedGeneration }] as const,
+  );
   await writer.status(caches.policies, refOf(policy), (current) => ({
     ...current.status,
     ...found?.lists,
@@ -80,7 +82,8 @@ function readPolicyClasses({ caches, config }: PlacementControllerDeps, policy: 
       .some(
         (control) =>
           control.spec.drPolicyRef.name === policy.metadata.name &&
-          (control.metadata.annotations?.[RAMEN_ANNOTATIONS.lastCluster] ?? recordedPlanOf(control)) !== undefined,
+          (control.metadata.annotations?.[RAMEN_ANNOTATIONS.lastCluster] ?? recordedPlanOf(control)) !==
+            undefined,
       ),
     waitMs: config['placement-answer-wait'],
     now: Date.now(),

@@ -37,7 +37,8 @@ export function watchRamenSettings(
           const { metadata, items } = await kube.list(CONFIG_MAP, { ...selection, signal });
           return { version: metadata.resourceVersion, configMap: items[0] };
         },
-        watch: (resourceVersion) => kube.watch<KubeObject>(CONFIG_MAP, { ...selection, resourceVersion, signal }),
+        watch: (resourceVersion) =>
+          kube.watch<KubeObject>(CONFIG_MAP, { ...selection, resourceVersion, signal }),
         shouldRetry: () => true,
         backoff: BACKOFF,
         signal,

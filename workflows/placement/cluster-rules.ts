@@ -191,8 +191,15 @@ function configConditions(
     const [first] = configProblems;
     const messages = configProblems.slice(0, MAX_REPORTED_PROBLEMS).map(({ message }) => message);
     const more = configProblems.length - messages.length;
-    if (first === undefined) set('Configured', true, 'Succeeded', "the hub holds the cluster's current configuration");
-    else set('Configured', false, first.reason, [...messages, ...(more > 0 ? [`${more} more`] : [])].join('. Also: '));
+    if (first === undefined)
+      set('Configured', true, 'Succeeded', "the hub holds the cluster's current configuration");
+    else
+      set(
+        'Configured',
+        false,
+        first.reason,
+        [...messages, ...(more > 0 ? [`${more} more`] : [])].join('. Also: '),
+      );
   }
   if (cidrs !== undefined) set('CIDRsValidated', cidrs.ok, cidrs.reason, cidrs.message);
   return conditions;

@@ -38,7 +38,9 @@ const maintenanceMode = z
 export const drClusterStatusSchema = z
   .object({
     phase: optionalStringField('Starting, Available, Fencing, Fenced, Unfencing or Unfenced.'),
-    conditions: conditionsSchema.optional().describe('Validated, Configured, CIDRsValidated, Fenced and Clean.'),
+    conditions: conditionsSchema
+      .optional()
+      .describe('Validated, Configured, CIDRsValidated, Fenced and Clean.'),
     maintenanceModes: z
       .array(maintenanceMode)
       .max(RAMEN_MAX_ITEMS)
