@@ -10,11 +10,10 @@ import { verifyPlacementResolve } from './authority.js';
 import { claimMaintenanceMode, releaseMaintenanceClaims } from './claims.js';
 import { writePlacementDecision } from './decision.js';
 import type { PlacementDeps } from './deps.js';
-import { applyClusterMutation } from './cluster-activities.js';
+import { applyClusterMutation, configureAndObserveCluster } from './cluster-activities.js';
 import { runPlacementRead, runPlacementWrite } from './run-authorized.js';
 import { drpcObjectNames, type PlacementHubClient } from './hub.js';
 import { observeDrpc } from './observe.js';
-import { observeDrCluster } from './observe-cluster.js';
 import { markPlacement } from './placement-marks.js';
 import { removePlacementTarget } from './remove.js';
 import { readDrpcContext } from './drpc-context.js';
@@ -26,10 +25,7 @@ export function createPlacementActivities(deps: PlacementDeps): PlacementActivit
   return {
     'placement.observe': (task) =>
       runPlacementRead(deps, task, ({ hub, signal }) => observeDrpc(hub, task, signal)),
-    'placement.observeCluster': (task) =>
-      runPlacementRead(deps, task, (stores) =>
-        observeDrCluster(stores, { name: task.authority.entity.name, listsStore: task.store }),
-      ),
+    'placement.observeCluster': (task) => configureAndObserveCluster(deps, task),
     'placement.store': (task) =>
       runPlacementRead(deps, task, async (stores) => {
         const { namespace, name } = task.authority.entity;

@@ -230,7 +230,9 @@ export interface DrClusterDesired {
 export interface DrClusterUpdate {
   phase?: 'Available' | 'Starting' | 'Fencing' | 'Fenced' | 'Unfencing' | 'Unfenced';
   observedGeneration: number;
-  conditions: Partial<Record<'Validated' | 'Fenced' | 'Clean', PlacementCondition>>;
+  conditions: Partial<
+    Record<'Validated' | 'Configured' | 'CIDRsValidated' | 'Fenced' | 'Clean', PlacementCondition>
+  >;
   maintenanceModes: {
     storageProvisioner: string;
     targetID: string;
