@@ -18,8 +18,9 @@ import { markPlacement } from './placement-marks.js';
 import { removePlacementTarget } from './remove.js';
 import { readDrpcContext } from './drpc-context.js';
 import { findNewestPrimary } from './store.js';
-import { failoverIdsOf } from './vrg-facts.js';
-import { adoptVrg, writeNamespaceWork, writeVrgWork } from './works.js';
+import { writeVolSyncKey } from './volsync-key.js';
+import { failoverIdsOf, volSyncFactsOf } from './vrg-facts.js';
+import { adoptVrg, writeNamespaceWork, writeVolSyncEntries, writeVrgWork } from './works.js';
 
 export function createPlacementActivities(deps: PlacementDeps): PlacementActivities {
   return {
@@ -69,6 +70,7 @@ function toStoreAnswer(newest: Awaited<ReturnType<typeof findNewestPrimary>>): S
         at: lastUpdateTime,
         action: vrg.spec.action ?? '',
         failoverIds: failoverIdsOf(vrg),
+        volSyncClaims: volSyncFactsOf(vrg).claims,
         ...(drpcUid !== undefined && { drpcUid }),
         ...(token !== undefined && { token }),
         ...(lastGroupSyncTime !== undefined && { lastGroupSyncTime }),
@@ -100,6 +102,10 @@ async function applyMutation(
         want: mutation.want,
         token: fencingToken,
       });
+    case 'volSync':
+      return writeVolSyncEntries(hub, await scene(), { ...mutation, token: fencingToken });
+    case 'volSyncKey':
+      return writeVolSyncKey(hub, await scene());
     case 'adopt':
       return adoptVrg(hub, await scene(), { cluster: mutation.cluster, token: fencingToken });
     case 'decision':

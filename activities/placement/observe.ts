@@ -5,6 +5,7 @@ import { schedulingIntervalMs } from '../../api/placement/policy.js';
 import {
   isManagedClusterAvailable,
   findOtherWorkOwner,
+  vrgInView,
   vrgInWork,
 } from '../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
@@ -14,6 +15,7 @@ import type {
   DRPolicy,
   ManifestWork,
   RamenCondition,
+  VolumeReplicationGroup,
 } from '../../api/placement/types.js';
 import {
   awaitsProtection,
@@ -32,12 +34,19 @@ import { isMissingNamespace } from './hub-errors.js';
 import { validateDrpcOnHub } from './validate.js';
 import { readDrpcContext, type DrpcContext } from './drpc-context.js';
 import { reconcileView, recreateView, buildVrgView } from './views.js';
-import { isSameVrgManifest, rebuildVrgManifest, usedStorageClassesOf } from './vrg-current.js';
+import { readRamenSettings, type RamenSettingsResult } from './settings.js';
+import { isVrgManifestCurrent } from './vrg-current.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../api/placement/placement-rule.js';
 
 /** How long to wait for the result of a new view (P3.4). */
 const FRESH_MS = 5000;
+
+/** A cluster's result, and the whole VRG that it is derived from. */
+interface ClusterReading {
+  answer: ClusterAnswer;
+  vrg?: VolumeReplicationGroup;
+}
 
 /** Also creates or recreates views, as the task requests. */
 export async function observeDrpc(
@@ -49,9 +58,9 @@ export async function observeDrpc(
   const scene = await readDrpcContext(hub, { namespace, name }, task.site, { isBrief: task.isBrief });
   const queried = task.clusters === 'both' ? scene.clusters : task.clusters;
   const fresh = task.fresh === 'both' ? scene.clusters : task.fresh;
-  const [answers, claims] = await Promise.all([
+  const [readings, claims] = await Promise.all([
     Promise.all(
-      queried.map(async (cluster): Promise<[string, ClusterAnswer]> => {
+      queried.map(async (cluster): Promise<[string, ClusterReading]> => {
         const isNew = fresh.includes(cluster);
         return [
           cluster,
@@ -66,11 +75,12 @@ export async function observeDrpc(
     ),
     Promise.all((task.slowed ?? []).map((cluster) => slowDownView(hub, scene, cluster))),
   ]);
-  const clusters = Object.fromEntries(answers);
+  const clusters = Object.fromEntries(readings.map(([cluster, { answer }]) => [cluster, answer]));
+  const live = Object.fromEntries(readings.map(([cluster, { vrg }]) => [cluster, vrg]));
   return {
     at: new Date(hub.kube.now()).toISOString(),
     // Read after the views, so that no view is newer than the manifest it is compared with.
-    hub: await readHubFacts(hub, scene, task, { answers: clusters, claims, signal }),
+    hub: await readHubFacts(hub, scene, task, { answers: clusters, live, claims }),
     clusters,
   };
 }
@@ -78,7 +88,7 @@ export async function observeDrpc(
 async function queryCluster(
   hub: PlacementHubClient,
   options: { scene: DrpcContext; cluster: string; isNew: boolean; task: ObserveTask; signal: AbortSignal },
-): Promise<ClusterAnswer> {
+): Promise<ClusterReading> {
   const { scene, cluster, isNew, task, signal } = options;
   const awaited = task.awaited[cluster];
   const managed = await hub.managedCluster(cluster);
@@ -87,7 +97,7 @@ async function queryCluster(
     isAsync: !scene.isMetro,
     ...(awaited !== undefined && { awaited }),
   };
-  if (managed === undefined) return toClusterAnswer(undefined, undefined, reading);
+  if (managed === undefined) return { answer: toClusterAnswer(undefined, undefined, reading) };
   // Until the first placement, the names may turn out to belong to another DRPlacementControl, whose view must not be
   // touched (P2.9).
   const other =
@@ -95,13 +105,16 @@ async function queryCluster(
       ? findOtherWorkOwner(await hub.work(cluster, scene.names.work), scene.names.drpc)
       : undefined;
   if (other !== undefined)
-    return { kind: 'Unknown', reason: 'NoAnswer', message: `its view belongs to ${other}` };
+    return { answer: { kind: 'Unknown', reason: 'NoAnswer', message: `its view belongs to ${other}` } };
   const view = (isFast: boolean) => buildVrgView(cluster, scene.names, isFast ? 'fast' : 'slow');
   // An unavailable cluster would not answer a new view, so keep the old one for users to inspect.
   if (isNew && isManagedClusterAvailable(managed)) {
     const renewed = await recreateView(hub, view(task.pace === 'fast'), { waitMs: FRESH_MS, signal });
     // The cluster may have become unavailable in the meantime.
-    return toClusterAnswer(await hub.managedCluster(cluster), renewed, reading);
+    return {
+      answer: toClusterAnswer(await hub.managedCluster(cluster), renewed, reading),
+      vrg: vrgInView(renewed),
+    };
   }
   const notFresh = { ...reading, isNew: false };
   const found = await hub.view(cluster, scene.names.view);
@@ -109,13 +122,16 @@ async function queryCluster(
     task.pace === 'untilProtected'
       ? awaitsProtection(toClusterAnswer(managed, found, notFresh))
       : task.pace === 'fast';
-  return toClusterAnswer(managed, await reconcileView(hub, view(isFast), found), notFresh);
+  const current = await reconcileView(hub, view(isFast), found);
+  return { answer: toClusterAnswer(managed, current, notFresh), vrg: vrgInView(current) };
 }
 
 /** A cluster without a namespace on the hub can have no view. It must not keep the other cluster from being read. */
-function withoutNamespace(error: unknown): ClusterAnswer {
+function withoutNamespace(error: unknown): ClusterReading {
   if (!isMissingNamespace(error)) throw error;
-  return { kind: 'Unknown', reason: 'Failed', message: `its view cannot be created: ${error.message}` };
+  return {
+    answer: { kind: 'Unknown', reason: 'Failed', message: `its view cannot be created: ${error.message}` },
+  };
 }
 
 async function slowDownView(hub: PlacementHubClient, { names }: DrpcContext, cluster: string): Promise<void> {
@@ -129,14 +145,15 @@ async function readHubFacts(
   { authority: { desired, retire }, judge: validation, isBrief }: ObserveTask,
   {
     answers,
+    live,
     claims,
-    signal,
-  }: { answers: Record<string, ClusterAnswer>; claims: string[][]; signal: AbortSignal },
+  }: { answers: Record<string, ClusterAnswer>; live: ClusterFactsInput['live']; claims: string[][] },
 ): Promise<HubFacts> {
   const placementName = desired.spec.placement;
   const { drpc, policy, clusters, names } = scene;
   const place = { namespace: names.drpc.namespace, name: placementName ?? '' };
-  const [lease, placement, decisions, works] = await Promise.all([
+  const [settings, lease, placement, decisions, works] = await Promise.all([
+    isBrief ? undefined : readRamenSettings(hub),
     hub.lease(),
     placementName === undefined ? undefined : hub.placement(place),
     placementName === undefined ? [] : hub.decisions(place),
@@ -151,8 +168,8 @@ async function readHubFacts(
         cluster,
         works: byCluster,
         claims: claims[index] ?? [],
-        answers,
-        isBrief: isBrief === true,
+        live,
+        settings,
         isRetiring: retire !== undefined,
       }),
     ]),
@@ -160,7 +177,7 @@ async function readHubFacts(
   const judgement =
     validation === undefined
       ? undefined
-      : await validateDrpcOnHub({ hub, signal }, validation, { scene, placement, decisions, works, answers });
+      : await validateDrpcOnHub(hub, validation, { scene, placement, decisions, works, answers });
   return {
     leaseHeld: lease.isHeld,
     leaseRenewedAt: lease.renewedAt,
@@ -180,32 +197,44 @@ interface ClusterFactsInput {
   cluster: string;
   works: Record<string, ManifestWork | undefined>;
   claims: string[];
-  isBrief: boolean;
-  answers: Record<string, ClusterAnswer>;
+  /** Undefined in a brief observation. */
+  settings: RamenSettingsResult | undefined;
+  /** The VRGs in the views that were read. */
+  live: Record<string, VolumeReplicationGroup | undefined>;
 }
 
 async function readClusterFacts(
   hub: PlacementHubClient,
-  { scene, cluster, works, claims, answers, isRetiring, isBrief }: ClusterFactsInput,
+  { scene, cluster, works, claims, live, isRetiring, settings }: ClusterFactsInput,
 ): Promise<HubClusterFacts> {
-  const { names, drClusters } = scene;
+  const { drpc, policy, names, drClusters } = scene;
   const [namespaceWork, view] = await Promise.all([
     isRetiring ? hub.work(cluster, names.namespaceWork) : undefined,
     isRetiring ? hub.view(cluster, names.view) : undefined,
   ]);
   const work = works[cluster];
-  const peer = Object.entries(works).find(([other]) => other !== cluster)?.[1];
+  const peer = scene.clusters.find((other) => other !== cluster) ?? '';
+  const isCurrent = (before: VolumeReplicationGroup): boolean =>
+    // Manifests are synced with the spec only while the placement is idle.
+    settings === undefined ||
+    drpc === undefined ||
+    isVrgManifestCurrent(
+      {
+        drpc,
+        policy,
+        drClusters,
+        cluster,
+        vrgNamespace: names.vrgNamespace,
+        before,
+        peer: vrgInWork(works[peer]),
+        live: live[cluster],
+        ...(settings.kind === 'read' && { settings: settings.settings }),
+      },
+      Object.values(live).find((vrg) => vrg?.spec.replicationState === 'primary'),
+    );
   const drCluster = drClusters.find(({ metadata }) => metadata.name === cluster);
   return {
-    ...(work !== undefined && {
-      work: workFacts(work, (vrg) => {
-        // Manifests are synced with the spec only while the placement is idle.
-        if (isBrief) return true;
-        const usedClasses = usedStorageClassesOf(answers[cluster]);
-        const built = rebuildVrgManifest({ scene, cluster, before: vrg, peer: vrgInWork(peer), usedClasses });
-        return built === undefined || isSameVrgManifest(built, vrg);
-      }),
-    }),
+    ...(work !== undefined && { work: workFacts(work, live[peer], isCurrent) }),
     ...(namespaceWork?.metadata.uid !== undefined && { namespaceWork: namespaceWork.metadata.uid }),
     ...(view?.metadata.uid !== undefined && { view: view.metadata.uid }),
     ...(drCluster !== undefined && { drCluster: drClusterFacts(drCluster) }),
@@ -236,6 +265,7 @@ function policyFacts({ metadata, spec, status }: DRPolicy, metro: boolean): NonN
     isMetro: metro,
     clusters: [first, second],
     schedulingIntervalMs: schedulingIntervalMs({ spec }),
+    ...(!metro && { allowsVolSync: true }),
   };
 }
 

@@ -5,6 +5,7 @@ import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from '
 import { removeClusterTarget } from './cluster-activities.js';
 import { removeHubObject } from './remove-object.js';
 import { isPlacementRule, placementKindOf } from '../../api/placement/placement-rule.js';
+import { removeVolSyncKey } from './volsync-key.js';
 
 export async function removePlacementTarget(
   hub: PlacementHubClient,
@@ -21,6 +22,8 @@ export async function removePlacementTarget(
       return removeHubObject(hub, HUB_OBJECT_KEYS.view(target.cluster, names.view), target.uid);
     case 'placement':
       return unmarkPlacement(hub, { namespace: names.drpc.namespace, name: where.placement }, target.uid);
+    case 'volSyncKey':
+      return removeVolSyncKey(hub, names.drpc);
     case 'fenceWork':
     case 'clusterWork':
       return removeClusterTarget(hub, names.drpc.name, target);

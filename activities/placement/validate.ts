@@ -15,9 +15,10 @@ import type {
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { readApplicationDestination, type DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
-import type { S3StoreContext } from './store.js';
-import { readUnsupportedFeatures } from './unsupported-features.js';
 import { isPlacementRule, type UserPlacement } from '../../api/placement/placement-rule.js';
+import { vrgInWork } from '../../api/placement/managed-objects.js';
+import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
+import { lastVrgOf } from '../../workflows/placement/contract-activities.js';
 
 /** The hub objects that have already been read. */
 export interface DrpcValidationInput {
@@ -41,14 +42,13 @@ const FOREIGN_REASONS: ReadonlySet<string> = new Set([
  * order of P2.
  */
 export async function validateDrpcOnHub(
-  stores: S3StoreContext,
+  hub: PlacementHubClient,
   { deployed, home }: NonNullable<ObserveTask['judge']>,
   { scene, placement, decisions, works, answers }: DrpcValidationInput,
 ): Promise<PlacementValidation | undefined> {
-  const { hub } = stores;
   const { drpc, policy, drClusters, names, isMetro, untrustedDestination } = scene;
   if (drpc === undefined) return undefined;
-  const [isPlacementAmbiguous, neighbors, opsNamespace, destination, unsupported] = await Promise.all([
+  const [isPlacementAmbiguous, neighbors, opsNamespace, destination] = await Promise.all([
     !deployed && placement !== undefined && hasNamesake(hub, placement),
     // Once the VRG is ours, its name can no longer conflict.
     deployed && drpc.spec.protectedNamespaces === undefined
@@ -56,7 +56,6 @@ export async function validateDrpcOnHub(
       : readNeighbors(hub, drpc, names.vrgNamespace),
     readOpsNamespace(hub),
     readApplicationDestination(hub, drpc),
-    readUnsupportedFeatures(stores, { scene, works, answers }),
   ]);
   const findings = validateDrpcSpec(drpc, {
     isDeployed: deployed,
@@ -73,7 +72,7 @@ export async function validateDrpcOnHub(
     neighbors,
     opsNamespace,
     works: works.filter((work) => work !== undefined),
-    unsupported,
+    unsupported: findUnsupportedFeatures({ scene, works, answers }),
   });
   const { generation = 0 } = drpc.metadata;
   const foreign = findings.find((one) => one.kind === 'refused' && FOREIGN_REASONS.has(one.reason));
@@ -104,6 +103,21 @@ async function hasNamesake(hub: PlacementHubClient, placement: UserPlacement): P
   const other = isPlacementRule(placement) ? 'Placement' : 'PlacementRule';
   return (await hub.get(HUB_OBJECT_KEYS.placement({ namespace, name }, other))) !== undefined;
 }
+
+/** By cluster, the unsupported feature of its last known VRG or its manifest (P2.8). */
+const findUnsupportedFeatures = ({
+  scene,
+  works,
+  answers,
+}: Pick<DrpcValidationInput, 'scene' | 'works' | 'answers'>): Record<string, string> =>
+  Object.fromEntries(
+    scene.clusters.flatMap((cluster, index) => {
+      const [answer, manifest] = [answers[cluster], vrgInWork(works[index])];
+      const feature =
+        (answer && lastVrgOf(answer)?.unsupported) ?? (manifest && findUnsupportedFeature(manifest));
+      return feature === undefined ? [] : [[cluster, feature]];
+    }),
+  );
 
 async function readOpsNamespace(
   hub: PlacementHubClient,

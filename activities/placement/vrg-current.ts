@@ -2,24 +2,10 @@
 import { canonicalJson } from '../../api/core/json.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
-import type { ClusterAnswer, VrgWant } from '../../workflows/placement/contract-activities.js';
-import type { DrpcContext } from './drpc-context.js';
-import { buildVrg } from './vrg-manifest.js';
-
-/** Returns the storage classes that a cluster's volumes use, falling back to its last known VRG. */
-export function usedStorageClassesOf(answer: ClusterAnswer | undefined): string[] {
-  if (answer === undefined) return [];
-  switch (answer.kind) {
-    case 'Found':
-      return answer.vrg.storageClasses ?? [];
-    case 'Unknown':
-      return answer.last?.storageClasses ?? [];
-    case 'Absent':
-      return [];
-    default:
-      return answer satisfies never;
-  }
-}
+import { evaluateVrgProtection } from '../../api/placement/protected.js';
+import { hasVolSync } from '../../api/placement/volsync.js';
+import type { VrgWant } from '../../workflows/placement/contract-activities.js';
+import { EMPTY_CLASS_SELECTORS, buildVrg, type VrgManifestSources } from './vrg-manifest.js';
 
 /** Extracts the desired state from a manifest, that is, the `VrgWant` that would leave it unchanged. */
 export const vrgWantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {
@@ -34,31 +20,29 @@ export const vrgWantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant =
   };
 };
 
-/** Returns the manifest as it would be written now, or undefined if it cannot be built. */
-export function rebuildVrgManifest(options: {
-  scene: DrpcContext;
-  cluster: string;
-  before: VolumeReplicationGroup;
-  peer: VolumeReplicationGroup | undefined;
-  usedClasses: readonly string[];
-}): VolumeReplicationGroup | undefined {
-  const { scene, cluster, before, peer, usedClasses } = options;
-  if (scene.drpc === undefined) return undefined;
-  const built = buildVrg(
-    {
-      drpc: scene.drpc,
-      policy: scene.policy,
-      drClusters: scene.drClusters,
-      vrgNamespace: scene.names.vrgNamespace,
-      cluster,
-      before,
-      usedClasses,
-      ...(peer !== undefined && { peer }),
-    },
-    vrgWantOf(before),
-    before.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token] ?? '',
+/**
+ * Whether a manifest needs no rewrite. One that cannot be built needs none.
+ *
+ * @param primary the application's primary VRG, as its cluster last reported it
+ */
+export function isVrgManifestCurrent(
+  sources: VrgManifestSources & { before: VolumeReplicationGroup },
+  primary: VolumeReplicationGroup | undefined,
+): boolean {
+  const { before } = sources;
+  const token = before.metadata.annotations?.[PLACEMENT_ANNOTATIONS.token] ?? '';
+  const built = buildVrg(sources, vrgWantOf(before), token);
+  if (built.kind !== 'built' || isSameVrgManifest(built.vrg, before)) return true;
+  // Earlier releases disabled VolSync and omitted empty selectors. Neither harms an application that is protected
+  // without VolSync, so an upgrade gives its VRGs no new generation (P18.8).
+  const { async: regional, volSync } = before.spec;
+  const isUnaffected =
+    primary === undefined || (!hasVolSync(primary) && evaluateVrgProtection(primary, { isAsync: true }).ok);
+  if (regional === undefined || volSync?.disabled !== true || !isUnaffected) return false;
+  return isSameVrgManifest(
+    { ...built.vrg, spec: { ...built.vrg.spec, volSync: { ...built.vrg.spec.volSync, disabled: true } } },
+    { ...before, spec: { ...before.spec, async: { ...EMPTY_CLASS_SELECTORS, ...regional } } },
   );
-  return built.kind === 'built' ? built.vrg : undefined;
 }
 
 /** Whether two manifests have the same content, including labels and annotations that others added. */

@@ -6,7 +6,13 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/na
 import { evaluateVrgProtection } from '../../api/placement/protected.js';
 import type { PeerClass, ProtectedPvc, VolumeReplicationGroup, VrgSpec } from '../../api/placement/types.js';
 import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
-import type { ReplicationId, VrgFacts } from '../../workflows/placement/contract-activities.js';
+import {
+  claimKeyOf,
+  hasVolSync,
+  volSyncClaimsOf,
+  volSyncDestinationsOf,
+} from '../../api/placement/volsync.js';
+import type { ReplicationId, VolSyncFacts, VrgFacts } from '../../workflows/placement/contract-activities.js';
 
 const MAX_MESSAGE = 300;
 const MAX_PVCS = 10;
@@ -49,13 +55,34 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     protected: evaluateVrgProtection(vrg, { isAsync }),
     failoverIds: failoverIdsOf(vrg),
     ...(pvcsOf(vrg).length === 0 && { hasNoClaims: true }),
-    storageClasses: [
-      ...new Set(pvcsOf(vrg).flatMap(({ storageClassName }) => storageClassName ?? [])),
-    ].sort(),
     holdingPvcs: holdingPvcsOf(vrg),
     ...(status.lastGroupSyncTime !== undefined && { lastGroupSyncTime: status.lastGroupSyncTime }),
     ...(peerClassesDigest !== undefined && { peerClassesDigest }),
     ...(unsupported !== undefined && { unsupported }),
+    ...(hasVolSync(vrg) && { volSync: volSyncFactsOf(vrg) }),
+  };
+}
+
+/** The operator's message when a ReplicationDestination has no snapshot. Its other restore errors pass with time. */
+const NO_SNAPSHOT = /LatestImage/;
+
+export function volSyncFactsOf(vrg: VolumeReplicationGroup): VolSyncFacts {
+  const claims = volSyncClaimsOf(vrg);
+  const destinations = volSyncDestinationsOf(vrg).map(({ protectedPVC }) => claimKeyOf(protectedPVC));
+  const withoutSnapshot = claims
+    .filter(({ conditions }) =>
+      objectsInList(conditions).some(
+        ({ type, status, message = '' }) =>
+          type === 'PVsRestored' && status !== 'True' && NO_SNAPSHOT.test(message),
+      ),
+    )
+    .map((claim) => claimKeyOf(claim))
+    .filter((claim) => destinations.includes(claim));
+  return {
+    claims: Object.fromEntries(claims.map((claim) => [claimKeyOf(claim), claim.lastSyncTime ?? ''])),
+    destinations,
+    ...(withoutSnapshot.length > 0 && { withoutSnapshot }),
+    ...(vrg.metadata.annotations?.[RAMEN_ANNOTATIONS.submariner] === 'false' && { needsAddresses: true }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { isMetro } from '../../api/placement/policy.js';
+import { UNLABELLED_CLASSES_ANNOTATION, isMetro } from '../../api/placement/policy.js';
 import { describe, expect, it } from 'vitest';
 import type {
   DRPlacementControl,
@@ -7,7 +7,7 @@ import type {
   VolumeReplicationGroup,
 } from '../../api/placement/types.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import { buildVrg, type VrgManifestSources } from './vrg-manifest.js';
+import { EMPTY_CLASS_SELECTORS, buildVrg, type VrgManifestSources } from './vrg-manifest.js';
 
 const OWN = 'drplacementcontrol.ramendr.openshift.io';
 const drpc: DRPlacementControl = {
@@ -44,7 +44,6 @@ const sources = (more: Partial<VrgManifestSources> = {}): VrgManifestSources => 
   vrgNamespace: 'shop-ns',
   cluster: 'west',
   policy: policy(),
-  usedClasses: [],
   drClusters: [drCluster('west', 's3-w'), drCluster('east', 's3-e')],
   ...more,
 });
@@ -71,6 +70,11 @@ const manifest = (replicationState: string, peerClasses: PeerClass[]): VolumeRep
   },
 });
 
+const using = (...classes: string[]): VolumeReplicationGroup => ({
+  ...manifest('primary', []),
+  status: { protectedPVCs: classes.map((storageClassName) => ({ storageClassName })) },
+});
+
 describe('the VRG manifest', () => {
   it('has the fields that Ramen writes, plus the token [P1.5] [P3.2]', () => {
     expect(built(sources(), want({ action: 'Failover' }))).toEqual({
@@ -91,8 +95,8 @@ describe('the VRG manifest', () => {
         pvcSelector: { matchLabels: { app: 'shop' } },
         replicationState: 'primary',
         s3Profiles: ['s3-e', 's3-w'],
-        async: { schedulingInterval: '5m', peerClasses: [peerClass('rbd')] },
-        volSync: { disabled: true },
+        async: { ...EMPTY_CLASS_SELECTORS, schedulingInterval: '5m', peerClasses: [peerClass('rbd')] },
+        volSync: {},
         action: 'Failover',
         kubeObjectProtection: { captureInterval: '5m' },
         protectedNamespaces: ['shop-data'],
@@ -119,10 +123,46 @@ describe('the VRG manifest', () => {
 
   it('keeps every peerClass of a primary, and adds only those that its volumes use [P14.1]', () => {
     const before = manifest('primary', [peerClass('gone', 'r9'), peerClass('rbd')]);
-    const refreshed = { ...peerClass('rbd'), grouping: true };
+    const refreshed = { ...peerClass('rbd'), storageID: ['new'] };
     const offered = policy([refreshed, peerClass('cephfs'), peerClass('unused')]);
-    const vrg = built(sources({ before, policy: offered, usedClasses: ['cephfs'] }));
-    expect(classesOf(vrg)).toEqual([peerClass('gone', 'r9'), refreshed, peerClass('cephfs')]);
+    const vrg = built(sources({ before, policy: offered, live: using('rbd', 'cephfs') }));
+    expect(classesOf(vrg)).toEqual([
+      peerClass('gone', 'r9'),
+      { ...refreshed, grouping: true },
+      peerClass('cephfs'),
+    ]);
+  });
+
+  it.each([{ grouping: true }, { offloaded: true }, { global: true }, { replicationID: '' }])(
+    'does not change how a class is replicated when the policy reports %j [P18.4]',
+    (change) => {
+      const before = manifest('primary', [peerClass('rbd')]);
+      const offered = policy([{ ...peerClass('rbd'), ...change }]);
+      expect(classesOf(built(sources({ before, policy: offered, live: using('rbd') })))).toEqual([
+        peerClass('rbd'),
+      ]);
+    },
+  );
+
+  it('adds no unlabelled class, and no first class unless all that are used can be added [P22.5]', () => {
+    const offered = policy([peerClass('rbd'), peerClass('bare')]);
+    offered.metadata.annotations = { [UNLABELLED_CLASSES_ANNOTATION]: 'bare' };
+    const classesAfter = (existing: PeerClass[], live: VolumeReplicationGroup): unknown =>
+      classesOf(built(sources({ before: manifest('primary', existing), policy: offered, live })));
+    expect(classesAfter([peerClass('old')], using('rbd', 'bare'))).toEqual([
+      peerClass('old'),
+      peerClass('rbd'),
+    ]);
+    expect(classesAfter([], using('rbd', 'bare'))).toEqual([]);
+    expect(classesAfter([], using('rbd'))).toEqual([peerClass('rbd')]);
+  });
+
+  it('keeps the fields that Drover does not compute [P18.8]', () => {
+    const before = manifest('primary', []);
+    Object.assign(before.spec, { future: 1, runFinalSync: true, async: { later: 2 }, volSync: { other: 3 } });
+    const { spec } = built(sources({ before }));
+    expect(spec).toMatchObject({ future: 1, async: { later: 2 }, volSync: { other: 3 } });
+    expect(spec.runFinalSync).toBeUndefined();
   });
 
   it('gives a secondary the peerClasses of the primary [P14.1]', () => {
@@ -154,14 +194,5 @@ describe('a DRPolicy', () => {
       status: { async: { peerClasses: regional }, sync: { peerClasses: sync } },
     };
     expect(isMetro(it)).toBe(metro);
-  });
-});
-
-it.each(['rdSpec', 'rsSpec'])('a manifest with volSync.%s is never rewritten [P18.3]', (field) => {
-  const before = built(sources(), want({ replicationState: 'secondary' }));
-  before.spec.volSync = { [field]: [{ protectedPVC: { name: 'files' } }] };
-  expect(buildVrg(sources({ before }), want(), '1.2.4')).toMatchObject({
-    kind: 'invalid',
-    message: expect.stringContaining(`spec.volSync.${field}`),
   });
 });

@@ -14,13 +14,14 @@ import type {
   DRCluster,
   DRPlacementControl,
   DRPolicy,
-  PeerClass,
   VolumeReplicationGroup,
   VrgSpec,
 } from '../../api/placement/types.js';
 import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import { peerClassesOf } from './vrg-facts.js';
+import type { RamenSettings } from '../../api/placement/settings.js';
+import { selectPeerClasses } from './peer-class-selection.js';
+import { buildVolSyncSpec } from './volsync-spec.js';
 
 export interface VrgManifestSources {
   drpc: DRPlacementControl;
@@ -33,8 +34,10 @@ export interface VrgManifestSources {
   before?: VolumeReplicationGroup;
   /** The other cluster's manifest. */
   peer?: VolumeReplicationGroup;
-  /** Storage classes that the application's volumes use. */
-  usedClasses: readonly string[];
+  /** The VRG as the cluster last reported it. */
+  live?: VolumeReplicationGroup;
+  /** Undefined if they cannot be read. */
+  settings?: Pick<RamenSettings, 'volSyncDisabled' | 'multiNamespaceVolSync' | 'opsNamespace'>;
 }
 
 export type VrgBuildResult =
@@ -43,7 +46,6 @@ export type VrgBuildResult =
 
 export function buildVrg(sources: VrgManifestSources, want: VrgWant, token: string): VrgBuildResult {
   const { drpc, before, cluster, vrgNamespace } = sources;
-  // Without its rdSpec, a promoted VRG restores nothing and starts on a half-copied volume (P18.3).
   const unsupported = before && findUnsupportedFeature(before);
   if (unsupported !== undefined)
     return {
@@ -83,6 +85,25 @@ export function buildVrg(sources: VrgManifestSources, want: VrgWant, token: stri
   };
 }
 
+/** The fields that are omitted unless they are set. Every other field of an existing manifest is kept (P18.8). */
+const OPTIONAL_FIELDS: ReadonlySet<string> = new Set<keyof VrgSpec>([
+  'async',
+  'sync',
+  'prepareForFinalSync',
+  'runFinalSync',
+  'action',
+  'dryRun',
+  'kubeObjectProtection',
+  'protectedNamespaces',
+]);
+
+/** The operator fills in a missing selector and the work agent removes it again, each time as a new generation. */
+export const EMPTY_CLASS_SELECTORS = {
+  replicationClassSelector: {},
+  volumeSnapshotClassSelector: {},
+  volumeGroupSnapshotClassSelector: {},
+};
+
 function buildSpec(sources: VrgManifestSources, want: VrgWant): VrgSpec | undefined {
   const { drpc, policy, before, peer, drClusters } = sources;
   const existing = before?.spec ?? peer?.spec;
@@ -93,11 +114,12 @@ function buildSpec(sources: VrgManifestSources, want: VrgWant): VrgSpec | undefi
   const action = want.action ?? before?.spec.action ?? '';
   const { kubeObjectProtection, protectedNamespaces, pvcSelector } = drpc.spec;
   return {
+    ...Object.fromEntries(Object.entries(before?.spec ?? {}).filter(([name]) => !OPTIONAL_FIELDS.has(name))),
     pvcSelector,
     replicationState: want.replicationState,
     s3Profiles: profiles.length > 0 ? [...new Set(profiles)].sort() : (existing?.s3Profiles ?? []),
     ...buildReplicationSpec(sources, want),
-    volSync: { disabled: true },
+    volSync: buildVolSyncSpec(sources, want),
     ...(want.prepareForFinalSync && { prepareForFinalSync: true }),
     ...(want.runFinalSync && { runFinalSync: true }),
     ...(action !== '' && { action }),
@@ -116,51 +138,18 @@ function buildReplicationSpec(sources: VrgManifestSources, want: VrgWant): Pick<
       ...(existing?.async && { async: existing.async }),
       ...(existing?.sync && { sync: existing.sync }),
     };
-  const isSync = isMetro(policy);
-  const offered = (isSync ? policy.status?.sync?.peerClasses : policy.status?.async?.peerClasses) ?? [];
-  const peerClasses = selectPeerClasses(sources, want, offered);
+  const peerClasses = selectPeerClasses(sources, policy, want);
   const listed = peerClasses.length > 0 ? { peerClasses } : {};
-  if (isSync) return { sync: listed };
+  if (isMetro(policy)) return { sync: { ...before?.spec.sync, ...listed } };
   const { spec } = policy;
   return {
     async: {
-      ...(spec.replicationClassSelector && { replicationClassSelector: spec.replicationClassSelector }),
-      ...(spec.volumeSnapshotClassSelector && {
-        volumeSnapshotClassSelector: spec.volumeSnapshotClassSelector,
-      }),
-      ...(spec.volumeGroupSnapshotClassSelector && {
-        volumeGroupSnapshotClassSelector: spec.volumeGroupSnapshotClassSelector,
-      }),
+      ...before?.spec.async,
+      replicationClassSelector: spec.replicationClassSelector ?? {},
+      volumeSnapshotClassSelector: spec.volumeSnapshotClassSelector ?? {},
+      volumeGroupSnapshotClassSelector: spec.volumeGroupSnapshotClassSelector ?? {},
       schedulingInterval: spec.schedulingInterval ?? '',
       ...listed,
     },
   };
 }
-
-/**
- * Losing a class can leave a volume unprotected, so classes are never removed. Only classes that volumes use are added.
- */
-function selectPeerClasses(
-  { before, peer, usedClasses }: VrgManifestSources,
-  want: VrgWant,
-  offered: PeerClass[],
-): PeerClass[] {
-  // The primary's list is authoritative. A VRG that becomes primary keeps what both had.
-  const authoritative =
-    [before, peer].find((vrg) => vrg?.spec.replicationState === 'primary') ?? before ?? peer;
-  if (authoritative === undefined) return offered;
-  const existing = peerClassesOf(authoritative.spec);
-  const refreshed = existing.map((own) => offered.find((each) => isSamePeerClass(each, own)) ?? own);
-  if (want.replicationState === 'secondary' && authoritative !== before) return refreshed;
-  const added = offered.filter(
-    (each) =>
-      usedClasses.includes(each.storageClassName ?? '') &&
-      !existing.some((own) => isSamePeerClass(each, own)),
-  );
-  return [...refreshed, ...added];
-}
-
-const isSamePeerClass = (a: PeerClass, b: PeerClass): boolean =>
-  a.storageClassName === b.storageClassName &&
-  (a.replicationID ?? '') === (b.replicationID ?? '') &&
-  JSON.stringify(a.clusterIDs ?? []) === JSON.stringify(b.clusterIDs ?? []);

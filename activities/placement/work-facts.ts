@@ -3,10 +3,16 @@ import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { WorkFacts } from '../../workflows/placement/contract-activities.js';
+import { claimKeyOf, volSyncDestinationsOf } from '../../api/placement/volsync.js';
+import { addVolSyncEntries } from './volsync-spec.js';
 
-/** @param isCurrent checks whether the manifest matches what would be written now */
+/**
+ * @param peer the other cluster's VRG, if its view was read
+ * @param isCurrent checks whether the manifest matches what would be written now
+ */
 export function workFacts(
   work: ManifestWork,
+  peer: VolumeReplicationGroup | undefined,
   isCurrent: (vrg: VolumeReplicationGroup) => boolean,
 ): WorkFacts {
   const vrg = vrgInWork(work);
@@ -17,6 +23,7 @@ export function workFacts(
   const notApplied = work.status?.conditions?.find(
     ({ type, status }) => type === 'Applied' && status === 'False',
   );
+  const destinations = volSyncDestinationsOf(vrg).map(({ protectedPVC }) => claimKeyOf(protectedPVC));
   return {
     uid: work.metadata.uid ?? '',
     deleting: work.metadata.deletionTimestamp !== undefined,
@@ -32,6 +39,8 @@ export function workFacts(
     runFinalSync: vrg?.spec.runFinalSync === true,
     ...(test !== undefined && { test }),
     isCurrent: vrg !== undefined && isCurrent(vrg),
+    ...(destinations.length > 0 && { destinations }),
+    ...(vrg !== undefined && addVolSyncEntries(vrg, peer) !== vrg && { isVolSyncBehind: true }),
     ...(notApplied !== undefined && {
       notApplied: `${notApplied.reason}: ${notApplied.message ?? ''}`.slice(0, 300),
     }),

@@ -4,6 +4,7 @@ import {
   isVrg,
   findOtherWorkOwner,
   viewState,
+  vrgInView,
   vrgInWork,
 } from '../../api/placement/managed-objects.js';
 import {
@@ -23,6 +24,7 @@ import type { DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
 import { isSameVrgManifest } from './vrg-current.js';
 import { buildVrg } from './vrg-manifest.js';
+import { addVolSyncEntries, removeVolSyncDestinations } from './volsync-spec.js';
 
 const buildWork = (options: {
   cluster: string;
@@ -103,7 +105,8 @@ export async function writeVrgWork(
   if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl no longer exists' };
   const peerName = scene.clusters.find((each) => each !== cluster);
   return retryHubWrite(async () => {
-    const [view, found, peerWork] = await Promise.all([
+    const [read, view, found, peerWork] = await Promise.all([
+      readRamenSettings(hub),
       hub.view(cluster, names.view),
       hub.work(cluster, names.work),
       peerName === undefined ? undefined : hub.work(peerName, names.work),
@@ -111,20 +114,17 @@ export async function writeVrgWork(
     const before = vrgInWork(found);
     const refused = checkWritable(found, { cluster, names, uid: drpc.metadata.uid ?? '', token });
     if (refused !== undefined) return refused;
-    const peer = vrgInWork(peerWork);
-    const observed = isVrg(view?.status?.result) ? view.status.result : undefined;
-    const usedClasses =
-      observed?.status?.protectedPVCs?.flatMap(({ storageClassName }) => storageClassName ?? []) ?? [];
     const built = buildVrg(
       {
         drpc,
         policy: scene.policy,
         drClusters: scene.drClusters,
         cluster,
-        usedClasses,
         vrgNamespace: names.vrgNamespace,
-        ...(before !== undefined && { before }),
-        ...(peer !== undefined && { peer }),
+        before,
+        peer: vrgInWork(peerWork),
+        live: vrgInView(view),
+        ...(read.kind === 'read' && { settings: read.settings }),
       },
       want,
       token,
@@ -132,6 +132,38 @@ export async function writeVrgWork(
     if (built.kind === 'invalid') return { kind: 'Rejected', message: built.message };
     if (before !== undefined && isSameVrgManifest(built.vrg, before)) return { kind: 'Unchanged' };
     return putWork(hub, buildWork({ cluster, name: names.work, names, manifests: [built.vrg] }), found);
+  });
+}
+
+/** Changes only the VolSync lists of a manifest, so that a spec that was not accepted cannot reach the cluster. */
+export async function writeVolSyncEntries(
+  hub: PlacementHubClient,
+  { names, drpc, clusters }: DrpcContext,
+  { cluster, remove, token }: { cluster: string; remove?: readonly string[]; token: string },
+): Promise<WriteResult> {
+  if (drpc === undefined) return { kind: 'Missing', message: 'the DRPlacementControl no longer exists' };
+  const peer = clusters.find((each) => each !== cluster);
+  return retryHubWrite(async () => {
+    const [found, peerView] = await Promise.all([
+      hub.work(cluster, names.work),
+      peer === undefined || remove !== undefined ? undefined : hub.view(peer, names.view),
+    ]);
+    const refused = checkWritable(found, { cluster, names, uid: drpc.metadata.uid ?? '', token });
+    if (refused !== undefined) return refused;
+    const before = vrgInWork(found);
+    if (before === undefined)
+      return {
+        kind: 'Missing',
+        message: `ManifestWork ${cluster}/${names.work} has no VolumeReplicationGroup`,
+      };
+    const { spec } =
+      remove === undefined
+        ? addVolSyncEntries(before, vrgInView(peerView))
+        : removeVolSyncDestinations(before, remove);
+    const annotations = { ...before.metadata.annotations, [PLACEMENT_ANNOTATIONS.token]: token };
+    const vrg = { ...before, metadata: { ...before.metadata, annotations }, spec };
+    if (isSameVrgManifest(vrg, before)) return { kind: 'Unchanged' };
+    return putWork(hub, buildWork({ cluster, name: names.work, names, manifests: [vrg] }), found);
   });
 }
 

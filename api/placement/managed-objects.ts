@@ -55,6 +55,12 @@ export function isVrg(value: unknown): value is VolumeReplicationGroup {
   );
 }
 
+/** Returns the last VRG that a view has shown, unless the view reports that it is gone. */
+export function vrgInView(view: ManagedClusterView | undefined): VolumeReplicationGroup | undefined {
+  const result = view?.status?.result;
+  return view !== undefined && viewState(view) !== 'absent' && isVrg(result) ? result : undefined;
+}
+
 /** Returns only the objects in a list, because data written by a managed cluster may have any shape. */
 export const objectsInList = <T>(value: readonly T[] | undefined): T[] =>
   Array.isArray(value) ? (value as T[]).filter((item) => typeof item === 'object' && item !== null) : [];

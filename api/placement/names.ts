@@ -31,14 +31,18 @@ export const RAMEN_ANNOTATIONS = {
   appNamespace: `${OWN}/app-namespace`,
   /** On the DRPlacementControl and the VRG: a test failover. */
   testFailover: `${OWN}/test-failover-dryrun`,
+  /** On the DRPlacementControl and the VRG: "false" if VolSync's sources need the addresses of their destinations. */
+  submariner: `${OWN}/is-submariner-enabled`,
+  /** On the DRPlacementControl and the VRG: "true" syncs the volumes as a consistency group. */
+  consistencyGroups: `${OWN}/is-cg-enabled`,
   /** On the Placement: stops the scheduler from writing its decisions. */
   schedulingDisabled: 'cluster.open-cluster-management.io/experimental-scheduling-disable',
 } as const;
 
 /** Annotations that are copied from the DRPlacementControl to the VRG. */
 export const VRG_COPIED_ANNOTATIONS = [
-  `${OWN}/is-cg-enabled`,
-  `${OWN}/is-submariner-enabled`,
+  RAMEN_ANNOTATIONS.consistencyGroups,
+  RAMEN_ANNOTATIONS.submariner,
   `${OWN}/use-volsync-for-pvc-protection`,
   `${OWN}/enable-diff`,
 ] as const;
@@ -115,6 +119,8 @@ export const vrgWorkName = (drpc: string, vrgNamespace: string): string => `${dr
 export const namespaceWorkName = (drpc: string, vrgNamespace: string): string =>
   `${drpc}-${vrgNamespace}-ns-mw`;
 export const vrgViewName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mcv`;
+/** The Secret with the key of VolSync on the managed clusters (P19.3). */
+export const volSyncSecretName = (drpc: string): string => `${drpc}-vs-secret`;
 /** Drover uses the first PlacementDecision. */
 export const placementDecisionName = (placement: string, n = 1): string => `${placement}-decision-${n}`;
 export const maintenanceWorkName = (replicationId: string): string => `${replicationId}-mmode-mw`;

@@ -38,6 +38,8 @@ export interface RecordedPlan {
   target: string;
   clusters: [string, string];
   dryRun: boolean;
+  /** The application has VolSync claims, so the plan includes step S1 (P19.8). */
+  volSync?: true;
   /** The Placement's decisions when the plan started. */
   decision: { current: string | null; retained: string[] };
   before: PlanBefore;

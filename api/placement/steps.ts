@@ -38,6 +38,7 @@ export const PLACEMENT_OUTLINE = {
   R7: { title: 'place on {target}' },
   R8: { title: 'protect {target}' },
   RH: { title: 'stay on {target}' },
+  S1: { title: 'stop receiving on {target}' },
   T1: { title: 'test on {target}' },
   P1: { title: 'keep {target}' },
   V1: { title: 'demote {target}' },
@@ -62,6 +63,16 @@ export const PLACEMENT_SEQUENCES = {
   promote: ['P1', 'F6', 'F7', 'F8', 'F9', 'F10'],
   revert: ['V1', 'V2', 'V3', 'V4'],
 } as const satisfies Record<PlacementSequenceName, readonly PlacementStepName[]>;
+
+/** The steps of a plan. With VolSync, S1 follows the step that places the application for good (P19.8). */
+export function planStepsOf({
+  sequence,
+  volSync,
+}: Pick<RecordedPlan, 'sequence' | 'volSync'>): readonly PlacementStepName[] {
+  const steps: readonly PlacementStepName[] = PLACEMENT_SEQUENCES[sequence];
+  if (volSync !== true || sequence === 'test') return steps;
+  return steps.flatMap((name) => (name === 'F7' || name === 'R7' ? [name, 'S1'] : [name]));
+}
 
 /** The value of the `steps` annotation: when the steps of one plan started (P4.5). */
 export interface RecordedSteps {

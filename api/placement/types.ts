@@ -64,7 +64,7 @@ export interface DrpcSpec {
   dryRun?: boolean;
   protectedNamespaces?: string[];
   kubeObjectProtection?: KubeObjectProtection;
-  volSyncSpec?: Record<string, unknown>;
+  volSyncSpec?: { moverConfig?: unknown[] };
   retainNamespaceSCCAcrossPeers?: boolean;
 }
 
@@ -146,6 +146,12 @@ export interface DRCluster extends Typed {
   };
 }
 
+/** An entry of `rdSpec`, `rsSpec` or `rdInfo`. */
+export interface VolSyncEntry {
+  protectedPVC?: ProtectedPvc;
+  rsyncTLS?: { address?: string; tlsSecretRef?: { name: string } };
+}
+
 export interface VrgSpec {
   pvcSelector: LabelSelector;
   replicationState: string;
@@ -158,7 +164,7 @@ export interface VrgSpec {
     peerClasses?: PeerClass[];
   };
   sync?: { peerClasses?: PeerClass[] };
-  volSync?: { disabled?: boolean; rdSpec?: unknown; rsSpec?: unknown };
+  volSync?: { disabled?: boolean; rdSpec?: VolSyncEntry[]; rsSpec?: VolSyncEntry[]; moverConfig?: unknown[] };
   prepareForFinalSync?: boolean;
   runFinalSync?: boolean;
   action?: string;
@@ -183,11 +189,14 @@ export interface ProtectedPvc {
   replicationID?: StorageIdentifier;
   conditions?: RamenCondition[];
   lastSyncTime?: string;
+  lastSyncDuration?: string;
+  lastSyncBytes?: number;
 }
 
 export interface VrgStatus {
   state?: string;
   protectedPVCs?: ProtectedPvc[];
+  rdInfo?: VolSyncEntry[];
   conditions?: RamenCondition[];
   observedGeneration?: number;
   lastUpdateTime?: string;

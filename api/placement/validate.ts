@@ -7,6 +7,7 @@ import { RAMEN_ANNOTATIONS, namespaceWorkName, vrgViewName, vrgWorkName } from '
 import type { DRCluster, DRPlacementControl, DRPolicy, ManifestWork } from './types.js';
 import { checkPlacementRef, selectedClusters, type PlacementRefContext } from './validate-placement.js';
 import { awaited, refused, type DrpcFinding } from './finding.js';
+import { findPeerClassWait } from './policy.js';
 
 /** Another DRPlacementControl on the same hub. */
 export interface DrpcNeighbor {
@@ -120,13 +121,15 @@ function checkPolicyRef({ spec }: DRPlacementControl, context: DrpcValidationCon
   if (policy.metadata.deletionTimestamp !== undefined)
     return [awaited(`DRPolicy "${name}" is being deleted`)];
   const validated = policy.status?.conditions?.find(({ type }) => type === 'Validated');
-  return validated?.status === 'True'
-    ? []
-    : [
-        awaited(
-          `DRPolicy "${name}" is not Validated yet${validated?.message === undefined ? '' : `: ${validated.message}`}`,
-        ),
-      ];
+  if (validated?.status !== 'True')
+    return [
+      awaited(
+        `DRPolicy "${name}" is not Validated yet${validated?.message === undefined ? '' : `: ${validated.message}`}`,
+      ),
+    ];
+  // The classes in the first manifest decide for good how each claim is replicated (P22.4).
+  const pending = findPeerClassWait(policy);
+  return pending === undefined ? [] : [awaited(`DRPolicy "${name}" has no peerClasses yet: ${pending}`)];
 }
 
 interface RequestedCluster {

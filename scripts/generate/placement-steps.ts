@@ -8,6 +8,7 @@ import { PLACEMENT_SEQUENCES, placementStepOf } from '../../workflows/placement/
 import type { PlacementStep, PlacementStepName, StepWrite } from '../../workflows/placement/steps.js';
 import type { PlacementSequenceName } from '../../workflows/placement/terms.js';
 import { STUCK_REASONS } from '../../workflows/placement/waits.js';
+import { planStepsOf } from '../../api/placement/steps.js';
 
 export const PLACEMENT_STEPS_PAGE = 'docs/reference/placement-steps.md';
 
@@ -25,9 +26,9 @@ const TITLES: Record<PlacementSequenceName, string> = {
 /** The preconditions that a request waits for before its plan starts, as the first cells of a table row. */
 const GATES: Partial<Record<PlacementSequenceName, string>> = {
   failover:
-    '| F1 | unchanged | – | in a fresh view, `{target}` is verified Secondary or is already primary; Metro: it is not fenced. If it has no VRG, a secondary is created',
+    '| F1 | unchanged | – | in a fresh view, `{target}` is verified Secondary or is already primary; Metro: it is not fenced. If it has no VRG, a secondary is created. VolSync: it has received each claim',
   relocate:
-    '| R1 | unchanged | – | in fresh views, there is one primary, `{target}` is verified Secondary, and `{home}` is DataReady and ClusterDataProtected and protects at least one claim; Metro: `{target}` is not fenced',
+    '| R1 | unchanged | – | in fresh views, there is one primary, `{target}` is verified Secondary, and `{home}` is DataReady and ClusterDataProtected and protects at least one claim; Metro: `{target}` is not fenced; VolSync: it has a destination for each claim',
   test: '| F1 | unchanged | – | as for a failover; also, `{home}` is primary, is protected, and was synced at most three intervals ago',
 };
 
@@ -42,6 +43,7 @@ export function renderPlacementStepsPage(): string {
     '',
     '- `{home}` is the last verified primary cluster, `{target}` is the destination, and `{old}` is the cluster that is not the target.',
     "- `D/plan` is Drover's annotation that records the running plan. `R/last-*` are Ramen's annotations for the last action and cluster.",
+    '- Step S1 runs only for an application with [VolSync](../placement/volsync.md) claims.',
     '- A view is fresh if it was updated after Drover requested a refresh, or if it contains the token of the write being verified.',
     '',
   ];
@@ -67,7 +69,7 @@ function renderSequence(sequence: PlacementSequenceName): string[] {
     '| Step | Progression (phase) | Writes | Gate and verification | Stuck after |',
     '| --- | --- | --- | --- | --- |',
     ...(gate === undefined ? [] : [`${gate} | ${minutes('gate')} |`]),
-    ...PLACEMENT_SEQUENCES[sequence].map((name) => renderStep(name, placementStepOf(name))),
+    ...planStepsOf({ sequence, volSync: true }).map((name) => renderStep(name, placementStepOf(name))),
   ];
 }
 
@@ -100,6 +102,10 @@ function describeWrite(write: StepWrite): string {
       return `namespace on {${write.on}}`;
     case 'refresh':
       return `manifest of {${write.on}} refreshed, unless just verified`;
+    case 'volSyncKey':
+      return 'VolSync: the key';
+    case 'volSync':
+      return write.change === 'receive' ? `VolSync: rdSpec of {${write.on}}` : `{${write.on}} without rdSpec`;
     case 'claims':
       return `Regional: a claim on each MaintenanceMode of {${write.on}}`;
     case 'release':

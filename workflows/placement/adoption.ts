@@ -1,11 +1,12 @@
 /** Decides how to adopt a placement, at the start of every epoch and after the hub was rolled back (P13.3). Pure. */
 import type { Desired } from '../core/contract-entity.js';
-import type { PlacementDesired, RecordedPlan, WriteToken } from './contract.js';
+import type { PlacementAction, PlacementDesired, RecordedPlan, WriteToken } from './contract.js';
 import { lastVrgOf } from './contract-activities.js';
 import type { PlacementObservation, StoreAnswer } from './contract-activities.js';
 import {
   clusterAnswerOf,
   foundVrgOf,
+  hasFinalSyncFlag,
   hasTrueCondition,
   isVrgPrimary,
   otherClusterOf,
@@ -21,6 +22,7 @@ import type { PlacementPause } from './state.js';
 import { PLACEMENT_SEQUENCES } from './steps.js';
 import type { PlacementStepName } from './steps.js';
 import type { PlacementSequenceName } from './terms.js';
+import { showsVolSync } from './volsync.js';
 
 export interface AdoptionContext {
   uid: string;
@@ -79,9 +81,10 @@ export const findOrphanedVrgs = ({
   });
 
 /** Infers from the phase and spec which action was in progress when Ramen was stopped (P13.3). */
-export function inferRamenPlan({ uid, desired, obs, clusters }: AdoptionContext): RecordedPlan | undefined {
-  const { phase = '', progression, plan, lastCluster, lastAction } = obs.hub.drpc ?? {};
-  const { action, dryRun = false } = desired.spec;
+export function inferRamenPlan(context: AdoptionContext): RecordedPlan | undefined {
+  const { desired, obs, clusters } = context;
+  const { phase = '', progression, plan } = obs.hub.drpc ?? {};
+  const { action } = desired.spec;
   const target = destinationOf(desired.spec) ?? '';
   if (
     action === undefined ||
@@ -94,6 +97,16 @@ export function inferRamenPlan({ uid, desired, obs, clusters }: AdoptionContext)
   const isPromoted = vrgWorkOf(obs, target)?.replicationState === 'primary';
   if (!phases.includes(phase) || progression === 'Completed' || (phase === phases[1] && !isPromoted))
     return undefined;
+  return buildPlanFromSpec(context, action, target);
+}
+
+function buildPlanFromSpec(
+  { uid, desired, obs, clusters }: AdoptionContext,
+  action: PlacementAction,
+  target: string,
+): RecordedPlan {
+  const { lastCluster, lastAction } = obs.hub.drpc ?? {};
+  const { dryRun = false } = desired.spec;
   const { current = null, retained } = obs.hub.decision;
   return {
     uid,
@@ -118,8 +131,34 @@ export function inferRamenPlan({ uid, desired, obs, clusters }: AdoptionContext)
 
 export function decideAdoption(context: AdoptionContext): Adoption {
   const known = knownPlan(context);
-  if (known !== undefined) return known;
-  return decideByRules(context);
+  if (known?.kind === 'store' || (known?.kind === 'plan' && !known.isOver)) return known;
+  return decideUnknownFinalSync(context) ?? known ?? decideByRules(context);
+}
+
+/**
+ * An unknown plan left a VolSync primary with a final-sync flag. It cannot return by way of Secondary, because it has
+ * no snapshot to restore, so the relocation can only be finished (P19.11).
+ */
+function decideUnknownFinalSync(context: AdoptionContext): Adoption | undefined {
+  const { obs, clusters, desired, plan, written } = context;
+  const home = clusters.find((cluster) => hasFinalSyncFlag(obs, cluster) && showsVolSync(obs, cluster));
+  if (home === undefined) return undefined;
+  const target = otherClusterOf(clusters, home);
+  const isTargetPrimary = [foundVrgOf(obs, target)?.vrg, vrgWorkOf(obs, target)].some(
+    (vrg) => vrg?.replicationState === 'primary',
+  );
+  // A failover has already replaced the relocation.
+  if (isTargetPrimary) return undefined;
+  const isRequested = desired.spec.action === 'Relocate' && desired.spec.preferredCluster === target;
+  const isKnown = clusters.every((cluster) => foundVrgOf(obs, cluster) !== undefined);
+  if (isRequested && isKnown && written === undefined) {
+    const resumed = { ...buildPlanFromSpec(context, 'Relocate', target), plan: (plan?.plan ?? 0) + 1 };
+    return { kind: 'plan', plan: resumed, isOver: false, home };
+  }
+  return allowFailover(
+    '2/≥1',
+    `${home} is in the final sync of a relocation, which cannot be reversed with VolSync; to finish it without data loss, set action: Relocate and preferredCluster: ${target}`,
+  );
 }
 
 /** Adopts by the recorded plan, if that plan can be trusted. */

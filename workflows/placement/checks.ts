@@ -23,6 +23,7 @@ import {
 } from './facts.js';
 import type { PlacementState, RunningPlan } from './state.js';
 import type { PlanClusterRole, StuckReason } from './terms.js';
+import { describeMissingDestinations, listClaims } from './volsync.js';
 
 export interface PlacementCheckContext {
   plan: RunningPlan;
@@ -239,6 +240,13 @@ function checkTargetHasClaims(context: PlacementCheckContext): PlacementCheckRes
   return { ok: false, reason: 'NoClaimsProtected', cluster: old, seen: describeNoClaims(obs, target) };
 }
 
+/** The claims that the promoted target reports as impossible to restore (P19.9). */
+export function findClaimsWithoutSnapshot(context: PlacementCheckContext): string[] {
+  const { target } = context.plan.record;
+  if (!showsLastWrite(context, target)) return [];
+  return foundVrgOf(context.obs, target)?.vrg.volSync?.withoutSnapshot ?? [];
+}
+
 export const GATES = {
   identifiersKnown: {
     description: 'the storage of the volumes on {home} is known',
@@ -272,7 +280,9 @@ export const GATES = {
       if (!showsLastWrite(context, clusterForRole(context.plan, 'old')))
         return failedCheck(context, 'old', 'WorkNotApplied');
       const target = clusterAnswerOf(context.obs, context.plan.record.target);
-      return isVrgReady(target) && isVrgPrimary(target)
+      // F6 has proven the restore. A claim that is new since then gets its address only after this step (P19.6).
+      const without = lastVrgOf(target)?.volSync?.needsAddresses === true ? 'DataReady' : undefined;
+      return isVrgReady(target, without) && isVrgPrimary(target)
         ? checkTargetHasClaims(context)
         : failedCheck(context, 'target', 'RestorePending');
     },
@@ -285,6 +295,8 @@ export const GATES = {
       const { home, target } = context.plan.record;
       if (!isSecondaryProven(clusterAnswerOf(context.obs, target)))
         return failedCheck(context, 'target', 'TargetNotSecondary');
+      const missing = describeMissingDestinations(context, home, target);
+      if (missing !== undefined) return failedCheck(context, 'target', 'TargetNotSecondary', missing);
       const isPrepared =
         showsLastWrite(context, home) &&
         foundVrgOf(context.obs, home)?.vrg.prepareForFinalSyncComplete === true;
@@ -386,9 +398,29 @@ export const PROOFS = {
     evaluate: (context) => {
       const { target } = context.plan.record;
       const isOurs = !isWrittenByPlan(context, target) || showsLastWrite(context, target);
-      return isOurs && isVrgReady(clusterAnswerOf(context.obs, target))
+      if (isOurs && isVrgReady(clusterAnswerOf(context.obs, target))) return OK;
+      const lacking = findClaimsWithoutSnapshot(context);
+      return lacking.length === 0
+        ? failedCheck(context, 'target', 'RestorePending')
+        : failedCheck(
+            context,
+            'target',
+            'SnapshotMissing',
+            `no snapshot of the VolSync claims ${listClaims(lacking)}`,
+          );
+    },
+  },
+  targetStoppedReceiving: {
+    description: '{target} has applied the manifest without rdSpec',
+    reads: ['target'],
+    freshReads: [],
+    evaluate: (context) => {
+      const { target } = context.plan.record;
+      const vrg = foundVrgOf(context.obs, target)?.vrg;
+      const isApplied = !isWrittenByPlan(context, target) || showsLastWrite(context, target);
+      return vrg !== undefined && isApplied && (vrg.volSync?.destinations ?? []).length === 0
         ? OK
-        : failedCheck(context, 'target', 'RestorePending');
+        : failedCheck(context, 'target', 'WorkNotApplied');
     },
   },
   oldShowsSecondary: {

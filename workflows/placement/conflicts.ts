@@ -11,7 +11,9 @@ export type ConflictRow =
   | 'F9–F10'
   | 'FH'
   | 'R1–R2'
+  | 'R2 with VolSync'
   | 'R3–R5'
+  | 'R3–R5 with VolSync'
   | 'R3–R5 turned'
   | 'R6'
   | 'R7–R8'
@@ -83,7 +85,11 @@ export const PLAN_CONFLICTS: Record<ConflictRow, Record<ConflictColumn, Conflict
   'F9–F10': cells('same', 'gate', 'after', 'after'),
   FH: cells('same', 'gate', 'after', 'after'),
   'R1–R2': cells('gate', 'dropped', 'same', 'dropped', DROPS),
+  // R2 stops VolSync's schedule for good, so only a Failover, as the way out of an emergency, drops the plan (P19.11).
+  'R2 with VolSync': cells('gate', 'dropped', 'same', 'after', DROPS),
   'R3–R5': cells('gate', 'turn', 'same', 'turn'),
+  // The source has no snapshot from which its deleted claims could be restored.
+  'R3–R5 with VolSync': cells('gate', 'after', 'same', 'after'),
   'R3–R5 turned': cells('after', 'gate', 'same', 'after'),
   R6: cells('after', 'gateExchanged', 'same', 'afterEvent'),
   'R7–R8': cells('after', 'gateReadBack', 'same', 'after'),
@@ -114,7 +120,15 @@ const DROPPABLE: ReadonlySet<PlacementStepName> = new Set(['F2', 'F3']);
  * @param cleared whether R3 has removed the decision: the write succeeded, or the decision was observed to be gone
  */
 export function conflictRowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
-  const name = stepAt(plan.sequence, plan.index);
+  const row = commonRowOf(plan, cleared);
+  if (plan.record.volSync !== true) return row;
+  if (row === 'R3–R5') return 'R3–R5 with VolSync';
+  const hasWrittenNothing = plan.index === 0 && plan.part === 'write' && plan.write < 2;
+  return row === 'R1–R2' && !hasWrittenNothing ? 'R2 with VolSync' : row;
+}
+
+function commonRowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
+  const name = stepAt(plan.record, plan.index);
   const { home, target } = plan.record;
   switch (plan.sequence) {
     case 'deploy':

@@ -41,6 +41,7 @@ import {
   pauseAdviceFor,
 } from './waits.js';
 import type { PlacementStep } from './steps.js';
+import { noteVolSyncWrite, observeVolSync } from './volsync.js';
 
 /** The side effects of a placement. */
 export interface PlacementEffects {
@@ -96,6 +97,8 @@ export interface PlacementContext {
     cluster: string;
     since: number;
     told?: string;
+    /** How the user can end the wait. */
+    advice?: string;
   };
   /** The plan position for which the latest observation was made. */
   observedPosition?: string;
@@ -107,6 +110,8 @@ export interface PlacementContext {
   repairAt?: number;
   /** Descriptions of the drift that is waiting for repair. */
   unrepairedDrift?: string[];
+  /** Why the last update of the VolSync lists failed. */
+  volSyncFailure?: { reason: StuckReason; message: string };
   /** Describes the activity that keeps failing. It replaces Stuck until the activity ends (P11.5). */
   failing?: string;
   /** The next reconcile must run adoption. */
@@ -151,9 +156,12 @@ function progressingOf({
 }: PlacementContext): Omit<PlacementCondition, 'observedGeneration'> {
   const { running, paused, refused } = state;
   const name = running === undefined ? undefined : stepNameOf(running);
+  const advice = request?.advice === undefined ? '' : `. To fix: ${request.advice}`;
+  const pendingRequest =
+    request === undefined
+      ? ''
+      : `; ${request.action} to ${request.target} is waiting: ${request.until}${advice}`;
   if (running !== undefined && name !== undefined) {
-    const pendingRequest =
-      request === undefined ? '' : `; ${request.action} to ${request.target} is waiting: ${request.until}`;
     const refusal = refused === undefined ? '' : `${REFUSED_MEANWHILE}${refused.message}`;
     const reason = waiting?.reason === 'WaitingForOldHome' ? waiting.reason : name;
     return {
@@ -173,7 +181,10 @@ function progressingOf({
     return {
       status: 'False',
       reason: 'Paused',
-      message: `${paused.message}. ${paused.remedy ?? pauseAdviceFor({ ...object, plan: state.plan })}`,
+      message:
+        advice === ''
+          ? `${paused.message}. ${paused.remedy ?? pauseAdviceFor({ ...object, plan: state.plan })}`
+          : `${paused.message}${pendingRequest}`,
     };
   if (waiting !== undefined) return { status: 'True', reason: waiting.step, message: waiting.message };
   if (effects.retiring() !== undefined) return { status: 'True', reason: 'Deleting', message: '' };
@@ -234,11 +245,16 @@ export function nextToken({ state }: PlacementContext): WriteToken {
   return formatFencingToken({ fence: state.fence, plan: state.plan, write: state.writes });
 }
 
-const KINDS_WITH_TOKEN: ReadonlySet<PlacementMutation['kind']> = new Set(['vrg', 'decision', 'adopt']);
+const KINDS_WITH_TOKEN: ReadonlySet<PlacementMutation['kind']> = new Set([
+  'vrg',
+  'volSync',
+  'decision',
+  'adopt',
+]);
 
 export type PlacementWriteOutcome =
   /** For a write of decisions, `decision` is the hub's response. */
-  | { kind: 'done'; decision?: PlacementObservation['hub']['decision'] | undefined }
+  | { kind: 'done'; isChanged: boolean; decision?: PlacementObservation['hub']['decision'] | undefined }
   | { kind: 'adopt' }
   | { kind: 'failed'; reason: StuckReason; message: string };
 
@@ -256,7 +272,9 @@ export async function writePlacementObject(
     case 'Written':
     case 'Unchanged':
       remember(placement, mutation, token ?? '');
-      return result.kind === 'Written' ? { kind: 'done', decision: result.decision } : { kind: 'done' };
+      return result.kind === 'Written'
+        ? { kind: 'done', isChanged: true, decision: result.decision }
+        : { kind: 'done', isChanged: false };
     case 'Superseded':
     case 'OtherOwner':
       return { kind: 'adopt' };
@@ -276,9 +294,20 @@ export async function writePlacementObject(
   }
 }
 
-function remember({ state }: PlacementContext, mutation: PlacementMutation, token: WriteToken): void {
+function remember(
+  { state, effects }: PlacementContext,
+  mutation: PlacementMutation,
+  token: WriteToken,
+): void {
   if (mutation.kind === 'vrg') {
+    noteVolSyncWrite(state, mutation.cluster, mutation.want, effects.now());
     state.written[mutation.cluster] = { ...mutation.want, token };
+  } else if (mutation.kind === 'volSync') {
+    const written = state.written[mutation.cluster];
+    if (written !== undefined) state.written[mutation.cluster] = { ...written, token };
+    // A cluster that receives a claim deletes its stopped ReplicationSource.
+    if (written?.replicationState === 'secondary' && state.volSync?.stopped?.cluster === mutation.cluster)
+      delete state.volSync.stopped;
   } else if (mutation.kind === 'decision') {
     const { current, retained } = mutation;
     state.decision = { current, retained, token };
@@ -294,6 +323,7 @@ export function applyObservation(placement: PlacementContext, obs: PlacementObse
   if (obs.hub.drpc?.isStatusStale === true) placement.sent = '';
   state.vrgNamespace = obs.hub.vrgNamespace;
   if (state.clusters === undefined && obs.hub.policy !== undefined) state.clusters = obs.hub.policy.clusters;
+  observeVolSync({ state, obs });
   const decision = knownDecision({ state, obs });
   for (const cluster of Object.keys(obs.clusters)) {
     placement.answers[cluster] = { ...clusterAnswerOf(obs, cluster), at: obs.at };
@@ -349,6 +379,8 @@ export interface PlacementWait {
   endless?: boolean;
   /** The wait counts as stuck immediately. */
   isFinal?: boolean;
+  /** Replaces the usual advice for the reason. */
+  advice?: string;
 }
 
 /**
@@ -381,13 +413,14 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
     waiting.isFinal === true ||
     // Time does not fix a selector, and the user needs the advice at once.
     reason === 'NoClaimsProtected' ||
+    reason === 'SnapshotMissing' ||
     (bound !== undefined && age >= bound && waiting.endless !== true);
   if (!isOver) {
     delete state.stuck;
     return;
   }
   const work = vrgWorkName(name.name, state.vrgNamespace ?? name.namespace);
-  const advice = stuckAdviceFor(reason, { ...name, cluster, work, step, plan });
+  const advice = waiting.advice ?? stuckAdviceFor(reason, { ...name, cluster, work, step, plan });
   const since =
     state.stuck?.step === step && state.stuck.plan === plan
       ? state.stuck.since

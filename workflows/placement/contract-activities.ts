@@ -126,15 +126,28 @@ export interface VrgFacts {
   failoverIds: ReplicationId[];
   /** It protects no PVC (P18.2). */
   hasNoClaims?: true;
-  /** Storage classes that its volumes use. */
-  storageClasses?: string[];
   /** Up to ten PVCs that prevent it from becoming Secondary because they are in use or not deleted. */
   holdingPvcs: string[];
   lastGroupSyncTime?: string;
   /** Digest of spec.async/sync.peerClasses. Absent if there are none. */
   peerClassesDigest?: string;
-  /** Set if the VRG uses VolSync or has the label `global-vgr` (P2.8). */
+  /** Set if the VRG has the label `global-vgr` (P2.8). */
   unsupported?: string;
+  /** Set if the VRG has VolSync claims or destinations. */
+  volSync?: VolSyncFacts;
+}
+
+/** The time of each VolSync claim's last sync, or `''` before the first. Claims are named `namespace/name`. */
+export type VolSyncClaims = Record<string, string>;
+
+export interface VolSyncFacts {
+  claims: VolSyncClaims;
+  /** The claims in `rdSpec`. */
+  destinations: string[];
+  /** The destinations that a promotion cannot restore, because no sync has completed. */
+  withoutSnapshot?: string[];
+  /** Submariner is off, so a new claim is not DataReady until the peer receives it (P19.6). */
+  needsAddresses?: true;
 }
 
 export interface ReplicationId {
@@ -157,6 +170,8 @@ export interface HubFacts {
     isMetro: boolean;
     clusters: [string, string];
     schedulingIntervalMs: number;
+    /** Claims under this policy may be protected by VolSync. */
+    allowsVolSync?: true;
   };
   /** Undefined if the Placement is missing. */
   placement?: {
@@ -243,6 +258,10 @@ export interface WorkFacts {
    * so on).
    */
   isCurrent: boolean;
+  /** The claims in `rdSpec`, if there are any. */
+  destinations?: string[];
+  /** Its `rdSpec` or `rsSpec` lacks something that the peer's view reports (P19.4, P19.6). */
+  isVolSyncBehind?: true;
   /** The reason for Applied=False. Informational only. */
   notApplied?: string;
   /** It was edited and no longer contains a readable VRG. */
@@ -295,6 +314,13 @@ export type PlacementMutation =
   | { kind: 'namespace'; cluster: string }
   /** ManifestWork of the VRG, and its view. */
   | { kind: 'vrg'; cluster: string; want: VrgWant }
+  /**
+   * Changes only the VolSync lists of a manifest. Without `remove`, it adds to them from the peer's view (P19.4,
+   * P19.6). No other write removes an entry of `rdSpec`.
+   */
+  | { kind: 'volSync'; cluster: string; remove?: string[] }
+  /** The key of VolSync, and the objects that deliver it to both clusters (P19.2, P19.3). */
+  | { kind: 'volSyncKey' }
   /** A ManifestWork built from the VRG in the view, with its spec unchanged and our UID (P13.3). */
   | { kind: 'adopt'; cluster: string }
   /**
@@ -349,6 +375,8 @@ export interface RemoveTask<S = PlacementAuthority | PlacementAuthority<DrCluste
     | { kind: 'vrgWork' | 'namespaceWork' | 'view'; cluster: string; uid: string }
     /** Finalizer and annotations of the Placement. */
     | { kind: 'placement'; uid: string }
+    /** The key of VolSync and the objects that deliver it. */
+    | { kind: 'volSyncKey' }
     | DrClusterRemoval;
 }
 
@@ -381,6 +409,7 @@ export type StoreAnswer =
       token?: WriteToken;
       failoverIds: ReplicationId[];
       lastGroupSyncTime?: string;
+      volSyncClaims?: VolSyncClaims;
     }
   | { kind: 'None' }
   | { kind: 'Unknown'; message: string };

@@ -64,14 +64,23 @@ export function validatePlacementManualRequest(
     if (paused === undefined || plan !== state.plan) return `plan ${plan} is not paused`;
     return verb === 'skip' ? 'a pause cannot be skipped: use retry' : undefined;
   }
-  const { stuck } = state;
-  if (verb === 'skip' && stuck?.reason === 'NoClaimsProtected' && stuck.step === step && stuck.plan === plan)
-    return undefined;
+  if (verb === 'skip' && isSkipAdvised(state, plan, step)) return undefined;
   if (running === undefined || name === undefined || running.record.plan !== plan || name !== step)
     return `plan ${plan} is not at step ${step}; ${running === undefined ? 'no plan is running' : `plan ${running.record.plan} is at ${name ?? 'its end'}`}`;
+  if (verb === 'skip' && name === 'R4' && running.record.volSync === true)
+    return 'R4 cannot be skipped, because only the final sync sends the last writes to VolSync claims; to accept their loss, request a Failover';
   return verb === 'retry' || placementStepOf(name).skippable === true
     ? undefined
     : `${step} cannot be skipped`;
+}
+
+/** Whether the step waits for a reason that the user may overrule, although it cannot be skipped otherwise. */
+function isSkipAdvised(state: PlacementState, plan: number, step: string): boolean {
+  const { stuck, volSync, observed, handled } = state;
+  if (step === 'F1')
+    return plan === state.plan && volSync?.held?.generation === observed && observed > handled;
+  const isOverrulable = stuck?.reason === 'NoClaimsProtected' || stuck?.reason === 'SnapshotMissing';
+  return isOverrulable && stuck.step === step && stuck.plan === plan;
 }
 
 /** D2 may be skipped only if the S3 stores hold no data for the application. */
@@ -101,6 +110,10 @@ function retryOrSkip(
   if (step === 'pause') {
     if (paused !== undefined) state.paused = { ...paused, word: true };
     placement.mustAdopt = true;
+    return;
+  }
+  if (step === 'F1') {
+    if (state.volSync?.held !== undefined) state.volSync.held.isSkipped = true;
     return;
   }
   // R1 is the gate of a request, so there is no plan yet.

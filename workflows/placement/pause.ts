@@ -12,6 +12,8 @@ import { expectedTokensOf } from './plan.js';
 import { beginPlan, archivePlan, beginPlanInPlace } from './planning.js';
 import { checkRequestGate, findSourceCluster, placementIntentOf } from './requests.js';
 import type { PlacementIntent } from './state.js';
+import { noteHeldRequest } from './held-request.js';
+import { lastVrgOf, type PlacementObservation } from './contract-activities.js';
 
 /** Reports the reason for the pause in status. */
 export function reportPaused(placement: PlacementContext): void {
@@ -51,6 +53,8 @@ export async function reconcilePaused(placement: PlacementContext): Promise<void
   if (paused === undefined) return;
   const desired = effects.desired();
   const intent = placementIntentOf(desired, state);
+  if (placement.request?.advice !== undefined && placement.request.generation !== desired.generation)
+    delete placement.request;
   if (intent?.action === 'Failover' && (paused.word || desired.generation > paused.generation)) {
     if (await failoverAfterPause(placement, intent)) return;
   }
@@ -83,6 +87,7 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
   if (
     isAccepted &&
     !intent.dryRun &&
+    state.volSync === undefined &&
     hasFinalSyncFlag(obs, intent.to) &&
     isSecondaryProven(clusterAnswerOf(obs, home))
   ) {
@@ -92,13 +97,37 @@ async function failoverAfterPause(placement: PlacementContext, intent: Placement
     await beginPlanInPlace(placement, intent.to, 'relocate');
     return true;
   }
-  if (!isAccepted || hasFinalSyncFlag(obs, intent.to) || !checkRequestGate(context, intent, home).ok)
+  if (!isAccepted || hasFinalSyncFlag(obs, intent.to)) return false;
+  await recallVolSyncClaims(placement, obs, home);
+  const gate = checkRequestGate(context, intent, home);
+  if (!gate.ok) {
+    if (gate.isSkippable === true) noteHeldRequest(placement, intent, gate);
     return false;
+  }
   delete state.paused;
   clearWait(placement);
   const sequence = intent.dryRun ? 'test' : 'failover';
   await beginPlan(placement, { sequence, intent, home });
   return true;
+}
+
+/** A restored hub has never seen the lost cluster, so only the S3 stores know its VolSync claims (P19.9). */
+async function recallVolSyncClaims(
+  { state, effects }: PlacementContext,
+  obs: PlacementObservation,
+  source: string,
+): Promise<void> {
+  const answer = clusterAnswerOf(obs, source);
+  const isKnown =
+    answer.kind !== 'Unknown' ||
+    lastVrgOf(answer) !== undefined ||
+    state.volSync?.claims[source] !== undefined;
+  if (isKnown || obs.hub.policy?.allowsVolSync !== true) return;
+  const store = await effects.store('query the S3 stores');
+  const claims = store.kind === 'Found' && store.cluster === source ? (store.volSyncClaims ?? {}) : {};
+  if (Object.keys(claims).length === 0) return;
+  state.volSync ??= { claims: {} };
+  state.volSync.claims[source] = claims;
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   GATES,
   gateOf,
   clusterForRole,
+  findClaimsWithoutSnapshot,
   findReplicationIds,
   isWrittenByPlan,
   PROOFS,
@@ -14,9 +15,10 @@ import type { RecordedPlan, WriteToken } from './contract.js';
 import type { PlacementMutation, PlacementObservation, ObserveTask, VrgWant } from './contract-activities.js';
 import { clusterAnswerOf, isUnflaggedPrimary, vrgWorkOf } from './facts.js';
 import type { PlacementState, RunningPlan, WrittenDecision } from './state.js';
-import { PLACEMENT_SEQUENCES, stepAt, placementStepOf } from './steps.js';
+import { stepAt, placementStepOf } from './steps.js';
 import type { DecisionWrite, PlacementStep, PlacementStepName, StepWrite } from './steps.js';
 import type { PlanClusterRole } from './terms.js';
+import { planStepsOf } from '../../api/placement/steps.js';
 
 export type PlanOperation =
   /** Only the plan's position changes. */
@@ -40,8 +42,8 @@ export const RECORDED_ANNOTATIONS = {
 } as const;
 
 /** The plan's current step, or undefined at its end. */
-export const stepNameOf = ({ sequence, index }: RunningPlan): PlacementStepName | undefined =>
-  stepAt(sequence, index);
+export const stepNameOf = ({ record, index }: RunningPlan): PlacementStepName | undefined =>
+  stepAt(record, index);
 
 /** A reversed relocate returns to its source cluster and has no final sync to run (P9). */
 const isOmitted = (name: PlacementStepName, { record: { home, target }, sequence }: RunningPlan): boolean =>
@@ -49,7 +51,7 @@ const isOmitted = (name: PlacementStepName, { record: { home, target }, sequence
 
 /** Returns the plan positioned at the start of the step with this index, or at its end. */
 export function atStep(plan: RunningPlan, index: number, now: number): RunningPlan {
-  const name = stepAt(plan.sequence, index);
+  const name = stepAt(plan.record, index);
   if (name === undefined) return { ...plan, index, part: 'end', write: 0, since: now };
   if (isOmitted(name, plan)) return atStep(plan, index + 1, now);
   const step = placementStepOf(name);
@@ -110,10 +112,10 @@ export function readsForCheck(
  * @param last the previous observation
  */
 export function needsMaintenanceModes(
-  { sequence, index }: RunningPlan,
+  { record, index }: RunningPlan,
   last: PlacementObservation | undefined,
 ): boolean {
-  const [step, ...later] = PLACEMENT_SEQUENCES[sequence].slice(index).map(placementStepOf);
+  const [step, ...later] = planStepsOf(record).slice(index).map(placementStepOf);
   if (step === undefined) return false;
   if (step.writes.some(({ kind }) => kind === 'claims')) return true;
   const mayHaveClaims =
@@ -166,6 +168,7 @@ export function nextPlanOperation(context: PlacementCheckContext, now: number): 
     case 'proof':
       return (
         claimAgain(context, step) ??
+        dropClaimsWithoutSnapshot(context, name) ??
         evaluateCheck(context, proofOf(step.proof), () => ({
           kind: 'proven',
           plan: { ...plan, part: 'after', write: 0, since: now, steps: provenSteps(plan, now) },
@@ -182,6 +185,19 @@ function claimAgain(context: PlacementCheckContext, { writes }: PlacementStep): 
   const claimed = context.obs.hub.clusters[context.plan.record.target]?.claims ?? [];
   const plan: RunningPlan = { ...context.plan, part: 'write', write: 0, claimed };
   return nextClaim({ ...context, plan }, 'target') && { kind: 'move', plan };
+}
+
+/** After a skip, restores without the claims that have no snapshot. Only the operator knows which these are (P19.9). */
+function dropClaimsWithoutSnapshot(
+  context: PlacementCheckContext,
+  name: PlacementStepName,
+): PlanOperation | undefined {
+  const { skipped, record } = context.plan;
+  if ((name !== 'F6' && name !== 'R6') || !skipped.includes(name)) return undefined;
+  const remove = findClaimsWithoutSnapshot(context);
+  return remove.length === 0
+    ? undefined
+    : { kind: 'write', mutation: { kind: 'volSync', cluster: record.target, remove } };
 }
 
 function provenSteps({ steps }: RunningPlan, now: number): RunningPlan['steps'] {
@@ -248,6 +264,14 @@ function expand(context: PlacementCheckContext, write: StepWrite): PlanOperation
       // The previous step has just proven this state, so a new token would add nothing.
       if (isSame && PROOFS.oldIsSecondary.evaluate(context).ok) return undefined;
       return { kind: 'write', mutation: { kind: 'vrg', cluster, want } };
+    }
+    case 'volSyncKey':
+      return context.state.volSync && { kind: 'write', mutation: write };
+    case 'volSync': {
+      const mutation = { kind: 'volSync' as const, cluster: clusterForRole(plan, write.on) };
+      if (write.change === 'receive') return context.state.volSync && { kind: 'write', mutation };
+      const remove = vrgWorkOf(obs, mutation.cluster)?.destinations;
+      return remove && { kind: 'write', mutation: { ...mutation, remove } };
     }
     case 'decision': {
       const wanted = decisionOf(context, write.to);

@@ -12,12 +12,13 @@ import { conflictRowOf } from './conflicts.js';
 import { vrgWorkOf } from './facts.js';
 import { RECORDED_ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';
 import type { RunningPlan, PlacementStatusFields, PlacementIntent } from './state.js';
-import { PLACEMENT_SEQUENCES } from './steps.js';
+import { planStepsOf } from '../../api/placement/steps.js';
 import type { PlacementStepName } from './steps.js';
 import { statusAtMoment } from './status.js';
 import type { StepMoment } from './status.js';
 import type { PlacementSequenceName } from './terms.js';
 import { goDuration } from './waits.js';
+import { isFailoverSkipped } from './requests.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
@@ -28,7 +29,7 @@ const MAX_PAST = 10;
  */
 const isDroppable = (plan: RunningPlan, isCleared: boolean): boolean => {
   const row = conflictRowOf(plan, isCleared);
-  return row === 'F1–F3' || row === 'R1–R2' || row === 'Test F1–F3';
+  return row === 'F1–F3' || row === 'R1–R2' || row === 'R2 with VolSync' || row === 'Test F1–F3';
 };
 
 /**
@@ -65,7 +66,8 @@ export async function beginPlan(
     part: 'write',
     write: 0,
     since: now,
-    skipped: [],
+    // The user who skipped F1 has already accepted the loss of claims without a snapshot.
+    skipped: isFailoverSkipped(state, intent) ? ['F6'] : [],
     claimed: [],
     steps: [],
     before,
@@ -127,6 +129,7 @@ function recordOf(
     generation: intent.generation,
     action: intent.action,
     dryRun: intent.dryRun,
+    ...(state.volSync !== undefined && { volSync: true }),
     decision: obs === undefined ? { current: null, retained: [] } : knownDecision({ state, obs }),
     startedAt: new Date(now).toISOString(),
   };
@@ -246,6 +249,8 @@ export async function dropPlan(placement: PlacementContext): Promise<boolean> {
       `clear prepareForFinalSync on ${home}`,
     );
     if (result.kind !== 'done') return false;
+    // A sync that was already running may have completed since R2.
+    if (state.volSync !== undefined) state.volSync.stopped = { cluster: home, at: placement.effects.now() };
   }
   archivePlan(placement, running, 'Dropped');
   delete state.running;
@@ -283,7 +288,7 @@ async function resume(placement: PlacementContext, dropped: RunningPlan): Promis
   delete renumbered.isBack;
   // The proof must carry the new plan number, so the step restarts. It detects work that is already done.
   const name = stepNameOf(base);
-  const index = base.isBack === true && isHeld(name) ? stepIndexOf(base.sequence, 'F8') : base.index;
+  const index = base.isBack === true && isHeld(name) ? stepIndexOf(base.record, 'F8') : base.index;
   state.shown = { ...dropped.before.shown };
   enterStep(placement, atStep({ ...renumbered, steps: renumbered.steps.slice(0, -1) }, index, now));
   await recordPlacementAnnotations(placement, {
@@ -293,8 +298,8 @@ async function resume(placement: PlacementContext, dropped: RunningPlan): Promis
 
 const isHeld = (name: PlacementStepName | undefined): boolean => name === 'F8' || name === 'F9';
 
-export const stepIndexOf = (sequence: PlacementSequenceName, name: PlacementStepName): number =>
-  (PLACEMENT_SEQUENCES[sequence] as readonly PlacementStepName[]).indexOf(name);
+export const stepIndexOf = (record: RecordedPlan, name: PlacementStepName): number =>
+  planStepsOf(record).indexOf(name);
 
 /** Reverses a relocate: it finishes R5, then runs R6 to R8 with the source cluster as its target (P9.2). */
 export async function reverseRelocate(placement: PlacementContext, intent: PlacementIntent): Promise<void> {
@@ -320,9 +325,9 @@ export async function reverseRelocate(placement: PlacementContext, intent: Place
   // R3 is read back first, because the decision must be gone before the volumes can be demoted.
   if (name === 'R3' && running.part === 'proof') state.running = reversed;
   else if (name === 'R2' || name === 'R3') {
-    const index = stepIndexOf('relocate', 'R3');
+    const index = stepIndexOf(reversed.record, 'R3');
     enterStep(placement, { ...atStep(reversed, index, now), part: 'write' });
-  } else if (name === 'R4') enterStep(placement, atStep(reversed, stepIndexOf('relocate', 'R5'), now));
+  } else if (name === 'R4') enterStep(placement, atStep(reversed, stepIndexOf(reversed.record, 'R5'), now));
   else state.running = reversed;
   await recordPlacementAnnotations(placement, {
     [RECORDED_ANNOTATIONS.plan]: JSON.stringify(reversed.record),
@@ -337,7 +342,7 @@ export async function reverseFailover(placement: PlacementContext): Promise<void
   const { home, target } = running.record;
   const back: RunningPlan = { ...running, isBack: true };
   state.running =
-    stepNameOf(running) === 'F9' ? atStep(back, stepIndexOf(running.sequence, 'F8'), effects.now()) : back;
+    stepNameOf(running) === 'F9' ? atStep(back, stepIndexOf(running.record, 'F8'), effects.now()) : back;
   queuePlacementEvent(
     placement,
     'Normal',

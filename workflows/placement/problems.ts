@@ -12,8 +12,12 @@ import {
 import { clearWait, recordWait, placementTimesFor } from './context.js';
 import type { PlacementContext, PlacementWait } from './context.js';
 import { boundMs } from './waits.js';
+import { findVolSyncProblem } from './volsync-upkeep.js';
 
-type Problem = Pick<PlacementWait, 'reason' | 'cluster' | 'awaited' | 'seen' | 'bound' | 'isFinal'>;
+export type IdleProblem = Pick<
+  PlacementWait,
+  'reason' | 'cluster' | 'awaited' | 'seen' | 'bound' | 'isFinal'
+>;
 
 /** Used in place of a step name in Progressing and Stuck. */
 const STEP = 'Drift';
@@ -30,7 +34,10 @@ export function recordIdleProblem(
   const { state, effects } = placement;
   const peerProblem = findPeerProblem(placement, obs);
   const problem =
-    findUnrepairedDrift(placement) ?? findDeletingWork(placement, obs, state.home) ?? peerProblem;
+    findUnrepairedDrift(placement) ??
+    findDeletingWork(placement, obs, state.home) ??
+    findVolSyncProblem(placement) ??
+    peerProblem;
   if (problem === undefined) {
     delete state.trouble;
     clearWait(placement);
@@ -45,7 +52,7 @@ export function recordIdleProblem(
     : state.stuck.told + times.remind;
 }
 
-const findUnrepairedDrift = ({ unrepairedDrift = [] }: PlacementContext): Problem | undefined =>
+const findUnrepairedDrift = ({ unrepairedDrift = [] }: PlacementContext): IdleProblem | undefined =>
   unrepairedDrift.length === 0
     ? undefined
     : {
@@ -60,7 +67,7 @@ function findDeletingWork(
   { name }: PlacementContext,
   obs: PlacementObservation,
   cluster: string | undefined,
-): Problem | undefined {
+): IdleProblem | undefined {
   const work = cluster === undefined ? undefined : vrgWorkOf(obs, cluster);
   if (work?.deleting !== true) return undefined;
   const awaited = `ManifestWork ${cluster}/${vrgWorkName(name.name, obs.hub.vrgNamespace)} is gone and can be recreated`;
@@ -70,7 +77,7 @@ function findDeletingWork(
 /**
  * Detects a peer that was confirmed Secondary and no longer is. An unreachable peer or a stale status does not count.
  */
-function findPeerProblem(placement: PlacementContext, obs: PlacementObservation): Problem | undefined {
+function findPeerProblem(placement: PlacementContext, obs: PlacementObservation): IdleProblem | undefined {
   const { clusters, home, shown } = placement.state;
   if (clusters === undefined || home === undefined || shown.peerReady?.status !== 'True') return undefined;
   const cluster = otherClusterOf(clusters, home);

@@ -47,6 +47,8 @@ import type { PlacementState } from './state.js';
 import { recordIdleProblem } from './problems.js';
 import { pollAfter, slowPollAfter } from './waits.js';
 import { handlePlacementManualRequest } from './manual-requests.js';
+import { noteHeldRequest } from './held-request.js';
+import { maintainVolSync, volSyncDueAt } from './volsync-upkeep.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {
@@ -287,22 +289,11 @@ async function holdRequest(
   { intent, wait, names, provision, isBack }: Extract<PlacementRequestDecision, { kind: 'wait' }>,
   obs: PlacementObservation,
 ): Promise<void> {
-  const { effects } = placement;
   if (isBack !== true) cancelReversal(placement);
-  const same = placement.request?.generation === intent.generation ? placement.request : undefined;
-  placement.request = {
-    generation: intent.generation,
-    action: intent.dryRun ? 'Test' : intent.action,
-    target: intent.to,
-    until: wait.seen,
-    reason: wait.reason,
-    cluster: wait.cluster,
-    since: same?.since ?? effects.now(),
-    ...(same?.told !== undefined && { told: same.told }),
-  };
-  if (names !== undefined && same?.told === undefined) {
+  const request = noteHeldRequest(placement, intent, wait);
+  if (names !== undefined && request.told === undefined) {
     queuePlacementEvent(placement, 'Normal', 'DRPCClusterSwitchFailed', wait.seen);
-    placement.request.told = names;
+    request.told = names;
   }
   // A target without a VRG gets a secondary one, as in D4 (F1).
   if (provision === undefined || obs.hub.clusters[provision]?.work !== undefined) return;
@@ -322,7 +313,7 @@ async function holdRequest(
 /** Repairs drift, then runs the plan or, without one, waits. */
 async function repairAndContinue(placement: PlacementContext, obs: PlacementObservation): Promise<void> {
   const { state } = placement;
-  if ((await repairPlacementDrift(placement, obs)) === 'adopt') {
+  if (((await repairPlacementDrift(placement, obs)) ?? (await maintainVolSync(placement, obs))) === 'adopt') {
     yieldToHigherFence(placement);
     return;
   }
@@ -361,6 +352,8 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
         awaited: `${request.target} can take over`,
         seen: request.until,
         plan: state.plan,
+        // The user must decide, and an outage is no time to wait for the advice.
+        ...(request.advice !== undefined && { advice: request.advice, isFinal: true }),
       },
       age,
     );
@@ -379,9 +372,13 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
     judgement?.kind === 'Refused' && judgement.isPolled === true
       ? effects.now() + slowPollAfter(0, placementTimesFor(placement))
       : undefined;
-  const due = [placement.repairAt, slowDownAt(placement), problemChangesAt, revalidateAt].filter(
-    (at) => at !== undefined,
-  );
+  const due = [
+    placement.repairAt,
+    slowDownAt(placement),
+    problemChangesAt,
+    revalidateAt,
+    volSyncDueAt(placement),
+  ].filter((at) => at !== undefined);
   if (isAwaiting) await effects.wait(soon);
   else await effects.wait(due.length === 0 ? undefined : Math.max(soon, Math.min(...due) - effects.now()));
 }

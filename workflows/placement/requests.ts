@@ -19,6 +19,12 @@ import {
 import { clustersWithWorkload, stepNameOf } from './plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from './state.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
+import {
+  describeMissingDestinations,
+  describeUncopiedClaims,
+  findObsoleteDestinations,
+  listClaims,
+} from './volsync.js';
 
 export type PlacementRequestDecision =
   /** The request is already done or in progress. */
@@ -44,7 +50,14 @@ export type PlacementRequestDecision =
 /** Whether a request may begin (F1, R1, P8.1). */
 export type RequestGateResult =
   | { ok: true }
-  | { ok: false; reason: StuckReason; cluster: string; seen: string; provision?: true };
+  | {
+      ok: false;
+      reason: StuckReason;
+      cluster: string;
+      seen: string;
+      provision?: true;
+      /** The user may skip this wait (P19.9). */ isSkippable?: true;
+    };
 
 export interface PlacementRequestContext {
   state: PlacementState;
@@ -185,7 +198,9 @@ export function checkRequestGate(
       return { ok: true };
     case 'Failover': {
       const target = failoverGate(context, intent.to);
-      return target.ok && intent.dryRun ? testGate(context, home) : target;
+      if (!target.ok) return target;
+      const copies = volSyncGate(context, home, intent);
+      return copies.ok && intent.dryRun ? testGate(context, home) : copies;
     }
     case 'Relocate':
       return relocateGate(context, home, intent);
@@ -224,6 +239,25 @@ function failoverGate({ state, obs }: PlacementRequestContext, target: string): 
   return refuse('TargetNotSecondary');
 }
 
+/** Whether the user has allowed this failover although claims may have no copy on its target. */
+export const isFailoverSkipped = ({ volSync }: PlacementState, { generation }: PlacementIntent): boolean =>
+  volSync?.held?.generation === generation && volSync.held.isSkipped === true;
+
+/** F1: the target has a copy of each VolSync claim, or has kept the claims themselves (P19.9). */
+function volSyncGate(
+  context: PlacementRequestContext,
+  home: string,
+  intent: PlacementIntent,
+): RequestGateResult {
+  const { state, obs } = context;
+  const { to: cluster, dryRun } = intent;
+  const hasClaims =
+    isVrgPrimary(clusterAnswerOf(obs, cluster)) || clustersWithWorkload(context).includes(cluster);
+  const seen = describeUncopiedClaims(context, home, cluster);
+  if (seen === undefined || hasClaims || isFailoverSkipped(state, intent)) return { ok: true };
+  return { ok: false, reason: 'TargetNotSecondary', cluster, seen, ...(!dryRun && { isSkippable: true }) };
+}
+
 /**
  * R1: fresh reads show both clusters, a single primary, a confirmed Secondary on the target, and a protected source.
  */
@@ -256,6 +290,16 @@ function relocateGate(
     return refuse('TargetNotSecondary', target, describeClusterAnswer(targetAnswer));
   if (!isVrgPrimary(sourceAnswer) || sourceAnswer.kind !== 'Found')
     return refuse('DataNotProtected', home, describeClusterAnswer(sourceAnswer));
+  const unreceived = describeMissingDestinations({ state, obs }, home, target);
+  if (unreceived !== undefined) return refuse('TargetNotSecondary', target, unreceived);
+  // The promotion would bring these claims back.
+  const obsolete = state.running === undefined ? findObsoleteDestinations(obs, home, target) : [];
+  if (obsolete.length > 0)
+    return refuse(
+      'TargetNotSecondary',
+      target,
+      `${target} still receives the removed claims ${listClaims(obsolete)}`,
+    );
   const missing = ['DataReady', 'ClusterDataProtected'].find(
     (type) => !hasTrueCondition(sourceAnswer.vrg, type),
   );

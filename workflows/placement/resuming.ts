@@ -33,7 +33,8 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   const name = findResumeStep(plan, obs);
   const { desired } = effects;
   const generation = isForeign(placement, plan) ? desired().generation : plan.generation;
-  const own = { ...plan, uid: placement.name.uid, fence: state.fence, generation };
+  const volSync = state.volSync !== undefined && { volSync: true as const };
+  const own = { ...plan, ...volSync, uid: placement.name.uid, fence: state.fence, generation };
   state.settled = intentOfPlan(own);
   state.handled = Math.max(state.handled, generation);
   const intent = placementIntentOf(desired(), state);
@@ -66,7 +67,7 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   if (lost !== undefined)
     await writePlacementObject(placement, { kind: 'decision', ...lost }, 'restore lost decisions');
   state.shown = { ...state.shown, phase: phaseOf(plan.sequence), actionStartTime: plan.startedAt };
-  const index = stepIndexOf(plan.sequence, name);
+  const index = stepIndexOf(own, name);
   if (isUnavailableAt(plan.sequence, index, obs)) {
     const reason = phaseOf(plan.sequence);
     const available = { status: 'False', reason, message: reason, observedGeneration: generation } as const;

@@ -167,7 +167,8 @@ async function cleanUp(placement: PlacementContext, clusters: [string, string] |
     const decisionRefusal = await dropAbandonedDecision(placement, obs);
     if (decisionRefusal !== undefined) refusals.push(decisionRefusal);
     const own = (clusters ?? []).filter((cluster) => !isForeign(placement, obs.hub.clusters[cluster]?.work));
-    for (const target of leftovers(obs, own)) {
+    const key = state.volSync === undefined ? [] : [{ kind: 'volSyncKey' as const }];
+    for (const target of [...key, ...leftovers(obs, own)]) {
       const refused = await remove(placement, target, `X3 remove ${target.kind}`);
       if (refused !== undefined) refusals.push(refused);
     }

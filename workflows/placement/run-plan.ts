@@ -1,5 +1,5 @@
 /** Runs a plan step by step (P4.2). */
-import type { PlacementObservation } from './contract-activities.js';
+import type { PlacementMutation, PlacementObservation } from './contract-activities.js';
 import {
   clearWait,
   recordPlacementAnnotations,
@@ -27,6 +27,7 @@ import { PROOFS, showsLastWrite } from './checks.js';
 import type { RunningPlan } from './state.js';
 import { placementStepOf } from './steps.js';
 import { pollAfter } from './waits.js';
+import { listClaims } from './volsync.js';
 
 /** The position of a plan. An observation is valid only for the position at which it was made. */
 export const planPositionOf = ({ record: { plan }, index, part, write: n }: RunningPlan): string =>
@@ -92,12 +93,19 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
         if (result.kind === 'adopt') return yieldToHigherFence(placement);
         if (result.kind === 'failed') return waitForHub(placement, plan, result);
         state.running = advancePastWrite(plan, step.mutation);
+        if (name !== 'S1') reportDroppedClaims(placement, step.mutation);
         const { decision } = result;
         isReadBack = decision !== undefined;
         if (decision !== undefined) placement.obs = { ...obs, hub: { ...obs.hub, decision } };
       }
     }
   }
+}
+
+function reportDroppedClaims(placement: PlacementContext, mutation: PlacementMutation): void {
+  if (mutation.kind !== 'volSync' || mutation.remove === undefined) return;
+  const message = `${listClaims(mutation.remove)} had no snapshot on ${mutation.cluster}, so the application starts with these claims empty or incomplete`;
+  queuePlacementEvent(placement, 'Warning', 'ClaimsNotRestored', message);
 }
 
 /** Ends the plan, and writes its last record together with the final status. */
@@ -229,6 +237,9 @@ function reportOldPrimary(placement: PlacementContext, obs: PlacementObservation
   queuePlacementEvent(placement, 'Normal', 'DRPCFailingOver', message);
 }
 
+const VOLSYNC_FINAL_SYNC_ADVICE =
+  'check the ReplicationSources on {home} and the ReplicationDestinations on {target}; the final sync of VolSync cannot be skipped, but a Failover to {target} continues from the last completed sync';
+
 async function waitStep(
   placement: PlacementContext,
   plan: RunningPlan,
@@ -269,6 +280,8 @@ async function waitStep(
     step: name ?? '',
     plan: plan.record.plan,
     ...(verdict.endless === true && { endless: true }),
+    ...(plan.record.volSync === true &&
+      verdict.reason === 'FinalSyncPending' && { advice: fillClusterNames(VOLSYNC_FINAL_SYNC_ADVICE, plan) }),
   });
   // The content of the S3 stores may change before the next reconcile.
   delete placement.store;
@@ -278,7 +291,9 @@ async function waitStep(
 function lastWrittenOf(plan: RunningPlan): string | undefined {
   const name = stepNameOf(plan);
   if (name === undefined) return undefined;
-  const write = placementStepOf(name).writes.findLast(({ kind }) => kind === 'vrg' || kind === 'refresh');
+  const write = placementStepOf(name).writes.findLast(({ kind }) =>
+    ['vrg', 'refresh', 'volSync'].includes(kind),
+  );
   if (write === undefined || !('on' in write)) return undefined;
   return fillClusterNames(`{${write.on}}`, plan);
 }

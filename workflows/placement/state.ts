@@ -7,8 +7,8 @@ import type {
   RecordedPlan,
   WriteToken,
 } from './contract.js';
-import type { ReplicationId, VrgWant } from './contract-activities.js';
-import type { PlacementSequenceName } from './terms.js';
+import type { ReplicationId, VolSyncClaims, VrgWant } from './contract-activities.js';
+import type { PlacementSequenceName, StuckReason } from './terms.js';
 
 /** The action that a spec requests. */
 export interface PlacementIntent {
@@ -91,6 +91,20 @@ export interface PlacementStatusFields {
   peerReady?: PlacementCondition;
 }
 
+/** What the workflow remembers about VolSync (P19). Times are in milliseconds. */
+export interface VolSyncMemory {
+  /** The claims of each cluster's last known primary. */
+  claims: Record<string, VolSyncClaims>;
+  /** When each cluster was last demoted. Only a later sync leaves a snapshot there. */
+  demotedAt?: Record<string, number>;
+  /** The cluster on which R2 stopped the schedule, and when. */
+  stopped?: { cluster: string; at: number };
+  /** When the key is checked next, and why the last check failed. */
+  key?: { dueAt: number; failure?: { reason: StuckReason; message: string } };
+  /** The generation whose failover F1 holds for claims without a copy, and whether the user has skipped that wait. */
+  held?: { generation: number; isSkipped?: true };
+}
+
 export interface PlacementState {
   /** 0 until the placement is adopted in this epoch. */
   fence: number;
@@ -116,6 +130,8 @@ export interface PlacementState {
   placed: Record<string, boolean>;
   /** Last known replication ids, by cluster. */
   replicationIds: Record<string, ReplicationId[]>;
+  /** Set from the first VolSync claim on. */
+  volSync?: VolSyncMemory;
   paused?: PlacementPause;
   stuck?: StuckWait;
   shown: PlacementStatusFields;

@@ -3,12 +3,12 @@
  * generated from it, and tests iterate over it. Steps run in sequence, and each runs its gate, writes, proof and
  * follow-up writes (P4.2).
  */
-import { PLACEMENT_OUTLINE, PLACEMENT_SEQUENCES } from '../../api/placement/steps.js';
+import { PLACEMENT_OUTLINE, PLACEMENT_SEQUENCES, planStepsOf } from '../../api/placement/steps.js';
 import type { PlacementStepName, PlacementStepOutline } from '../../api/placement/steps.js';
 import type { GateName, ProofName } from './checks.js';
-import type { PlacementTimes } from './contract.js';
+import type { PlacementTimes, RecordedPlan } from './contract.js';
 import type { VrgWant } from './contract-activities.js';
-import type { PlanClusterRole, PlacementSequenceName, StuckReason } from './terms.js';
+import type { PlanClusterRole, StuckReason } from './terms.js';
 
 export { PLACEMENT_SEQUENCES, type PlacementStepName };
 
@@ -24,6 +24,9 @@ export type StepWrite =
   | { kind: 'vrg'; on: PlanClusterRole; want: VrgWant }
   /** Rewrites the last manifest with up-to-date content, unless the previous step has just proven it. */
   | { kind: 'refresh'; on: PlanClusterRole }
+  /** With VolSync claims only: adds them to the secondary's `rdSpec`, or removes `rdSpec` from the primary. */
+  | { kind: 'volSync'; on: PlanClusterRole; change: 'receive' | 'stop' }
+  | { kind: 'volSyncKey' }
   | { kind: 'decision'; to: DecisionWrite }
   | { kind: 'claims'; on: PlanClusterRole }
   | { kind: 'release' };
@@ -78,6 +81,8 @@ const PRIMARY: VrgWant = {
 };
 const SECONDARY: VrgWant = { ...PRIMARY, replicationState: 'secondary' };
 
+const RECEIVE_ON_OLD = [{ kind: 'volSyncKey' }, { kind: 'volSync', on: 'old', change: 'receive' }] as const;
+
 const FAILED_OVER_TAIL = {
   F8: {
     ...PLACEMENT_OUTLINE.F8,
@@ -105,7 +110,7 @@ const FAILED_OVER_TAIL = {
       { at: 'written', progression: 'SettingUpVolSyncDest' },
       { at: 'proven', progression: 'Completed' },
     ],
-    writes: [{ kind: 'refresh', on: 'old' }],
+    writes: [{ kind: 'refresh', on: 'old' }, ...RECEIVE_ON_OLD],
     proof: 'oldIsSecondary',
     after: [{ kind: 'record' }],
     bound: 'secondary',
@@ -158,6 +163,7 @@ export const PLACEMENT_STEPS = {
     writes: [
       { kind: 'namespace', on: 'old' },
       { kind: 'vrg', on: 'old', want: { ...SECONDARY, action: '' } },
+      ...RECEIVE_ON_OLD,
     ],
     proof: 'oldIsSecondary',
     after: [{ kind: 'record' }],
@@ -321,7 +327,7 @@ export const PLACEMENT_STEPS = {
       { at: 'seen', progression: 'SettingUpVolSyncDest' },
       { at: 'proven', progression: 'Completed' },
     ],
-    writes: [{ kind: 'refresh', on: 'old' }],
+    writes: [{ kind: 'refresh', on: 'old' }, ...RECEIVE_ON_OLD],
     proof: 'oldIsSecondary',
     after: [{ kind: 'record' }],
     bound: 'secondary',
@@ -337,6 +343,15 @@ export const PLACEMENT_STEPS = {
     proof: 'nothing',
     bound: 'gate',
     stuck: 'TargetNotSecondary',
+  },
+
+  S1: {
+    ...PLACEMENT_OUTLINE.S1,
+    shows: [],
+    writes: [{ kind: 'volSync', on: 'target', change: 'stop' }],
+    proof: 'targetStoppedReceiving',
+    bound: 'applied',
+    stuck: 'WorkNotApplied',
   },
 
   T1: {
@@ -405,8 +420,8 @@ export const PLACEMENT_STEPS = {
 } as const satisfies Record<PlacementStepName, PlacementStep>;
 
 /** The step at an index, or undefined past the end. */
-export const stepAt = (sequence: PlacementSequenceName, index: number): PlacementStepName | undefined =>
-  (PLACEMENT_SEQUENCES[sequence] as readonly PlacementStepName[])[index];
+export const stepAt = (record: RecordedPlan, index: number): PlacementStepName | undefined =>
+  planStepsOf(record)[index];
 
 /** Looks up a step, widened to the common type. */
 export const placementStepOf = (name: PlacementStepName): PlacementStep => PLACEMENT_STEPS[name];

@@ -17,6 +17,8 @@ export type StuckReason =
   | 'DataNotProtected'
   | 'NoClaimsProtected'
   | 'RestorePending'
+  | 'SnapshotMissing'
+  | 'SyncStopped'
   | 'StoreUnknown'
   | 'Forbidden'
   | 'Rejected'

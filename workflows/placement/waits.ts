@@ -95,6 +95,15 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     means: 'the target has not restored the objects or the volumes yet',
     todo: 'check the DataReady and ClusterDataReady conditions of the VolumeReplicationGroup on {cluster}, and its S3 stores',
   },
+  SnapshotMissing: {
+    means: 'the target cannot restore a VolSync claim, because no sync of that claim has completed',
+    todo: 'bring the other cluster back, so that it can complete a sync; `drover placement resolve {name} {plan}/{step}/skip -n {namespace}` starts the application on {cluster} with these claims empty or incomplete',
+  },
+  SyncStopped: {
+    means:
+      "a relocation stopped VolSync's schedule and was then dropped, so a failover would lose all later writes",
+    todo: 'on {cluster}, run `kubectl annotate pvc CLAIM volsync.backube/use-copy-trigger- -n NAMESPACE` and `kubectl delete replicationsource CLAIM -n NAMESPACE` for each claim, or relocate the application',
+  },
   StoreUnknown: {
     means: 'no S3 store responds, and the next step depends on its content',
     todo: 'make one of the S3 stores reachable',

@@ -42,7 +42,11 @@ export const drpcSpecSchema = z
       'Namespaces of a discovered application. Only allowed in ramenOpsNamespace.',
     ),
     kubeObjectProtection: kubeObjectProtectionSchema.optional(),
-    volSyncSpec: z.looseObject({}).meta(PRESERVE).optional().describe('Ignored: VolSync is not supported.'),
+    volSyncSpec: z
+      .looseObject({})
+      .meta(PRESERVE)
+      .optional()
+      .describe("Settings of VolSync. Its moverConfig is passed to both clusters' VolumeReplicationGroups."),
     retainNamespaceSCCAcrossPeers: z.boolean().optional().describe('Ignored.'),
   })
   .describe('The application to protect, and where it should run.');

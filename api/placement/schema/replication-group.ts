@@ -16,7 +16,7 @@ const volSyncListField = (description: string) =>
     .array(z.looseObject({}).meta(PRESERVE).describe('A VolSync-specific entry.'))
     .max(RAMEN_MAX_ITEMS)
     .optional()
-    .describe(`${description} Ignored: VolSync is not supported.`);
+    .describe(description);
 
 export const kubeObjectProtectionSchema = z
   .object({
@@ -78,9 +78,10 @@ export const vrgSpecSchema = z
     sync: shared,
     volSync: z
       .object({
-        disabled: flag('Drover always sets this to true.'),
-        rdSpec: volSyncListField('Destinations.'),
-        rsSpec: volSyncListField('Sources.'),
+        disabled: flag("True for Metro, and if Ramen's settings disable VolSync for this application."),
+        rdSpec: volSyncListField('The claims that a secondary receives, and that a promotion restores.'),
+        rsSpec: volSyncListField('Without Submariner: the address to which a primary sends each claim.'),
+        moverConfig: volSyncListField("The security settings of each claim's mover."),
       })
       .optional()
       .describe('Replication by VolSync.'),
@@ -109,7 +110,7 @@ const protectedPvc = z
   .looseObject({
     name: optionalStringField('Name of the PersistentVolumeClaim.'),
     namespace: optionalStringField('Namespace of the PersistentVolumeClaim.'),
-    protectedByVolSync: flag('If true, Drover does not manage the application.'),
+    protectedByVolSync: flag('Whether VolSync copies the volume, rather than the storage system.'),
     storageClassName: optionalStringField('Name of the StorageClass.'),
     csiProvisioner: optionalStringField('The storage driver.'),
     storageID: identifier('The storage system that holds the volume.'),

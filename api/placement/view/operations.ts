@@ -40,6 +40,14 @@ const ADOPT: PlacementRequest = {
   value: 'adopt',
 };
 
+/** The effect of a skip that is possible only for this Stuck reason. */
+const ADVISED_SKIPS: Partial<Record<string, string>> = {
+  NoClaimsProtected: 'The plan continues and deletes the volumes that are not protected.',
+  TargetNotSecondary:
+    'The failover starts. Claims that never reached the target are empty or incomplete there.',
+  SnapshotMissing: 'The plan continues. Claims without a snapshot are empty or incomplete on the target.',
+};
+
 function listResolutions(control: DRPlacementControl): PlacementRequest[] {
   const progressing = findRamenCondition(control, 'Progressing');
   if (progressing?.reason === 'TemporalMismatch') return [ADOPT];
@@ -57,10 +65,11 @@ function listResolutions(control: DRPlacementControl): PlacementRequest[] {
   if (stuck === undefined) return [];
   const { plan, step } = findPlanPosition(control) ?? {};
   const requests = step === undefined ? [] : [retry(`${plan?.plan}/${step}/retry`)];
-  const unprotected = stuck.reason === 'NoClaimsProtected' ? advised(/ (\d+\/\w+\/skip) /) : undefined;
-  if (unprotected !== undefined)
-    requests.push(skip(unprotected, 'The plan continues and deletes the volumes that are not protected.'));
-  else if (step !== undefined && 'skippable' in PLACEMENT_OUTLINE[step])
+  const effect = ADVISED_SKIPS[stuck.reason];
+  const advisedSkip = advised(/ (\d+\/\w+\/skip) /);
+  const needsFinalSync = step === 'R4' && plan?.volSync === true;
+  if (effect !== undefined && advisedSkip !== undefined) requests.push(skip(advisedSkip, effect));
+  else if (step !== undefined && 'skippable' in PLACEMENT_OUTLINE[step] && !needsFinalSync)
     requests.push(
       skip(`${plan?.plan}/${step}/skip`, `The plan continues without what ${step} is waiting for.`),
     );

@@ -4,7 +4,7 @@ import { chainSteps, type SequenceStep } from '../../core/view-parts.js';
 import { findRamenCondition } from '../control.js';
 import { PLACEMENT_ANNOTATIONS } from '../names.js';
 import { recordedPlanOf, type RecordedPlan } from '../recorded-plan.js';
-import { parseRecordedSteps, PLACEMENT_OUTLINE, PLACEMENT_SEQUENCES } from '../steps.js';
+import { parseRecordedSteps, PLACEMENT_OUTLINE, planStepsOf } from '../steps.js';
 import type { PlacementStepName, RecordedSteps } from '../steps.js';
 import type { DRPlacementControl } from '../types.js';
 
@@ -13,9 +13,6 @@ export interface PlanPosition {
   plan: RecordedPlan;
   step: PlacementStepName;
 }
-
-const sequenceOf = ({ sequence }: RecordedPlan): readonly PlacementStepName[] =>
-  PLACEMENT_SEQUENCES[sequence];
 
 const recordedStepsOf = ({ metadata }: DRPlacementControl, plan: RecordedPlan): RecordedSteps | undefined =>
   parseRecordedSteps(metadata.annotations?.[PLACEMENT_ANNOTATIONS.steps], plan);
@@ -29,14 +26,14 @@ export function findPlanPosition(control: DRPlacementControl): PlanPosition | un
   if (plan === undefined || plan.done !== undefined) return undefined;
   const { reason, message = '' } = findRamenCondition(control, 'Progressing') ?? {};
   const named = reason === 'WaitingForOldHome' ? message.split(':')[0] : reason;
-  const step = sequenceOf(plan).find((name) => name === named);
+  const step = planStepsOf(plan).find((name) => name === named);
   return step && { plan, step };
 }
 
 export function listPlacementSteps(control: DRPlacementControl, waitingStep: string | undefined): ViewStep[] {
   const plan = recordedPlanOf(control);
   if (plan === undefined) return [];
-  const sequence = sequenceOf(plan);
+  const sequence = planStepsOf(plan);
   const recorded = recordedStepsOf(control, plan);
   const current = findPlanPosition(control)?.step;
   const last = current ?? recorded?.steps.at(-1)?.step;
