@@ -92,7 +92,8 @@ async function runPart(part: Part): Promise<ClusterProblem[]> {
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       if ((isConflict(error) || isAlreadyExists(error)) && attempt < MAX_ATTEMPTS) continue;
-      const reason = toHubRefusal(error)?.kind ?? 'HubError';
+      const reason =
+        error.reason === 'KindNotFound' ? 'MissingCRD' : (toHubRefusal(error)?.kind ?? 'HubError');
       const fix = reason === 'Forbidden' ? '; apply the placement RBAC of this release' : '';
       return [{ reason, message: error.message.slice(0, MAX_ERROR_LENGTH) + fix }];
     }

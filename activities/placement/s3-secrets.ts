@@ -142,9 +142,13 @@ async function deliverSecret(
 ): Promise<ClusterProblem | undefined> {
   const { secret: name, clusters, current } = delivery;
   const where = `Secret ${hub.ramenNamespace}/${name}`;
-  const missingCrds = await findMissingDeliveryCrds(hub);
-  if (missingCrds !== undefined)
-    return { reason: 'MissingCRD', message: `${where} cannot be delivered: ${missingCrds}` };
+  const missingCrd = (cause: string): ClusterProblem => ({
+    reason: 'MissingCRD',
+    message: `${where} cannot be delivered: ${cause}`,
+  });
+  // Checked first, so that the Secret gets no finalizer for a delivery that cannot exist.
+  const missing = await findMissingDeliveryCrds(hub);
+  if (missing !== undefined) return missingCrd(missing);
   const found = await hub.get<Secret>(secretKey(hub, name));
   if (found?.metadata.deletionTimestamp !== undefined)
     for (const policy of policyNamesOf(name, settings)) await withdraw(hub, policy);
@@ -166,6 +170,7 @@ async function deliverSecret(
       configurationPolicy: { name: `cfg-policy-${secret.name}`, severity: 'high' },
       trigger: held.metadata.resourceVersion ?? '',
     });
+    if (result.kind === 'MissingCrd') return missingCrd(result.message);
     if ('message' in result) return { reason: result.kind, message: result.message };
   }
   return undefined;

@@ -59,7 +59,8 @@ export async function writeSecretDelivery(
   hub: PlacementHubClient,
   delivery: SecretDelivery,
 ): Promise<SecretDeliveryResult> {
-  const missing = await findMissingDeliveryCrds(hub);
+  if (await isSecretDeliveryCurrent(hub, delivery)) return { kind: 'Unchanged' };
+  const missing = await findMissingDeliveryCrds(hub, { refresh: true });
   if (missing !== undefined) return { kind: 'MissingCrd', message: missing };
   let kind: 'Written' | 'Unchanged' = 'Unchanged';
   for (const object of buildObjects(delivery)) {
@@ -98,12 +99,19 @@ export async function removeSecretDelivery(
   return existed;
 }
 
-/** Returns a message with cause and fix if the hub lacks a CRD that deliveries need. */
-export async function findMissingDeliveryCrds(hub: PlacementHubClient): Promise<string | undefined> {
+/**
+ * Returns a message with cause and fix if the hub lacks a CRD that deliveries need.
+ *
+ * @param options.refresh also detect a CRD that was deleted after it had been discovered
+ */
+export async function findMissingDeliveryCrds(
+  hub: PlacementHubClient,
+  options: { refresh?: boolean } = {},
+): Promise<string | undefined> {
   const missing: string[] = [];
   for (const { apiVersion, kind } of [POLICY_TYPE, BINDING_TYPE, PLACEMENT_RULE_TYPE]) {
     try {
-      await hub.kube.resolve(apiVersion, kind);
+      await hub.kube.resolve(apiVersion, kind, options);
     } catch (error) {
       if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
       missing.push(`${kind} (${apiVersion})`);

@@ -24,7 +24,9 @@ interface Rule {
 const read = (path: string): string => readFileSync(path, 'utf8');
 const table = collectMetrics();
 const rows: MetricRow[] = [...table.own, ...table.sdk, ...table.process];
-const bySeries = new Map(rows.flatMap((row) => seriesOf(row).map((series) => [series, row] as const)));
+const bySeries = new Map(
+  [...rows, ...table.placement].flatMap((row) => seriesOf(row).map((series) => [series, row] as const)),
+);
 const { groups } = parse(read(ALERTS_FILE)) as { groups: { rules: Rule[] }[] };
 const alerts = groups.flatMap(({ rules }) => rules);
 const panels: Panel[] = DASHBOARDS.flatMap((dashboard) => dashboard.rows.flatMap((row) => row.panels));

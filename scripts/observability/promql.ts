@@ -5,7 +5,7 @@ export interface SeriesSelector {
   labels: string[];
 }
 
-const SERIES = /\b((?:drover|temporal|process|nodejs)_[a-z0-9_]+)\b(?:\{([^}]*)\})?/g;
+const SERIES = /\b((?:drover|ramen|temporal|process|nodejs)_[a-z0-9_]+)\b(?:\{([^}]*)\})?/g;
 const LABEL = /([a-zA-Z_]\w*)\s*(?:=~|!~|!=|=)/g;
 
 export const findSeriesSelectors = (expression: string): SeriesSelector[] =>

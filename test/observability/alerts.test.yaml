@@ -458,3 +458,69 @@ tests:
               summary: 'A run has missed a recovery objective: RTOMissed'
               description: A run in mode Drill missed an objective in the last hour. Its ObjectiveMet condition has the figures.
               runbook_url: docs/operate/runbooks.md#droverobjectivemissed
+  - name: placements
+    interval: 1m
+    input_series:
+      - series: 'drover_placement_stuck{reason="NotFenced", instance="b1"}'
+        values: '2x20'
+      - series: 'ramen_policy_schedule_interval_seconds{policyname="regional", instance="b1"}'
+        values: '60x20'
+      - series: 'ramen_policy_schedule_interval_seconds{policyname="regional", instance="b2"}'
+        values: '60x20'
+      - series: 'ramen_last_sync_timestamp_seconds{obj_namespace="shop", obj_name="late", policyname="regional", instance="b1"}'
+        values: '60x20'
+      - series: 'ramen_last_sync_timestamp_seconds{obj_namespace="shop", obj_name="current", policyname="regional", instance="b1"}'
+        values: '1+60x20'
+      - series: 'ramen_last_sync_timestamp_seconds{obj_namespace="shop", obj_name="new", policyname="regional", instance="b1"}'
+        values: '0x20'
+      - series: 'ramen_workload_protection_status{obj_namespace="shop", obj_name="new", instance="b1"}'
+        values: '0x20'
+      - series: 'ramen_progression_state{obj_namespace="ops", obj_name="vm", instance="b1"}'
+        values: '1x20'
+      - series: 'ramen_invalid_cidrs_detected{obj_name="east", instance="b1"}'
+        values: '1x20'
+      - series: 'ramen_invalid_cidrs_detected{obj_name="west", instance="b1"}'
+        values: '0x20'
+    alert_rule_test:
+      - alertname: DroverPlacementStuck
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: NotFenced }
+            exp_annotations:
+              summary: 'A placement is stuck: NotFenced'
+              description: The Stuck condition is True for 2 of the DRPlacementControls. It has the cause and the fix.
+              runbook_url: docs/operate/runbooks.md#droverplacementstuck
+      - alertname: DroverVolumeSyncLate
+        eval_time: 3m
+      - alertname: DroverVolumeSyncLate
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: critical, obj_namespace: shop, obj_name: late, policyname: regional }
+            exp_annotations:
+              summary: The volumes of shop/late are not syncing
+              description: The last sync is at least three intervals old. A failover would lose everything written since then.
+              runbook_url: docs/operate/runbooks.md#drovervolumesynclate
+      - alertname: DroverWorkloadUnprotected
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: critical, obj_namespace: shop, obj_name: new }
+            exp_annotations:
+              summary: Application shop/new is not protected
+              description: The Protected condition of its DRPlacementControl is not True. It has the cause.
+              runbook_url: docs/operate/runbooks.md#droverworkloadunprotected
+      - alertname: DroverCleanupPending
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: critical, obj_namespace: ops, obj_name: vm }
+            exp_annotations:
+              summary: Application ops/vm needs a cleanup
+              description: The move cannot finish until a user deletes the workload from the previous primary cluster.
+              runbook_url: docs/operate/runbooks.md#drovercleanuppending
+      - alertname: DroverInvalidCIDRs
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, obj_name: east }
+            exp_annotations:
+              summary: DRCluster east cannot be fenced
+              description: Its spec.cidrs is malformed or incomplete. The CIDRsValidated condition names the entries.
+              runbook_url: docs/operate/runbooks.md#droverinvalidcidrs

@@ -112,7 +112,9 @@ describe('exported metrics [S5.54]', () => {
       ),
     ];
     const exported = new Set(Object.values(pages).flatMap((page) => [...namesOn(page)]));
-    const rare = new Set(collectMetrics().sdk.flatMap((row) => (row.isRare === true ? seriesOf(row) : [])));
+    const { sdk, placement } = collectMetrics();
+    // Placement is not enabled in this stack.
+    const rare = new Set([...sdk.filter(({ isRare }) => isRare === true), ...placement].flatMap(seriesOf));
     const read = new Set(
       expressions.flatMap((expr) => findSeriesSelectors(expr).map(({ series }) => series)),
     );
