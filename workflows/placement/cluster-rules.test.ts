@@ -142,6 +142,42 @@ describe('a DRCluster', () => {
     expect(evaluate('Unfenced', { fence, heldBy: 'app/app' }, held.memory).update.events).toBeUndefined();
   });
 
+  it('writes the fences again while one is missing, and removes all of them [P23.3]', () => {
+    const fence = { peer: 'west', uid: 'f', otherUids: ['g'], deleting: false, state: 'Fenced' };
+    expect(evaluate('Fenced', { fence: { ...fence, isIncomplete: true } })).toMatchObject({
+      writes: [{ kind: 'fence', state: 'Fenced', peer: 'west' }],
+      update: { phase: 'Fencing' },
+    });
+    expect(
+      evaluate('Unfenced', { fence: { ...fence, state: 'Unfenced', result: 'Succeeded' } }).removes,
+    ).toEqual([{ kind: 'fenceWork', peer: 'west', uid: 'f', otherUids: ['g'] }]);
+  });
+
+  it('stays Validated and can be fenced while its configuration fails [P21.4] [P21.7]', () => {
+    const configProblems = [{ reason: 'ClusterIDMissing', message: 'no claim' }];
+    expect(evaluate('Fenced', { configProblems })).toMatchObject({
+      writes: [{ kind: 'fence' }],
+      update: {
+        conditions: { Validated: { status: 'True' }, Configured: { status: 'False', ...configProblems[0] } },
+      },
+    });
+    // Only a problem that no watch covers is polled.
+    expect(evaluate(undefined, { configProblems }).isInProgress).toBe(false);
+    expect(
+      evaluate(undefined, { configProblems: [{ reason: 'MissingCRD', message: '' }] }).isInProgress,
+    ).toBe(true);
+  });
+
+  it('keeps ramen-dr-cluster until the rest of its configuration is removed [P21.6]', () => {
+    const configProblems = [{ reason: 'Deleting', message: 'waiting for drcconfig-mw' }];
+    expect(evaluate(undefined, { deleting: true, policies: [], configProblems })).toMatchObject({
+      removes: [],
+      canRelease: false,
+      update: { conditions: { Configured: configProblems[0] } },
+    });
+    expect(evaluate(undefined, { deleting: true, policies: [], configProblems: [] }).removes).toHaveLength(1);
+  });
+
   it('drops claims that have no running plan, and reports its MaintenanceModes [P14.3]', () => {
     const swept = evaluate(undefined, { maintenanceModes: [mode(['u1', 'u2'], ['u2'])] });
     expect(swept.writes).toEqual([{ kind: 'sweepClaims', uids: ['u2'] }]);
