@@ -155,7 +155,7 @@ it(
     const { metadata, spec } = (await env.hub.get(crd)) as KubeObject;
     await env.hub.delete(crd);
     await waitFor(env.hub, crd, (found) => !found);
-    await changeSettings({ ...AUTOMATION, unknownToDrover: { mode: 'on' } });
+    await changeSettings({ ...AUTOMATION, unknownToDrover: { mode: 'fast' } });
     expect(await waitForReason(EAST, 'Configured', 'MissingCRD')).toContain('no CRD for PlacementBinding');
     await waitFor(env.east.kube, {
       ...SIM_KINDS.subscription,
@@ -164,7 +164,7 @@ it(
     });
     await waitFor(env.east.kube, CLUSTER_SETTINGS);
     expect(await readSettings(env.east.kube, CLUSTER_SETTINGS)).toMatchObject({
-      unknownToDrover: { mode: 'on' },
+      unknownToDrover: { mode: 'fast' },
       leaderElection: { resourceName: 'dr-cluster.ramendr.openshift.io' },
     });
     const addOn = { apiVersion: 'addon.open-cluster-management.io/v1alpha1', kind: 'ManagedClusterAddOn' };
@@ -232,7 +232,7 @@ it(
       expect(await waitForReason(key, 'Configured', 'SettingsUnreadable')).toContain(
         'drClusterOperator.deploymentAutomationEnabled must be true or false',
       );
-    await changeSettings({ unknownToDrover: { mode: 'on' }, ...AUTOMATION });
+    await changeSettings({ unknownToDrover: { mode: 'fast' }, ...AUTOMATION });
     for (const key of [EAST, WEST]) await waitForReason(key, 'Configured', 'Succeeded');
     expect(await snapshot()).toEqual(before);
   },
