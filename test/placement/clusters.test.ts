@@ -194,9 +194,10 @@ it(
     for (const data of [{ AWS_SECRET_ACCESS_KEY: btoa('rotated') }, secret?.data]) {
       const { resourceVersion } = (await patch(secretKey('s3-west'), { data })).metadata;
       await reconcile(EAST);
-      await waitFor(env.hub, { ...SIM_KINDS.policy, namespace, name: 's3-west' }, (policy) =>
-        Object.values(policy?.metadata.annotations ?? {}).includes(resourceVersion ?? ''),
-      );
+      for (const name of ['s3-west', 'vs3-west'])
+        await waitFor(env.hub, { ...SIM_KINDS.policy, namespace, name }, (policy) =>
+          Object.values(policy?.metadata.annotations ?? {}).includes(resourceVersion ?? ''),
+        );
       await waitFor<SimSecret>(
         env.east.kube,
         secretKey('s3-west'),
