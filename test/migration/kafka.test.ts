@@ -3,7 +3,7 @@ import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { explainMigration } from '../../api/migration/explain.js';
 import { GLOBAL_HUB_NAMESPACE } from '../../api/migration/names.js';
@@ -14,6 +14,7 @@ import {
 import { KAFKA_USER } from '../../components/migration/shared/kafka-users.js';
 import { applyMissingCrds, applyObject } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
+import { startDetached, stopProcess } from '../../local/processes.js';
 import { poll } from '../support/poll.js';
 import {
   reasonsOf,
@@ -31,6 +32,7 @@ const onTopic = (name: string, ...operations: StrimziAcl['operations']): Strimzi
   operations,
 });
 
+const cleanups: (() => Promise<unknown>)[] = [];
 let folder: string;
 let kafka: RoutedKafka;
 let environment: MigrationTestEnvironment;
@@ -64,9 +66,21 @@ async function setSourceGrants(...operations: StrimziAcl['operations']): Promise
   await environment.global.patch(key, { status }, { kind: 'merge', subresource: 'status' });
 }
 
+/** Starts the gateway again. Unlike `up`, this does not wait until it is ready. */
+async function startGateway(): Promise<void> {
+  const [command = '', ...args] = (await environment.processOf('gateway')).command;
+  const env = { KUBECONFIG: undefined, TEMPORAL_ADDRESS: environment.endpoints.temporal };
+  const record = await startDetached({ name: 'gateway', command, args, env, log: join(folder, 'gateway.log') });
+  cleanups.push(() => stopProcess(record, 0));
+}
+
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'kafka-'));
   kafka = await startRoutedKafka(folder, [topics.migration, ...HUBS.map((hub) => `acme-status.${hub}`)]);
+  cleanups.push(kafka.close);
+}, 600_000);
+
+async function startEnvironment(): Promise<void> {
   await kafka.grant(GATEWAY, await readDocumentedAcls());
   await writeConfig('global-hub', await kafka.mutualTlsConfig(GATEWAY));
   for (const hub of HUBS) {
@@ -80,11 +94,18 @@ beforeAll(async () => {
   environment = await startMigrationTestEnvironment(join(folder, 'data-dir'), {
     hubs: { transport: 'kafka', protocol: 'v1.7', kafkaConfigs: folder },
   });
+  cleanups.push(() => environment.close());
   await applyMissingCrds(environment.global, [buildSchemalessCrd(KAFKA_USER)]);
-}, 600_000);
-afterAll(() => Promise.allSettled([(async () => environment.close())(), kafka.close()]));
+}
 
-it('migrates over mutual TLS and snappy, waits for the grant of Deploying, and rejects a deletion meanwhile [M9.2] [M9.10] [M9.11] [M9.12]', async () => {
+afterAll(async () => {
+  for (const close of cleanups.toReversed()) await close();
+});
+
+describe('a migration', () => {
+beforeAll(startEnvironment, 600_000);
+
+it('completes over mutual TLS and snappy, waits for the grant of Deploying, and rejects a deletion meanwhile [M9.2] [M9.10] [M9.11] [M9.12]', async () => {
   await setSourceGrants('Read');
   const migration = await environment.migrate(await environment.clusters(2));
   await migration.waitForMessage(
@@ -100,11 +121,11 @@ it('migrates over mutual TLS and snappy, waits for the grant of Deploying, and r
   expect(await environment.global.delete(migration.key)).toBe(true);
 });
 
-it('a wrong password shows in a condition, and the migration completes over SCRAM once it is corrected [M9.11]', async () => {
+it('shows a wrong password and a wrong CA in a condition, and completes over SCRAM once they are corrected [M9.11]', async () => {
   await setSourceGrants('Read', 'Write');
   await environment.kill('gateway');
   await writeConfig('global-hub', { ...kafka.scramConfig, sasl: { ...SCRAM_USER, password: 'wrong-horse' } });
-  const restarted = environment.restartDead();
+  await startGateway();
   const [cluster] = await environment.clusters(1);
   const migration = await environment.migrate([cluster]);
   const waiting = await migration.waitForMessage('ResourceValidated', 'the broker rejected the login');
@@ -120,10 +141,10 @@ it('a wrong password shows in a condition, and the migration completes over SCRA
   await writeConfig('global-hub', { ...kafka.scramConfig, tls: { ca: kafka.otherCaFile } });
   await migration.waitForMessage('ResourceValidated', 'set tls.ca to the CA of the Kafka cluster');
   await writeConfig('global-hub', kafka.scramConfig);
-  await restarted;
   expect(reasonsOf(await migration.ended())).toMatchObject({ phase: 'Completed' });
   expect(await migration.audit()).toEqual([]);
 }, 300_000);
+});
 
 const open = (config: object) =>
   openKafkaChannel(kafkaConfigSchema.parse({ ...config, topics }), {

@@ -40,6 +40,9 @@ export async function startRemoteComponent(
   let hasStarted = false;
   const awaited = new Map<string, string>();
   const missing = (): string[] => (hasStarted || awaited.size > 0 ? [...awaited.values()] : ['starting']);
+  const logIfReady = (): void => {
+    if (missing().length === 0) log.info(`${program} is ready`);
+  };
   const metrics = createComponentMetrics({ program, isReady: () => missing().length === 0, sdk });
   await serveHealth({
     host: config['health-host'],
@@ -55,6 +58,7 @@ export async function startRemoteComponent(
         try {
           const opened = await open();
           awaited.delete(dependency);
+          logIfReady();
           return opened;
         } catch (error) {
           const problem = `waiting for ${dependency}: ${errorMessage(error)}`;
@@ -66,7 +70,7 @@ export async function startRemoteComponent(
     },
     ready() {
       hasStarted = true;
-      log.info(`${program} is ready`);
+      logIfReady();
     },
   };
 }

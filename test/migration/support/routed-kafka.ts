@@ -87,6 +87,7 @@ frontend router
 const buildBrokerSettings = (ports: Ports, folder: string): Record<string, string> => ({
   listeners: `PLAINTEXT://127.0.0.1:${ports.kafka},CONTROLLER://127.0.0.1:${ports.kafkaController},SSL://127.0.0.1:${ports.tls},SASL_SSL://127.0.0.1:${ports.scram}`,
   'advertised.listeners': `PLAINTEXT://127.0.0.1:${ports.kafka},SSL://${BROKER_HOST}:${ports.tlsRoute},SASL_SSL://${BROKER_HOST}:${ports.scramRoute}`,
+  'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL',
   'ssl.keystore.type': 'PEM',
   'ssl.keystore.location': join(folder, 'broker.pem'),
   'ssl.truststore.type': 'PEM',

@@ -55,6 +55,12 @@ const DIAGNOSES: { matches: RegExp; cause: string; fix: string }[] = [
     cause: 'the TLS handshake failed',
     fix: 'check that the port is a TLS listener, and the files in tls',
   },
+  // In TLS 1.3, a broker rejects a client certificate after the handshake, and the client often misses the alert.
+  {
+    matches: /Connection closed|ECONNRESET|EPIPE/,
+    cause: 'the broker closed the connection',
+    fix: 'unless it is restarting, check that tls.cert and tls.key are the current certificate of the Kafka user, and that tls and sasl match its listener',
+  },
 ];
 
 const OTHERWISE = {
