@@ -70,7 +70,13 @@ async function setSourceGrants(...operations: StrimziAcl['operations']): Promise
 async function startGateway(): Promise<void> {
   const [command = '', ...args] = (await environment.processOf('gateway')).command;
   const env = { KUBECONFIG: undefined, TEMPORAL_ADDRESS: environment.endpoints.temporal };
-  const record = await startDetached({ name: 'gateway', command, args, env, log: join(folder, 'gateway.log') });
+  const record = await startDetached({
+    name: 'gateway',
+    command,
+    args,
+    env,
+    log: join(folder, 'gateway.log'),
+  });
   cleanups.push(() => stopProcess(record, 0));
 }
 
@@ -103,47 +109,50 @@ afterAll(async () => {
 });
 
 describe('a migration', () => {
-beforeAll(startEnvironment, 600_000);
+  beforeAll(startEnvironment, 600_000);
 
-it('completes over mutual TLS and snappy, waits for the grant of Deploying, and rejects a deletion meanwhile [M9.2] [M9.10] [M9.11] [M9.12]', async () => {
-  await setSourceGrants('Read');
-  const migration = await environment.migrate(await environment.clusters(2));
-  await migration.waitForMessage(
-    'ResourceDeployed',
-    'hub-a-kafka-user does not have Write on topic acme-migration',
-  );
-  await expect(environment.global.delete(migration.key)).rejects.toThrow(
-    `run "drover migration cancel ${migration.name}"`,
-  );
-  await setSourceGrants('Read', 'Write');
-  expect((await migration.ended()).status?.phase).toBe('Completed');
-  expect(await migration.audit()).toEqual([]);
-  expect(await environment.global.delete(migration.key)).toBe(true);
-});
+  it('completes over mutual TLS and snappy, waits for the grant of Deploying, and rejects a deletion meanwhile [M9.2] [M9.10] [M9.11] [M9.12]', async () => {
+    await setSourceGrants('Read');
+    const migration = await environment.migrate(await environment.clusters(2));
+    await migration.waitForMessage(
+      'ResourceDeployed',
+      'hub-a-kafka-user does not have Write on topic acme-migration',
+    );
+    await expect(environment.global.delete(migration.key)).rejects.toThrow(
+      `run "drover migration cancel ${migration.name}"`,
+    );
+    await setSourceGrants('Read', 'Write');
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+    expect(await migration.audit()).toEqual([]);
+    expect(await environment.global.delete(migration.key)).toBe(true);
+  });
 
-it('shows a wrong password and a wrong CA in a condition, and completes over SCRAM once they are corrected [M9.11]', async () => {
-  await setSourceGrants('Read', 'Write');
-  await environment.kill('gateway');
-  await writeConfig('global-hub', { ...kafka.scramConfig, sasl: { ...SCRAM_USER, password: 'wrong-horse' } });
-  await startGateway();
-  const [cluster] = await environment.clusters(1);
-  const migration = await environment.migrate([cluster]);
-  const waiting = await migration.waitForMessage('ResourceValidated', 'the broker rejected the login');
-  expect(explainMigration(waiting)).toContainEqual(
-    expect.objectContaining({
-      message: expect.stringContaining('correct sasl.mechanism, sasl.username and sasl.password') as string,
-      next: expect.stringContaining('Fix the cause') as string,
-    }),
-  );
-  expect(JSON.stringify(waiting)).not.toContain('horse');
-  expect((await environment.oracle()).clusters[cluster]).toBe('hub-a');
+  it('shows a wrong password and a wrong CA in a condition, and completes over SCRAM once they are corrected [M9.11]', async () => {
+    await setSourceGrants('Read', 'Write');
+    await environment.kill('gateway');
+    await writeConfig('global-hub', {
+      ...kafka.scramConfig,
+      sasl: { ...SCRAM_USER, password: 'wrong-horse' },
+    });
+    await startGateway();
+    const [cluster] = await environment.clusters(1);
+    const migration = await environment.migrate([cluster]);
+    const waiting = await migration.waitForMessage('ResourceValidated', 'the broker rejected the login');
+    expect(explainMigration(waiting)).toContainEqual(
+      expect.objectContaining({
+        message: expect.stringContaining('correct sasl.mechanism, sasl.username and sasl.password') as string,
+        next: expect.stringContaining('Fix the cause') as string,
+      }),
+    );
+    expect(JSON.stringify(waiting)).not.toContain('horse');
+    expect((await environment.oracle()).clusters[cluster]).toBe('hub-a');
 
-  await writeConfig('global-hub', { ...kafka.scramConfig, tls: { ca: kafka.otherCaFile } });
-  await migration.waitForMessage('ResourceValidated', 'set tls.ca to the CA of the Kafka cluster');
-  await writeConfig('global-hub', kafka.scramConfig);
-  expect(reasonsOf(await migration.ended())).toMatchObject({ phase: 'Completed' });
-  expect(await migration.audit()).toEqual([]);
-}, 300_000);
+    await writeConfig('global-hub', { ...kafka.scramConfig, tls: { ca: kafka.otherCaFile } });
+    await migration.waitForMessage('ResourceValidated', 'set tls.ca to the CA of the Kafka cluster');
+    await writeConfig('global-hub', kafka.scramConfig);
+    expect(reasonsOf(await migration.ended())).toMatchObject({ phase: 'Completed' });
+    expect(await migration.audit()).toEqual([]);
+  }, 300_000);
 });
 
 const open = (config: object) =>

@@ -4,7 +4,7 @@ import {
   isClusterName,
   type EventFields,
 } from '../../../api/migration/event-codecs.js';
-import type { StageFindings } from '../../../api/migration/messages.js';
+import type { HubRole, StageFindings, StageReport } from '../../../api/migration/messages.js';
 import { formatFirstFive } from '../../../api/migration/stages.js';
 import type { HubReport } from '../../../workflows/migration/contract-events.js';
 import {
@@ -58,10 +58,11 @@ export async function routeInboundEvent(
     return 'relayed';
   }
   for (const run of runs) {
+    const role = run.from === sender ? 'source' : 'target';
     await inbound.signal(run, {
-      ...truncateFindings(message.findings),
+      ...truncateFindings(dropOutdatedErrors(message, role)),
       eventId: `${message.sender}/${cutText(event.id, 100)}`,
-      role: run.from === sender ? 'source' : 'target',
+      role,
       ...(!isResync && {
         stage: message.stage,
         round: migrationIdsByRound(run).indexOf(message.migrationId),
@@ -70,6 +71,12 @@ export async function routeInboundEvent(
   }
   return 'signalled';
 }
+
+/** When Global Hub's source agent has had to wait for a cluster's return, its success still lists that cluster (M9.13). */
+const dropOutdatedErrors = ({ stage, findings }: StageReport, role: HubRole): StageFindings =>
+  stage === 'Rollbacking' && role === 'source' && findings.errMessage === undefined
+    ? { ...findings, clusterErrors: undefined }
+    : findings;
 
 /**
  * Truncates messages, which end up in workflow history and status (M11.5). The cluster lists drive decisions and are

@@ -36,7 +36,8 @@ export interface BrokerOptions {
 
 /**
  * Global Hub's agent remembers one migration and never repeats a stage. On a repeated order, its source agent reports
- * success with no details, even while it is still working, and its target agent does not respond.
+ * success with no details, even while it is still working, and its target agent does not respond. The source's
+ * report of a successful rollback still has the errors of its earlier polls.
  */
 function withGlobalHubBehavior(
   create: (send: Send) => (event: EventFields) => void,
@@ -46,8 +47,13 @@ function withGlobalHubBehavior(
   const started = new Set<string>();
   const agent = create((event) => {
     const message = decodeMigrationEvent(event);
-    if (message?.kind === 'report' && message.findings.errMessage !== undefined)
-      started.delete(`${message.migrationId} ${message.stage}`);
+    if (message?.kind !== 'report') return send(event);
+    if (message.findings.errMessage !== undefined) started.delete(`${message.migrationId} ${message.stage}`);
+    else if (message.stage === 'Rollbacking' && message.sender === HUBS.source)
+      return send({
+        ...event,
+        data: { ...(event.data as object), clusterErrors: { a: 'it is not available' } },
+      });
     return send(event);
   });
   return (event) => {

@@ -41,6 +41,15 @@ it('shows the cause of an error whose key is not a cluster, and lists no cluster
   expect(resultsOf(outcome)).toEqual({ a: 'CleanupPending' });
 });
 
+it("accepts the source's first report of a successful rollback, although it has outdated errors [M9.13]", async () => {
+  const world = await createInMemoryHubs({ a: { reconnect: 'never' } });
+  const broker = createBroker(world, { mimicsGlobalHub: true });
+  expect(resultsOf(await runEpoch(world, broker))).toEqual({ a: 'RolledBack' });
+  expect(
+    broker.sent.filter((one) => one.kind === 'order' && one.role === 'source' && one.stage === 'Rollbacking'),
+  ).toHaveLength(1);
+});
+
 it.each([
   ['v1.5', 'is "v1.5", which is not supported; use current for'],
   ['v1.6', 'cannot exchange clusters, so upgrade the older one'],
