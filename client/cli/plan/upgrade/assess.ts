@@ -7,6 +7,7 @@ import type { FoundComponent } from './components.js';
 import { breakingChangesAfter } from './steps.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 import { OPERATIONS_CHANGE } from './operations.js';
+import { PLACEMENTS_CHANGE } from './placements.js';
 
 /** The observed state of the installation. */
 export interface UpgradeState {
@@ -19,6 +20,8 @@ export interface UpgradeState {
   runs: readonly LiveRun[];
   /** Descriptions of the objects that use drills, previews, proposals or steering requests. */
   operations?: readonly string[];
+  /** Descriptions of the placements that an older build cannot manage. Read only for a downgrade. */
+  placements?: readonly string[];
 }
 
 /** A reason why the upgrade is not safe. */
@@ -52,7 +55,7 @@ export function assessUpgrade(upgradeState: UpgradeState): UpgradeAssessment {
   const obstacles = [
     ...findPinnedRuns(upgradeState),
     ...(direction === 'downgrade'
-      ? [...findDowngradeBlockers(upgradeState), ...findOperationsInUse(upgradeState)]
+      ? [...findDowngradeBlockers(upgradeState), ...findFeaturesInUse(upgradeState)]
       : []),
     ...findSkippedVersions(versions, target.version),
   ];
@@ -101,18 +104,28 @@ function findDowngradeBlockers({ target, runs }: UpgradeState): UpgradeBlocker[]
   });
 }
 
-function findOperationsInUse({ target, operations = [] }: UpgradeState): UpgradeBlocker[] {
-  const { id, since } = OPERATIONS_CHANGE;
-  if (operations.length === 0 || compareReleases(target.version, since) >= 0) return [];
-  const more = operations.length > MAX_NAMED ? ` and ${operations.length - MAX_NAMED} more` : '';
-  return [
+function findFeaturesInUse({ target, operations = [], placements = [] }: UpgradeState): UpgradeBlocker[] {
+  const features = [
     {
-      reason: id,
-      what: `cannot downgrade past change "${id}" of ${since} while ${operations.slice(0, MAX_NAMED).join(', ')}${more}: an older bridge ignores fences, pauses and approvals, and runs the plan against the real targets`,
+      ...OPERATIONS_CHANGE,
+      uses: operations,
+      harm: 'an older bridge ignores fences, pauses and approvals, and runs the plan against the real targets',
       advice: 'let these executions finish or cancel them, and remove spec.drill from these plans',
-      runs: [],
+    },
+    {
+      ...PLACEMENTS_CHANGE,
+      uses: placements,
+      harm: 'an older worker cannot continue their workflows, so these applications could not fail over',
+      advice: "delete these DRPlacementControls, or hand the hub back to Ramen's hub operator",
     },
   ];
+  return features
+    .filter(({ uses, since }) => uses.length > 0 && compareReleases(target.version, since) < 0)
+    .map(({ id, since, uses, harm, advice }) => {
+      const more = uses.length > MAX_NAMED ? ` and ${uses.length - MAX_NAMED} more` : '';
+      const what = `cannot downgrade past change "${id}" of ${since} while ${uses.slice(0, MAX_NAMED).join(', ')}${more}: ${harm}`;
+      return { reason: id, what, advice, runs: [] };
+    });
 }
 
 /** Releases that are more than one minor version apart are never tested together. */

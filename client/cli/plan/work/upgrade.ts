@@ -19,6 +19,7 @@ import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
+import { listPlacementFeaturesInUse } from '../upgrade/placements.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
@@ -62,6 +63,7 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       definitions,
       runs,
       operations: listOperationsInUse(await listObjects(kube, 'DRPlan', undefined), executions),
+      ...(target !== packageVersion() && { placements: await listPlacementFeaturesInUse(kube) }),
     };
     const assessment = assessUpgrade(upgradeState);
     if (options.output !== undefined)
