@@ -21,6 +21,8 @@ import { findNewestPrimary } from './store.js';
 import { writeVolSyncKey } from './volsync-key.js';
 import { failoverIdsOf, volSyncFactsOf } from './vrg-facts.js';
 import { adoptVrg, writeNamespaceWork, writeVolSyncEntries, writeVrgWork } from './works.js';
+import { writePeerCopies } from './peer-copies.js';
+import { Context } from '@temporalio/activity';
 
 export function createPlacementActivities(deps: PlacementDeps): PlacementActivities {
   return {
@@ -104,6 +106,8 @@ async function applyMutation(
       });
     case 'volSync':
       return writeVolSyncEntries(hub, await scene(), { ...mutation, token: fencingToken });
+    case 'peerCopies':
+      return writePeerCopies(hub, await scene(), { ...mutation, signal: Context.current().cancellationSignal });
     case 'volSyncKey':
       return writeVolSyncKey(hub, await scene());
     case 'adopt':

@@ -38,6 +38,7 @@ import { readRamenSettings, type RamenSettingsResult } from './settings.js';
 import { isVrgManifestCurrent } from './vrg-current.js';
 import { workFacts } from './work-facts.js';
 import type { UserPlacement } from '../../api/placement/placement-rule.js';
+import { needsPeerCopies } from '../../api/placement/recipe.js';
 
 /** How long to wait for the result of a new view (P3.4). */
 const FRESH_MS = 5000;
@@ -286,7 +287,8 @@ function placementFacts(
 
 const MAX_PLAN = 4096;
 
-function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
+function drpcFacts(drpc: DRPlacementControl): DrpcFacts {
+  const { metadata, status } = drpc;
   const annotations = metadata.annotations ?? {};
   const text = (name: string): string | undefined => annotations[name];
   const condition = (type: string): { status: string; reason: string } | undefined => {
@@ -298,6 +300,7 @@ function drpcFacts({ metadata, status }: DRPlacementControl): DrpcFacts {
     generation: metadata.generation ?? 0,
     isStatusStale: findRamenCondition({ status }, 'Progressing')?.observedGeneration === undefined,
     deleting: metadata.deletionTimestamp !== undefined,
+    ...(needsPeerCopies(drpc) && { needsPeerCopies: true }),
     ...omitUndefined({
       plan: text(PLACEMENT_ANNOTATIONS.plan)?.slice(0, MAX_PLAN),
       lastAction: text(RAMEN_ANNOTATIONS.lastAction),

@@ -2,7 +2,7 @@
 import { objectsInList } from '../../api/placement/managed-objects.js';
 import { RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import { isMetro, unlabelledStorageClasses } from '../../api/placement/policy.js';
-import type { DRPolicy, PeerClass } from '../../api/placement/types.js';
+import type { DRPolicy, PeerClass, ProtectedPvc } from '../../api/placement/types.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
 import { peerClassesOf } from './vrg-facts.js';
 import type { VrgManifestSources } from './vrg-manifest.js';
@@ -21,7 +21,8 @@ export function selectPeerClasses(
   if (authoritative === undefined) return offered;
   const existing = peerClassesOf(authoritative.spec);
   if (want.replicationState === 'secondary' && authoritative !== before) return existing;
-  const used = objectsInList(live?.status?.protectedPVCs).flatMap((claim) => claim.storageClassName ?? []);
+  const claims = objectsInList(live?.status?.protectedPVCs);
+  const used = claims.flatMap((claim) => claim.storageClassName ?? []);
   const inUse = offered.filter(({ storageClassName = '' }) => used.includes(storageClassName));
   const isGrouped = !isSync && drpc.metadata.annotations?.[RAMEN_ANNOTATIONS.consistencyGroups] === 'true';
   const refreshed = existing.map((own) => {
@@ -33,9 +34,15 @@ export function selectPeerClasses(
     (each) =>
       !unlabelled.includes(each.storageClassName ?? '') && !existing.some((own) => isSameClass(each, own)),
   );
-  // Once a VRG lists any class, the operator stops protecting the claims of every class that it does not list.
-  const isComplete = used.every((name) => added.some(({ storageClassName }) => storageClassName === name));
-  return existing.length === 0 && !isComplete ? [] : [...refreshed, ...added];
+  if (existing.length > 0) return [...refreshed, ...added];
+  // Once a VRG lists any class, the list decides how each of its claims is replicated, and whether at all.
+  const keepsMethod = ({ storageClassName, protectedByVolSync }: ProtectedPvc): boolean =>
+    added.some(
+      (each) =>
+        each.storageClassName === storageClassName &&
+        (isSync || isSameMethod(each, { grouping: isGrouped && each.grouping, replicationID: protectedByVolSync ? '' : 'any' })),
+    );
+  return claims.every(keepsMethod) ? added : [];
 }
 
 const isSameClass = (a: PeerClass, b: PeerClass): boolean =>

@@ -6,6 +6,7 @@ import { removeClusterTarget } from './cluster-activities.js';
 import { removeHubObject } from './remove-object.js';
 import { isPlacementRule, placementKindOf } from '../../api/placement/placement-rule.js';
 import { removeVolSyncKey } from './volsync-key.js';
+import { removePeerCopies } from './peer-copies.js';
 
 export async function removePlacementTarget(
   hub: PlacementHubClient,
@@ -22,6 +23,8 @@ export async function removePlacementTarget(
       return removeHubObject(hub, HUB_OBJECT_KEYS.view(target.cluster, names.view), target.uid);
     case 'placement':
       return unmarkPlacement(hub, { namespace: names.drpc.namespace, name: where.placement }, target.uid);
+    case 'peerCopies':
+      return removePeerCopies(hub, names, target.clusters);
     case 'volSyncKey':
       return removeVolSyncKey(hub, names.drpc);
     case 'fenceWork':

@@ -56,12 +56,19 @@ export function vrgFacts(vrg: VolumeReplicationGroup, isAsync: boolean): VrgFact
     failoverIds: failoverIdsOf(vrg),
     ...(pvcsOf(vrg).length === 0 && { hasNoClaims: true }),
     holdingPvcs: holdingPvcsOf(vrg),
+    ...(isCleaningUp(vrg) && { isCleaningUp: true }),
     ...(status.lastGroupSyncTime !== undefined && { lastGroupSyncTime: status.lastGroupSyncTime }),
     ...(peerClassesDigest !== undefined && { peerClassesDigest }),
     ...(unsupported !== undefined && { unsupported }),
     ...(hasVolSync(vrg) && { volSync: volSyncFactsOf(vrg) }),
   };
 }
+
+/** Only a VRG with `vm-recipe` reports these reasons. After `Completed`, the operator still removes the claims. */
+const isCleaningUp = ({ status }: VolumeReplicationGroup): boolean =>
+  objectsInList(status?.conditions).some(
+    ({ type, reason }) => type === 'AutoCleanup' && (reason === 'Progressing' || reason === 'Completed'),
+  );
 
 /** The operator's message when a ReplicationDestination has no snapshot. Its other restore errors pass with time. */
 const NO_SNAPSHOT = /LatestImage/;

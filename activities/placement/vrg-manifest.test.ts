@@ -144,7 +144,7 @@ describe('the VRG manifest', () => {
     },
   );
 
-  it('adds no unlabelled class, and no first class unless all that are used can be added [P22.5]', () => {
+  it('adds no unlabelled class, and no first class unless every claim keeps its method [P22.5]', () => {
     const offered = policy([peerClass('rbd'), peerClass('bare')]);
     offered.metadata.annotations = { [UNLABELLED_CLASSES_ANNOTATION]: 'bare' };
     const classesAfter = (existing: PeerClass[], live: VolumeReplicationGroup): unknown =>
@@ -155,6 +155,8 @@ describe('the VRG manifest', () => {
     ]);
     expect(classesAfter([], using('rbd', 'bare'))).toEqual([]);
     expect(classesAfter([], using('rbd'))).toEqual([peerClass('rbd')]);
+    const copied = { ...using(), status: { protectedPVCs: [{ storageClassName: 'rbd', protectedByVolSync: true }] } };
+    expect(classesAfter([], copied)).toEqual([]);
   });
 
   it('keeps the fields that Drover does not compute [P18.8]', () => {

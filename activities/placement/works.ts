@@ -15,7 +15,7 @@ import {
 } from '../../api/placement/names.js';
 import { compareFencingTokens } from '../../api/placement/token.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
-import type { KubeObject } from '../../kube/object.js';
+import type { KubeObject, TypedObject } from '../../kube/object.js';
 import type { VrgWant, WriteResult } from '../../workflows/placement/contract-activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { drpcOwnerAnnotations } from './owner-annotations.js';
@@ -25,6 +25,7 @@ import { readRamenSettings } from './settings.js';
 import { isSameVrgManifest } from './vrg-current.js';
 import { buildVrg } from './vrg-manifest.js';
 import { addVolSyncEntries, removeVolSyncDestinations } from './volsync-spec.js';
+import { canonicalJson, isObject } from '../../api/core/json.js';
 
 const buildWork = (options: {
   cluster: string;
@@ -59,26 +60,29 @@ export async function writeNamespaceWork(
   cluster: string,
 ): Promise<WriteResult> {
   const { names } = scene;
-  const name = names.namespaceWork;
   const wanted = [names.vrgNamespace, ...(await protectedNamespacesOf(hub, scene))];
+  return writeOrphaningWork(hub, { cluster, name: names.namespaceWork, names }, (existing) => {
+    // Keep existing Namespace manifests unchanged, because they may have labels and annotations.
+    const kept = existing.filter(({ kind }) => kind === 'Namespace');
+    const missing = wanted.filter((name) => !kept.some(({ metadata }) => metadata.name === name));
+    return [...kept, ...missing.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }))];
+  });
+}
+
+/** Writes a ManifestWork whose objects outlive it. `edit` turns its current manifests into the wanted ones. */
+export function writeOrphaningWork(
+  hub: PlacementHubClient,
+  { cluster, name, names }: { cluster: string; name: string; names: DrpcObjectNames },
+  edit: (existing: TypedObject[]) => TypedObject[],
+): Promise<WriteResult> {
   return retryHubWrite(async () => {
     const found = await hub.work(cluster, name);
     if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, name);
-    // Keep existing Namespace manifests unchanged, because others may have added labels and annotations.
-    const kept = (found?.spec.workload?.manifests ?? []).filter(({ kind }) => kind === 'Namespace');
-    const missing = wanted
-      .filter(
-        (each) =>
-          !kept.some(({ metadata }) => (metadata as KubeObject['metadata'] | undefined)?.name === each),
-      )
-      .map((each) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: each } }));
-    if (missing.length === 0 && found?.spec.deleteOption?.propagationPolicy === 'Orphan')
+    const existing = (found?.spec.workload?.manifests ?? []).filter(({ metadata }) => isObject(metadata)) as TypedObject[];
+    const manifests = edit(existing);
+    if (found?.spec.deleteOption?.propagationPolicy === 'Orphan' && canonicalJson(manifests) === canonicalJson(existing))
       return { kind: 'Unchanged' };
-    return putWork(
-      hub,
-      buildWork({ cluster, name, names, manifests: [...kept, ...missing], isOrphan: true }),
-      found,
-    );
+    return putWork(hub, buildWork({ cluster, name, names, manifests, isOrphan: true }), found);
   });
 }
 

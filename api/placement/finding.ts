@@ -15,7 +15,7 @@ export type DrpcFinding =
   | { kind: 'awaited'; message: string }
   | {
       kind: 'warning';
-      reason: 'PreferredClusterIgnored' | 'RecipeNotChecked' | 'ClusterReplicasIgnored';
+      reason: 'PreferredClusterIgnored' | 'NetworkMappingIgnored' | 'ClusterReplicasIgnored';
       message: string;
     };
 

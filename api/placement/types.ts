@@ -113,6 +113,7 @@ export interface DRPolicy extends Typed {
   spec: {
     schedulingInterval?: string;
     drClusters: string[];
+    networkMappingRef?: { name?: string };
     replicationClassSelector?: LabelSelector;
     volumeSnapshotClassSelector?: LabelSelector;
     volumeGroupSnapshotClassSelector?: LabelSelector;

@@ -247,8 +247,8 @@ describe('a DRPlacementControl', () => {
     [
       'an unsupported replication method',
       drpc(),
-      contextWith({ unsupported: { east: 'volumes of VolSync' } }),
-      /^refused UnsupportedField: .*east uses a feature that Drover does not support: volumes of VolSync/,
+      contextWith({ unsupported: { east: 'a global group' } }),
+      /^refused UnsupportedField: .*east uses a feature that Drover does not support: a global group/,
     ],
     [
       'a name that is too long',
@@ -311,7 +311,7 @@ describe('a DRPlacementControl', () => {
     ).toEqual(['awaited: no ConfigMap']);
   });
 
-  it('gets a warning for fields that are accepted but ignored or unchecked [P2.3] [P2.8]', () => {
+  it('gets a warning for a preferredCluster that has no effect [P2.3]', () => {
     const moved = {
       ...drpc({ preferredCluster: 'west' }),
       status: { preferredDecision: { clusterName: 'east' } },
@@ -319,10 +319,39 @@ describe('a DRPlacementControl', () => {
     expect(formatFindings(validateDrpcSpec(moved, contextWith({ isDeployed: true, home: 'east' })))).toEqual([
       expect.stringMatching(/^warning PreferredClusterIgnored: .*"west" has no effect/),
     ]);
-    const recipe = drpc({ kubeObjectProtection: { recipeRef: { name: 'db' } } });
-    expect(formatFindings(validateDrpcSpec(recipe, contextWith()))).toEqual([
-      expect.stringMatching(/^warning RecipeNotChecked: Recipe "db"/),
+  });
+
+  it('shares a namespace only with other virtual machines [P18.6]', () => {
+    const vms = (vm: string, name = 'vm-recipe') => ({
+      recipeRef: { name, namespace: 'ramen-ops' },
+      recipeParameters: { PROTECTED_VMS: [vm] },
+    });
+    const own = discovered(['a']);
+    own.spec.kubeObjectProtection = vms('one');
+    const countFindings = (kubeObjectProtection: ReturnType<typeof vms>): number => {
+      const other = neighbor({ namespace: 'ramen-ops', name: 'other', protectedNamespaces: ['a'], kubeObjectProtection });
+      return validateDrpcSpec(own, contextWith({ ...inOps, neighbors: [other] })).length;
+    };
+    expect([vms('two'), vms('one'), vms('two', 'custom')].map(countFindings)).toEqual([0, 1, 1]);
+  });
+
+  it('is refused with a network mapping, unless it is already deployed [P18.7]', () => {
+    const mapped = policy();
+    mapped.spec.networkMappingRef = { name: 'ips' };
+    const findings = [false, true].flatMap((isDeployed) =>
+      formatFindings(validateDrpcSpec(drpc(), contextWith({ policy: mapped, isDeployed }))),
+    );
+    expect(findings).toEqual([
+      expect.stringMatching(/^refused UnsupportedField: .*networkMappingRef/),
+      expect.stringMatching(/^warning NetworkMappingIgnored/),
     ]);
+  });
+
+  it("waits for the policy's peerClasses before the first deployment only [P22.4]", () => {
+    const pending = policy();
+    pending.status?.conditions?.push({ type: 'PeerClassesDiscovered', status: 'Unknown', reason: 'Pending' });
+    expect(validateDrpcSpec(drpc(), contextWith({ policy: pending }))).toMatchObject([{ kind: 'awaited' }]);
+    expect(validateDrpcSpec(drpc(), contextWith({ policy: pending, isDeployed: true }))).toEqual([]);
   });
 
   it('is not blocked by a tenant that lists the same protectedNamespaces [P2.7]', () => {

@@ -4,10 +4,11 @@
 import { vrgNamespaceOf } from './control.js';
 import { findOtherWorkOwner } from './managed-objects.js';
 import { RAMEN_ANNOTATIONS, namespaceWorkName, vrgViewName, vrgWorkName } from './names.js';
-import type { DRCluster, DRPlacementControl, DRPolicy, ManifestWork } from './types.js';
+import type { DRCluster, DRPlacementControl, DRPolicy, KubeObjectProtection, ManifestWork } from './types.js';
 import { checkPlacementRef, selectedClusters, type PlacementRefContext } from './validate-placement.js';
 import { awaited, refused, type DrpcFinding } from './finding.js';
 import { findPeerClassWait } from './policy.js';
+import { protectSeparateVms } from './recipe.js';
 
 /** Another DRPlacementControl on the same hub. */
 export interface DrpcNeighbor {
@@ -17,6 +18,7 @@ export interface DrpcNeighbor {
   vrgNamespace: string;
   clusters: readonly string[];
   protectedNamespaces: readonly string[];
+  kubeObjectProtection?: KubeObjectProtection;
 }
 
 /** The namespace to which the ApplicationSets of a Placement deploy, or why it is unknown (P1.6). */
@@ -66,7 +68,8 @@ export function validateDrpcSpec(drpc: DRPlacementControl, context: DrpcValidati
     ...checkDestination(context),
     ...checkDryRun(drpc, context),
     ...checkProtectedNamespaces(drpc, context),
-    ...checkUnsupported(drpc, context),
+    ...checkUnsupported(context),
+    ...checkNetworkMapping(context),
     ...checkNames(drpc, context),
     ...checkIgnoredPreferredCluster(drpc, context),
   ];
@@ -101,6 +104,7 @@ export function findDrpcNeighbors(
       vrgNamespace: vrgNamespaceOf(other),
       clusters: clustersOf.get(other.spec.drPolicyRef.name ?? '') ?? [],
       protectedNamespaces: other.spec.protectedNamespaces ?? [],
+      kubeObjectProtection: other.spec.kubeObjectProtection,
     }));
 }
 
@@ -269,6 +273,7 @@ function checkProtectedNamespaces(drpc: DRPlacementControl, context: DrpcValidat
   const shared = context.neighbors.find(
     (other) =>
       other.namespace === ops &&
+      !protectSeparateVms(drpc.spec.kubeObjectProtection, other.kubeObjectProtection, own) &&
       isOnCommonCluster(other, context) &&
       other.protectedNamespaces.some((each) => wanted.includes(each)),
   );
@@ -285,25 +290,19 @@ const isOnCommonCluster = ({ clusters }: DrpcNeighbor, { policy }: DrpcValidatio
   policy?.spec.drClusters.some((cluster) => clusters.includes(cluster)) === true;
 
 /** P2.8. */
-function checkUnsupported({ spec }: DRPlacementControl, context: DrpcValidationContext): DrpcFinding[] {
-  const recipe = spec.kubeObjectProtection?.recipeRef?.name;
-  return [
-    ...Object.entries(context.unsupported).map(([cluster, what]) =>
-      refused(
-        `the VolumeReplicationGroup on ${cluster} uses a feature that Drover does not support: ${what}`,
-        'UnsupportedField',
-      ),
+const checkUnsupported = ({ unsupported }: DrpcValidationContext): DrpcFinding[] =>
+  Object.entries(unsupported).map(([cluster, what]) =>
+    refused(
+      `the VolumeReplicationGroup on ${cluster} uses a feature that Drover does not support: ${what}`,
+      'UnsupportedField',
     ),
-    ...(recipe === undefined || recipe === ''
-      ? []
-      : [
-          {
-            kind: 'warning' as const,
-            reason: 'RecipeNotChecked' as const,
-            message: `Recipe "${recipe}" must exist on both clusters; Drover does not check this`,
-          },
-        ]),
-  ];
+  );
+
+/** P18.7. An application that Drover already protects must still be able to fail over. */
+function checkNetworkMapping({ policy, isDeployed }: DrpcValidationContext): DrpcFinding[] {
+  if (policy?.spec.networkMappingRef === undefined) return [];
+  const message = `DRPolicy "${policy.metadata.name}" has spec.networkMappingRef, but Drover does not translate the static IP addresses of virtual machines; use a policy without it`;
+  return [isDeployed ? { kind: 'warning', reason: 'NetworkMappingIgnored', message } : refused(message, 'UnsupportedField')];
 }
 
 /** P2.9. */

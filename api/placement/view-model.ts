@@ -8,7 +8,8 @@ import { describeMove, moveOf } from './move.js';
 import { recordedPlanOf } from './recorded-plan.js';
 import type { DRPlacementControl, RamenCondition } from './types.js';
 import { listPlacementOperations } from './view/operations.js';
-import { findPlanPosition, listPlacementSteps, oldClusterOf } from './view/steps.js';
+import { findPlanPosition, listPlacementSteps } from './view/steps.js';
+import { cleanupClusterOf } from './situation.js';
 
 export function buildPlacementView(control: DRPlacementControl): ViewModel {
   const { status } = control;
@@ -58,8 +59,7 @@ function listPlacementWaits(control: DRPlacementControl): ViewWait[] {
     ];
   }
   if (control.status?.progression !== 'WaitOnUserToCleanUp') return [];
-  // A relocation that was reversed has its source as its target.
-  const cluster = plan && (step === 'R3' ? plan.home : oldClusterOf(plan));
+  const cluster = plan && cleanupClusterOf(plan);
   const message = `a user must delete the application's workloads and PersistentVolumeClaims on ${cluster ?? 'the former primary cluster'}`;
   return [{ kind: 'CleanUp', step, message }];
 }

@@ -2,7 +2,7 @@
  * Builds the status of a DRPlacementControl from its workflow's reports and the view of the primary cluster (P10).
  * Pure.
  */
-import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import { describeUnavailable, findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
 import {
   isManagedClusterAvailable,
   isVrg,
@@ -82,8 +82,28 @@ export function drpcStatusSequence({ status }: DRPlacementControl, now: number):
   return time.includes('.') && Date.parse(time) < now + MAX_SKEW_MS ? Date.parse(time) : undefined;
 }
 
+const BEING_DELETED = 'The DRPlacementControl is being deleted.';
+
+/** Adds what the bridge knows better than the workflow: the protection, and a deletion that waits for a plan (P10.7). */
+export function applyObservedStatus(
+  control: DRPlacementControl,
+  caches: Pick<PlacementCaches, 'managed' | 'views'>,
+  now: string,
+): DrpcStatus {
+  const status = applyProtectionStatus(control, caches, now);
+  if (control.metadata.deletionTimestamp === undefined) return status;
+  const withDeletion = (condition: RamenCondition): RamenCondition => {
+    const { type, message = '' } = condition;
+    const isShown = type === 'Progressing' || (type === 'Stuck' && condition.status === 'True');
+    return isShown && !message.startsWith(BEING_DELETED)
+      ? { ...condition, message: `${BEING_DELETED} ${message}`.trim() }
+      : condition;
+  };
+  return { ...status, conditions: status.conditions?.map(withDeletion) };
+}
+
 /** Sets the Protected condition, resourceConditions and the last sync from the view of the primary cluster (P10.5). */
-export function applyProtectionStatus(
+function applyProtectionStatus(
   control: DRPlacementControl,
   caches: Pick<PlacementCaches, 'managed' | 'views'>,
   now: string,
@@ -94,11 +114,12 @@ export function applyProtectionStatus(
   const observedGeneration = findRamenCondition(control, 'Available')?.observedGeneration;
   const withProtected = (is: RamenCondition['status'], reason: string, message: string): DrpcStatus =>
     setDrpcConditions(status, { Protected: { status: is, reason, message, observedGeneration } }, now);
+  if (status?.phase === 'Deleting') return withProtected('False', 'Deleting', 'the protection is being removed');
   const primary = primaryClusterOf(control);
   if (primary === undefined || isLeaving(control, primary))
     return { ...withProtected('Unknown', 'Unknown', 'the application is not placed yet'), ...NOTHING_SYNCED };
   if (!isManagedClusterAvailable(caches.managed.get(undefined, primary)))
-    return withProtected('Unknown', 'Unknown', `${primary} is unavailable`);
+    return withProtected('Unknown', 'Unknown', describeUnavailable(primary));
   const view = caches.views.get(primary, vrgViewName(metadata.name, vrgNamespaceOf(control)));
   const state = view === undefined ? 'processing' : viewState(view);
   // The view is recreated for every fresh read, so this state is temporary.

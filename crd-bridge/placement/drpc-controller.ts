@@ -20,7 +20,7 @@ import { drpcRefreshTriggers, drpcOwnerKeys, enqueueOnAvailabilityChange } from 
 import {
   drpcStatusSequence,
   setDrpcConditions,
-  applyProtectionStatus,
+  applyObservedStatus,
   applyDrpcUpdate,
 } from './control-status.js';
 import { placementTimesOf, type PlacementControllerDeps } from './deps.js';
@@ -52,7 +52,7 @@ export function createDrpcController(deps: PlacementControllerDeps): Controller 
       await writer.status(caches.controls, refOf(control), (current) =>
         drpcStatusSequence(current, Date.now()) === undefined
           ? undefined
-          : applyProtectionStatus(current, caches, new Date().toISOString()),
+          : applyObservedStatus(current, caches, new Date().toISOString()),
       );
       const requeueMs = await requests.around(control, reconcile);
       await clearProblem(deps, control);
@@ -136,7 +136,7 @@ function controlProjection(deps: PlacementControllerDeps): EntityProjection<DRPl
   return {
     merge(control, update) {
       const now = new Date().toISOString();
-      return applyProtectionStatus(
+      return applyObservedStatus(
         { ...control, status: applyDrpcUpdate(control, update as PlacementUpdate, now) },
         deps.caches,
         now,

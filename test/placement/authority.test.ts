@@ -6,7 +6,7 @@ import { createPlacementHubClient } from '../../activities/placement/hub.js';
 import { readDrpcContext } from '../../activities/placement/drpc-context.js';
 import { writeVrgWork } from '../../activities/placement/works.js';
 import { findRamenCondition } from '../../api/placement/control.js';
-import { DRPC, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
+import { DRPC, RAMEN_ANNOTATIONS, RAMEN_API, RAMEN_GROUP } from '../../api/placement/names.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { applyObject } from '../../local/apply.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
@@ -22,6 +22,25 @@ beforeAll(async () => {
   await installApplicationSetCrd(env.hub);
 });
 afterAll(() => env.close());
+
+const RECIPE_CRD = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: `recipes.${RAMEN_GROUP}` },
+  spec: {
+    group: RAMEN_GROUP,
+    scope: 'Namespaced',
+    names: { plural: 'recipes', kind: 'Recipe' },
+    versions: [
+      {
+        name: 'v1alpha1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+      },
+    ],
+  },
+};
 
 const createNamespace = (name: string) =>
   applyObject(env.hub, { ...SIM_KINDS.namespace, metadata: { name } });
@@ -134,12 +153,26 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     expect(await objects()).toEqual(before);
   });
 
-  it('the namespaces of a discovered application are created on its peer [P2.7] [P5.1]', async ({
+  it('the namespaces of a discovered application and its Recipe are copied to its peer [P2.7] [P5.1] [P18.7]', async ({
     expect,
   }) => {
-    await protect({ namespace: 'ramen-ops', name: 'found' }, { protectedNamespaces: ['legacy'] });
-    await expect
-      .poll(() => env.west.kube.get({ ...SIM_KINDS.namespace, name: 'legacy' }), { timeout: env.timeoutMs })
-      .toBeDefined();
+    const legacy = { ...SIM_KINDS.namespace, name: 'legacy' };
+    const recipe = { apiVersion: RAMEN_API, kind: 'Recipe', namespace: 'legacy', name: 'db' };
+    const annotations = { team: 'a', 'openshift.io/sa.scc.uid-range': '1000/100' };
+    for (const { kube } of [env.east, env.west]) await applyObject(kube, RECIPE_CRD);
+    await env.east.kube.create({ ...SIM_KINDS.namespace, metadata: { name: 'legacy', labels: { tier: 'old' }, annotations } });
+    const { apiVersion, kind, ...metadata } = recipe;
+    await poll(
+      () => env.east.kube.create({ apiVersion, kind, metadata, spec: { appType: 'db' } }).then(() => '', String),
+      (error) => error === '',
+    );
+    await protect(
+      { namespace: 'ramen-ops', name: 'found' },
+      { protectedNamespaces: ['legacy'], kubeObjectProtection: { recipeRef: metadata } },
+    );
+    const timeout = env.timeoutMs;
+    await expect.poll(() => env.west.kube.get(recipe), { timeout }).toMatchObject({ spec: { appType: 'db' } });
+    await expect.poll(() => env.west.kube.get(legacy), { timeout }).toMatchObject({ metadata: { labels: { tier: 'old' } } });
+    expect((await env.west.kube.get(legacy))?.metadata.annotations).toEqual({ team: 'a' });
   });
 });

@@ -175,7 +175,7 @@ it(
       await (await app.workflow()).terminate();
       for (const key of [
         app.key,
-        { ...app.key, ...SIM_KINDS.decision, name: 'app-decision-1' },
+        await app.allowDecisionEdit(),
         ...SIM_CLUSTERS.flatMap((site) => [app.workKey(site), app.viewKey(site)]),
       ]) {
         await env.hub

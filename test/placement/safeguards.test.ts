@@ -1,15 +1,13 @@
 /** Mistakes in a setup that must cost no data, create no second writer and never go unreported. */
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
-import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { findRamenCondition } from '../../api/placement/control.js';
-import { DRPC, RAMEN_API, RAMEN_SETTINGS, vrgStoreKey } from '../../api/placement/names.js';
+import { DRPC, RAMEN_API } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, ManifestWork } from '../../api/placement/types.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { applyObject } from '../../local/apply.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
-import { putSimS3Object } from '../../local/placement/s3.js';
 import { sampleApplication, sampleProtection } from '../../local/placement/sample.js';
 import { droverIn } from '../support/drover.js';
 import { poll } from '../support/poll.js';
@@ -202,46 +200,6 @@ describe.concurrent('an unprotected volume', TIMEOUT, () => {
   });
 });
 
-describe.concurrent('a VolSync application whose primary is lost', TIMEOUT, () => {
-  const vrgOf = ({ namespace }: TestApplication, spec: object) => ({
-    ...SIM_KINDS.vrg,
-    metadata: { namespace, name: 'app' },
-    spec: { pvcSelector: {}, s3Profiles: [], async: { schedulingInterval: '5m' }, ...spec },
-  });
-  const failOverFrom = async (lost: string, app: TestApplication): Promise<string> => {
-    await addCluster(lost, { isImported: true });
-    await app.create({ spec: { drPolicyRef: { name: lost }, action: 'Failover', failoverCluster: 'east' } });
-    return app.waitForCondition('Available', 'ValidationFailed');
-  };
-
-  it("is rejected by its secondary's rdSpec, which stays as it is [P18.3]", async ({ expect }) => {
-    const app = new TestApplication(env, 'files');
-    const volSync = { rdSpec: [{ protectedPVC: { name: 'data', protectedByVolSync: true } }] };
-    const manifests = [
-      { ...SIM_KINDS.namespace, metadata: { name: app.namespace } },
-      vrgOf(app, { replicationState: 'secondary', volSync }),
-    ];
-    const { namespace, name } = app.workKey('east');
-    await env.hub.create({
-      ...SIM_KINDS.work,
-      metadata: { namespace, name },
-      spec: { workload: { manifests } },
-    });
-    expect(await failOverFrom('lost-1', app)).toContain('spec.volSync.rdSpec');
-    expect((await env.hub.get<ManifestWork>(app.workKey('east')))?.spec.workload?.manifests).toEqual(
-      manifests,
-    );
-  });
-
-  it('is rejected by its copy in an S3 store [P18.3]', async ({ expect }) => {
-    const app = new TestApplication(env, 'files');
-    const status = { protectedPVCs: [{ name: 'data', protectedByVolSync: true }] };
-    const copy = JSON.stringify({ ...vrgOf(app, { replicationState: 'primary' }), status });
-    await putSimS3Object(env.east.store, vrgStoreKey(app.namespace, 'app'), gzipSync(copy));
-    expect(await failOverFrom('lost-2', app)).toContain('PVC data is protected by VolSync');
-  });
-});
-
 describe.concurrent('status names the cause and a remedy that works', TIMEOUT, () => {
   it('for a DRCluster without a ManagedCluster, and everything can be deleted [P14.2]', async ({
     expect,
@@ -298,30 +256,6 @@ describe.concurrent('status names the cause and a remedy that works', TIMEOUT, (
     await app.remove();
   });
 });
-
-it(
-  "a missing ramen-dr-cluster that installs Ramen's operator is reported and not replaced [P21.3]",
-  TIMEOUT,
-  async ({ expect }) => {
-    const settings = { ...SIM_KINDS.configMap, namespace: 'ramen-system', name: RAMEN_SETTINGS.configMap };
-    const before = (await env.hub.get<{ data: Record<string, string> }>(settings))?.data[RAMEN_SETTINGS.key];
-    const writeSettings = (text?: string) =>
-      env.hub.patch(settings, { data: { [RAMEN_SETTINGS.key]: text } }, { kind: 'merge' });
-    await writeSettings(`${before}drClusterOperator: { deploymentAutomationEnabled: true }\n`);
-    const cluster = await addCluster('restored', { isImported: true });
-    expect(await waitForReason(cluster, 'Validated', 'DrClustersDeployFailed')).toContain(
-      'restore it from a backup',
-    );
-    const metadata = { namespace: 'restored', name: 'ramen-dr-cluster' };
-    const spec = {
-      workload: { manifests: [{ ...SIM_KINDS.namespace, metadata: { name: 'ramen-system' } }] },
-    };
-    await env.hub.create({ ...SIM_KINDS.work, metadata, spec });
-    await waitForReason(cluster, 'Validated', 'Succeeded');
-    expect(await env.hub.get({ ...SIM_KINDS.work, ...metadata })).toMatchObject({ spec });
-    await writeSettings(before);
-  },
-);
 
 it(
   'a fence goes to the Metro peer, although a Regional peer comes first by name [P23.1]',

@@ -150,7 +150,7 @@ it(
       app.until((now) => findRamenCondition(now, 'Stuck')?.message?.includes(text) === true);
     await env.west.updateSettings({ viewDead: true });
     await app.failOver('west');
-    await waitForStuckMessage('F1: waiting until west can take over; last seen: no answer');
+    await waitForStuckMessage('last seen: no answer');
     await env.west.updateSettings({ viewDead: false, viewMalformed: 'twoConditions', stateIs: 'Sideways' });
     await waitForStuckMessage('does not have exactly one condition');
     await env.west.updateSettings({ viewMalformed: 'otherKind' });
@@ -198,11 +198,7 @@ it(
     await app.failOver('west');
     await app.waitUntilWaitingAt('F6');
     const decisions = [{ clusterName: 'east', reason: '' }];
-    await env.hub.patch(
-      { ...app.key, ...SIM_KINDS.decision, name: 'app-decision-1' },
-      { status: { decisions } },
-      { kind: 'merge', subresource: 'status' },
-    );
+    await app.editDecisions(decisions);
     await app.waitForEvent('DRPCDriftRepaired', 'the decision is east and should be none');
     await env.hub.delete({ ...app.key, ...SIM_KINDS.placement });
     await app.until(({ metadata }) => metadata.deletionTimestamp !== undefined);
@@ -228,7 +224,7 @@ it(
     await app.waitForEvent('DRPCDriftRepaired', 'runFinalSync in the ManifestWork of west was changed');
     await env.hub.delete(app.workKey('west'));
     await app.waitForCondition('PeerReady', 'NotSecondary');
-    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toMatch(/^Drift: .*example.com\/held/);
+    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toMatch(/step Drift, .*example.com\/held/);
     await app.failOver('west');
     await app.waitUntilWaitingAt('F1');
     expect(await app.waitForCondition('Stuck', 'WorkConflict')).toContain('is being deleted');
@@ -251,13 +247,12 @@ it(
     await app.waitUntilIdleOn('west');
 
     await env.east.updateSettings({ partition: true });
-    const status = { decisions: [{ clusterName: 'east', reason: '' }] };
-    await env.hub.patch(keyOf(2), { status }, { kind: 'merge', subresource: 'status' });
+    await app.editDecisions([{ clusterName: 'east', reason: '' }], keyOf(2).name);
     await app.waitForEvent('DRPCDriftRepaired', 'west beside a second one and should be west');
     expect((await env.hub.get<SimDecision>(keyOf(2)))?.status?.decisions).toEqual([]);
 
-    await env.hub.delete(keyOf(2));
-    await env.hub.patch(keyOf(1), { metadata: { labels: null } }, { kind: 'merge' });
+    await env.hub.delete(await app.allowDecisionEdit(keyOf(2).name));
+    await env.hub.patch(await app.allowDecisionEdit(), { metadata: { labels: null } }, { kind: 'merge' });
     await app.waitForEvent('DRPCDriftRepaired', 'the decision is none and should be west');
     expect((await env.hub.get(keyOf(1)))?.metadata.labels).toEqual(labels);
     await env.reset();
@@ -313,11 +308,7 @@ it.for([
   NIGHTLY,
   async ([, decisions, expected]) => {
     const app = await new TestApplication(env, 'edited').deploy();
-    await env.hub.patch(
-      { ...app.key, ...SIM_KINDS.decision, name: 'app-decision-1' },
-      { status: { decisions } },
-      { kind: 'merge', subresource: 'status' },
-    );
+    await app.editDecisions(decisions);
     await app.waitForEvent('DRPCDriftRepaired', `the decision is ${expected} and should be east`);
     expect(await app.decisions()).toEqual(['east']);
     await app.remove();

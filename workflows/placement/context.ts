@@ -42,6 +42,7 @@ import {
 } from './waits.js';
 import type { PlacementStep } from './steps.js';
 import { noteVolSyncWrite, observeVolSync } from './volsync.js';
+import { explainWait, situationOf } from './explain.js';
 
 /** The side effects of a placement. */
 export interface PlacementEffects {
@@ -86,8 +87,8 @@ export interface PlacementContext {
   answers: PlacementObservation['clusters'];
   /** The response of the S3 stores for the current wait. */
   store?: StoreAnswer;
-  /** The current wait, for `progress` and status. */
-  waiting?: { reason: string; step: string; message: string };
+  /** The current wait. `message` identifies it when status is compared, and users see `explanation`. */
+  waiting?: { reason: string; step: string; message: string; explanation: string };
   request?: {
     generation: number;
     action: string;
@@ -120,6 +121,8 @@ export interface PlacementContext {
   ended: NonNullable<PlacementUpdate['ended']>;
   /** The last update sent, as JSON without its Events and ended steps. */
   sent: string;
+  /** Whether the primary cluster was unresponsive as of that update. */
+  wasPrimaryDown: boolean;
 }
 
 /** Ends this workflow because it cannot continue. The bridge then starts a new epoch (P13.2). */
@@ -193,15 +196,50 @@ function progressingOf({
   return { status: 'False', reason: 'Idle', message: '' };
 }
 
+const EXPLAINS_OUTAGE = 'placement-explains-outage';
+
 /** Builds the current status update, and drains the queued Events and ended steps into it. */
 function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isNew: boolean } {
   const lasting = buildPlacementUpdate(placement.state, progressingOf(placement), placement.failing);
   const text = JSON.stringify(lasting);
-  const isNew = text !== placement.sent || placement.events.length > 0 || placement.ended.length > 0;
+  const isDown = placement.answers[placement.state.home ?? '']?.kind === 'Unknown';
+  const isNew =
+    text !== placement.sent ||
+    placement.events.length > 0 ||
+    placement.ended.length > 0 ||
+    // The explanation of a wait says whether the primary cluster responds.
+    (placement.waiting !== undefined &&
+      isDown !== placement.wasPrimaryDown &&
+      placement.effects.isPatched(EXPLAINS_OUTAGE));
   placement.sent = text;
+  placement.wasPrimaryDown = isDown;
   return {
-    update: { ...lasting, events: placement.events.splice(0), ended: placement.ended.splice(0) },
+    update: { ...lasting, conditions: explainConditions(placement, lasting.conditions), events: placement.events.splice(0), ended: placement.ended.splice(0) },
     isNew,
+  };
+}
+
+/** Replaces the messages that identify a state with those that explain it (P10.7). */
+function explainConditions(
+  placement: PlacementContext,
+  conditions: PlacementUpdate['conditions'],
+): PlacementUpdate['conditions'] {
+  const { waiting, state } = placement;
+  const { Available, Progressing, Stuck } = conditions;
+  const explain = (
+    condition: PlacementCondition | undefined,
+    { message, explanation = message }: { message?: string; explanation?: string } = {},
+  ): PlacementCondition | undefined =>
+    message === undefined || condition?.message.startsWith(message) !== true
+      ? condition
+      : { ...condition, message: `${explanation}${condition.message.slice(message.length)}` };
+  // While the application is moving, Available only repeats the phase.
+  const isMoving = state.running !== undefined && Available?.status === 'False' && Available.message === Available.reason;
+  return {
+    ...conditions,
+    Available: isMoving ? { ...Available, message: situationOf(placement).where } : Available,
+    Stuck: explain(Stuck, state.stuck),
+    Progressing: explain(Progressing, waiting),
   };
 }
 
@@ -407,7 +445,7 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const message = `${step}: waiting until ${awaited}; last seen: ${seen}`;
   const waitReason =
     waiting.endless === true && reason === 'ClusterUnreachable' ? 'WaitingForOldHome' : reason;
-  placement.waiting = { reason: waitReason, step, message };
+  placement.waiting = { reason: waitReason, step, message, explanation: explainWait(placement, waiting, false) };
   const bound = boundMs(waiting.bound, times);
   const isOver =
     waiting.isFinal === true ||
@@ -419,8 +457,9 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
     delete state.stuck;
     return;
   }
-  const work = vrgWorkName(name.name, state.vrgNamespace ?? name.namespace);
-  const advice = waiting.advice ?? stuckAdviceFor(reason, { ...name, cluster, work, step, plan });
+  const { vrgNamespace = name.namespace } = state;
+  const work = vrgWorkName(name.name, vrgNamespace);
+  const advice = waiting.advice ?? stuckAdviceFor(reason, { ...name, cluster, vrgNamespace, work, step, plan });
   const since =
     state.stuck?.step === step && state.stuck.plan === plan
       ? state.stuck.since
@@ -429,15 +468,17 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const now = effects.now();
   const isDue = lastEventAt === undefined || now - lastEventAt >= times.remind;
   const at = new Date(isDue ? now : lastEventAt).toISOString();
+  const explanation = explainWait(placement, waiting, true);
   state.stuck = {
     reason,
     message: `${message} (as of ${at}). To fix: ${advice}`,
+    explanation,
     since,
     told: isDue ? now : lastEventAt,
     plan,
     step,
   };
-  if (isDue) queuePlacementEvent(placement, 'Warning', 'DRPCStuck', state.stuck.message);
+  if (isDue) queuePlacementEvent(placement, 'Warning', 'DRPCStuck', explanation);
 }
 
 export const createPlacementContext = (
@@ -451,6 +492,7 @@ export const createPlacementContext = (
   events: [],
   ended: [],
   sent: '',
+  wasPrimaryDown: false,
   evaluatedGeneration: 0,
   answers: {},
   mustAdopt: state.fence === 0,

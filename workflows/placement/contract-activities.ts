@@ -128,6 +128,8 @@ export interface VrgFacts {
   hasNoClaims?: true;
   /** Up to ten PVCs that prevent it from becoming Secondary because they are in use or not deleted. */
   holdingPvcs: string[];
+  /** The operator is removing the application's virtual machines by itself (P18.5). */
+  isCleaningUp?: true;
   lastGroupSyncTime?: string;
   /** Digest of spec.async/sync.peerClasses. Absent if there are none. */
   peerClassesDigest?: string;
@@ -203,6 +205,8 @@ export interface DrpcFacts {
   deleting: boolean;
   /** The status is not what the workflow last wrote: it is missing, or the bridge has reported a problem in it. */
   isStatusStale?: boolean;
+  /** It is a discovered application or has a Recipe, so its peer needs copies of objects (P18.7). */
+  needsPeerCopies?: true;
   /** The value of `D/plan`, truncated to 4 KB. */
   plan?: string;
   lastAction?: string;
@@ -321,6 +325,8 @@ export type PlacementMutation =
   | { kind: 'volSync'; cluster: string; remove?: string[] }
   /** The key of VolSync, and the objects that deliver it to both clusters (P19.2, P19.3). */
   | { kind: 'volSyncKey' }
+  /** Copies the Recipe and the metadata of the protected namespaces from one cluster to the other (P18.7). */
+  | { kind: 'peerCopies'; from: string; to: string }
   /** A ManifestWork built from the VRG in the view, with its spec unchanged and our UID (P13.3). */
   | { kind: 'adopt'; cluster: string }
   /**
@@ -375,6 +381,8 @@ export interface RemoveTask<S = PlacementAuthority | PlacementAuthority<DrCluste
     | { kind: 'vrgWork' | 'namespaceWork' | 'view'; cluster: string; uid: string }
     /** Finalizer and annotations of the Placement. */
     | { kind: 'placement'; uid: string }
+    /** The ManifestWorks of the Recipe. */
+    | { kind: 'peerCopies'; clusters: string[] }
     /** The key of VolSync and the objects that deliver it. */
     | { kind: 'volSyncKey' }
     | DrClusterRemoval;

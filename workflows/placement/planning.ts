@@ -9,7 +9,7 @@ import {
 } from './context.js';
 import type { PlacementContext } from './context.js';
 import { conflictRowOf } from './conflicts.js';
-import { vrgWorkOf } from './facts.js';
+import { foundVrgOf, vrgWorkOf } from './facts.js';
 import { RECORDED_ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';
 import type { RunningPlan, PlacementStatusFields, PlacementIntent } from './state.js';
 import { planStepsOf } from '../../api/placement/steps.js';
@@ -19,6 +19,7 @@ import type { StepMoment } from './status.js';
 import type { PlacementSequenceName } from './terms.js';
 import { goDuration } from './waits.js';
 import { isFailoverSkipped } from './requests.js';
+import { cleanupClusterOf } from '../../api/placement/situation.js';
 
 /** The number of ended plans kept for the `progress` query. */
 const MAX_PAST = 10;
@@ -183,10 +184,23 @@ export function enterStep(placement: PlacementContext, plan: RunningPlan): void 
   reportStepMoment(placement, plan, 'enter');
 }
 
+const PROMPTS_UNTIL_DEMOTED = 'placement-prompts-until-demoted';
+
+/** Shows whether the operator or the user is removing a discovered application's virtual machines (P18.5). */
+export function reportCleanup({ state, obs }: PlacementContext, plan: RunningPlan): void {
+  const { progression } = state.shown;
+  if (obs === undefined || (progression !== 'WaitOnUserToCleanUp' && progression !== 'CleanupReadiness')) return;
+  const isAutomatic = foundVrgOf(obs, cleanupClusterOf(plan.record))?.vrg.isCleaningUp === true;
+  state.shown = { ...state.shown, progression: isAutomatic ? 'CleanupReadiness' : 'WaitOnUserToCleanUp' };
+}
+
 /** Updates status for a moment in the running plan's step. */
 export function reportStepMoment(placement: PlacementContext, plan: RunningPlan, at: StepMoment): void {
   const { state, effects, obs } = placement;
-  const isDiscovered = effects.desired().spec.isDiscovered === true;
+  const name = stepNameOf(plan);
+  const isDiscovered =
+    effects.desired().spec.isDiscovered === true &&
+    ((name !== 'R4' && name !== 'R5') || effects.isPatched(PROMPTS_UNTIL_DEMOTED));
   const isMetro = obs?.hub.policy?.isMetro === true;
   state.shown = statusAtMoment(state.shown, plan, at, { isDiscovered, isMetro });
   mirrorPlacementStatus(placement);

@@ -13,6 +13,7 @@ import { clearWait, recordWait, placementTimesFor } from './context.js';
 import type { PlacementContext, PlacementWait } from './context.js';
 import { boundMs } from './waits.js';
 import { findVolSyncProblem } from './volsync-upkeep.js';
+import { findPeerCopyProblem } from './peer-copies.js';
 
 export type IdleProblem = Pick<
   PlacementWait,
@@ -37,7 +38,7 @@ export function recordIdleProblem(
     findUnrepairedDrift(placement) ??
     findDeletingWork(placement, obs, state.home) ??
     findVolSyncProblem(placement) ??
-    peerProblem;
+    peerProblem ?? findPeerCopyProblem(placement);
   if (problem === undefined) {
     delete state.trouble;
     clearWait(placement);

@@ -21,7 +21,7 @@ export function buildPlacementProgress({ state, request, answers }: PlacementCon
     }),
     ...(paused !== undefined && { paused: { answer: paused.answer, message: paused.message } }),
     ...(stuck !== undefined && {
-      stuck: { reason: stuck.reason, message: stuck.message, since: stuck.since },
+      stuck: { reason: stuck.reason, message: stuck.explanation ?? stuck.message, since: stuck.since },
     }),
     answers: Object.fromEntries(
       Object.entries(answers).map(([cluster, answer]) => [cluster, answerFor(answer)]),

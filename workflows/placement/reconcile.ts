@@ -49,6 +49,7 @@ import { pollAfter, slowPollAfter } from './waits.js';
 import { handlePlacementManualRequest } from './manual-requests.js';
 import { noteHeldRequest } from './held-request.js';
 import { maintainVolSync, volSyncDueAt } from './volsync-upkeep.js';
+import { maintainPeerCopies } from './peer-copies.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {
@@ -362,6 +363,7 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
     await effects.wait(pollAfter(age, placementTimesFor(placement)));
     return;
   }
+  await maintainPeerCopies(placement, obs);
   const problemChangesAt = recordIdleProblem(placement, obs);
   mirrorPlacementStatus(placement);
   await effects.checkpoint(state, false);
@@ -378,6 +380,7 @@ async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservat
     problemChangesAt,
     revalidateAt,
     volSyncDueAt(placement),
+    state.peerCopy?.dueAt,
   ].filter((at) => at !== undefined);
   if (isAwaiting) await effects.wait(soon);
   else await effects.wait(due.length === 0 ? undefined : Math.max(soon, Math.min(...due) - effects.now()));

@@ -22,7 +22,7 @@ import {
   fillClusterNames,
   advancePastWrite,
 } from './plan.js';
-import { endPlan, enterStep, reportStepMoment } from './planning.js';
+import { endPlan, enterStep, reportCleanup, reportStepMoment } from './planning.js';
 import { PROOFS, showsLastWrite } from './checks.js';
 import type { RunningPlan } from './state.js';
 import { placementStepOf } from './steps.js';
@@ -266,6 +266,7 @@ async function waitStep(
     showsLastWrite({ state: placement.state, obs }, shown)
   )
     reportStepMoment(placement, plan, 'seen');
+  reportCleanup(placement, plan);
   // When the old primary responds again, a new wait begins, so that polls and views are fast again (P11.1).
   const hasReturned = placement.waiting?.reason === 'WaitingForOldHome' && verdict.endless !== true;
   const since = hasReturned ? placement.effects.now() : plan.since;

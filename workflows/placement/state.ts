@@ -72,7 +72,10 @@ export interface PlacementPause {
 /** A wait that has exceeded its time limit. */
 export interface StuckWait {
   reason: string;
+  /** Identifies the wait when status is compared with the last update. */
   message: string;
+  /** What users see in its place (P10.7). */
+  explanation?: string;
   since: string;
   /** When the last Event about it was emitted, in milliseconds. */
   told: number;
@@ -132,6 +135,8 @@ export interface PlacementState {
   replicationIds: Record<string, ReplicationId[]>;
   /** Set from the first VolSync claim on. */
   volSync?: VolSyncMemory;
+  /** The cluster from which objects were last copied to the peer, when the next copy is due, and its failure (P18.7). */
+  peerCopy?: { from: string; dueAt?: number; failure?: string };
   paused?: PlacementPause;
   stuck?: StuckWait;
   shown: PlacementStatusFields;

@@ -277,8 +277,8 @@ export const PLACEMENT_STEPS = {
   R4: {
     ...PLACEMENT_OUTLINE.R4,
     shows: [
-      { at: 'enter', progression: 'RunningFinalSync' },
-      { at: 'proven', progression: 'FinalSyncComplete' },
+      { at: 'enter', progression: 'RunningFinalSync', discovered: 'WaitOnUserToCleanUp' },
+      { at: 'proven', progression: 'FinalSyncComplete', discovered: 'WaitOnUserToCleanUp' },
     ],
     writes: [{ kind: 'vrg', on: 'home', want: { ...PRIMARY, action: 'Relocate', runFinalSync: true } }],
     proof: 'homeIsSynced',
@@ -287,7 +287,7 @@ export const PLACEMENT_STEPS = {
   },
   R5: {
     ...PLACEMENT_OUTLINE.R5,
-    shows: [{ at: 'enter', phase: 'Relocating', progression: 'EnsuringVolumesAreSecondary' }],
+    shows: [{ at: 'enter', phase: 'Relocating', progression: 'EnsuringVolumesAreSecondary', discovered: 'WaitOnUserToCleanUp' }],
     writes: [{ kind: 'vrg', on: 'home', want: { ...SECONDARY, action: 'Relocate' } }],
     proof: 'homeIsSecondary',
     bound: 'secondary',

@@ -19,6 +19,7 @@ export type StuckReason =
   | 'RestorePending'
   | 'SnapshotMissing'
   | 'SyncStopped'
+  | 'PeerCopyFailed'
   | 'StoreUnknown'
   | 'Forbidden'
   | 'Rejected'

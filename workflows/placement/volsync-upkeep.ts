@@ -7,9 +7,7 @@ import { stepNameOf } from './plan.js';
 import type { IdleProblem } from './problems.js';
 import type { PlacementState } from './state.js';
 import { findObsoleteDestinations, findStoppedClaims, listClaims } from './volsync.js';
-
-/** The bridge may not watch Secrets, so a lost key is found by polling. The clusters keep syncing in the meantime. */
-const KEY_CHECK_MS = 600_000;
+import { restingPollMs } from './waits.js';
 
 /** Returns `adopt` if another controller has taken over. */
 export async function maintainVolSync(
@@ -61,10 +59,11 @@ function listVolSyncWrites(
   return [...additions, ...removals];
 }
 
+/** The bridge may not watch Secrets, so a lost key is found by polling. The clusters keep syncing in the meantime. */
 async function checkKey(placement: PlacementContext): Promise<void> {
   const { state, effects } = placement;
   if (state.volSync === undefined || effects.now() < (state.volSync.key?.dueAt ?? 0)) return;
-  const { repair, pollScale } = placementTimesFor(placement);
+  const times = placementTimesFor(placement);
   const { key } = state.volSync;
   const result = await writePlacementObject(placement, { kind: 'volSyncKey' }, 'deliver the VolSync key');
   if (result.kind === 'done' && result.isChanged && key !== undefined && key.failure === undefined)
@@ -76,8 +75,8 @@ async function checkKey(placement: PlacementContext): Promise<void> {
     );
   state.volSync.key =
     result.kind === 'failed'
-      ? { dueAt: effects.now() + repair, failure: { reason: result.reason, message: result.message } }
-      : { dueAt: effects.now() + Math.max(KEY_CHECK_MS * pollScale, repair) };
+      ? { dueAt: effects.now() + times.repair, failure: { reason: result.reason, message: result.message } }
+      : { dueAt: effects.now() + restingPollMs(times) };
 }
 
 /** When an idle placement must reconcile again for VolSync, in milliseconds. No signal announces these changes. */

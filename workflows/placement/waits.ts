@@ -34,6 +34,9 @@ export function pollAfter(ageMs: number, { pollScale }: Pick<PlacementTimes, 'po
 export const slowPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollScale'>): number =>
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
+/** How often an idle placement checks objects whose changes cause no signal. */
+export const restingPollMs = ({ pollScale, repair }: PlacementTimes): number => Math.max(LAST_POLL * pollScale, repair);
+
 /** The age at which a wait is stuck, or undefined for never. */
 export const boundMs = (
   bound: PlacementStep['bound'] | 'delete',
@@ -104,6 +107,10 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
       "a relocation stopped VolSync's schedule and was then dropped, so a failover would lose all later writes",
     todo: 'on {cluster}, run `kubectl annotate pvc CLAIM volsync.backube/use-copy-trigger- -n NAMESPACE` and `kubectl delete replicationsource CLAIM -n NAMESPACE` for each claim, or relocate the application',
   },
+  PeerCopyFailed: {
+    means: "the Recipe, or the labels and annotations of a discovered application's namespaces, cannot be copied to the peer",
+    todo: 'correct the cause that the error names; the copy is retried every minute',
+  },
   StoreUnknown: {
     means: 'no S3 store responds, and the next step depends on its content',
     todo: 'make one of the S3 stores reachable',
@@ -132,15 +139,37 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
   },
 };
 
-/** The advice for a Stuck reason, with the object's names filled in. */
-export const stuckAdviceFor = (
-  reason: StuckReason,
-  names: { cluster: string; name: string; namespace: string; work: string; step: string; plan: number },
-): string =>
-  STUCK_REASONS[reason].todo.replace(
-    /\{(cluster|name|namespace|work|step|plan)\}/g,
-    (_, key: keyof typeof names) => String(names[key]),
+const INSPECT_VRG = 'On {cluster}, run `kubectl describe vrg {name} -n {vrgNamespace}`';
+const INSPECT_WORK = 'On the hub, run `kubectl describe manifestwork {work} -n {cluster}`';
+
+/** The command for advice that names none. */
+const STUCK_COMMANDS: Partial<Record<StuckReason, string>> = {
+  NotFenced: `Run \`kubectl patch drcluster {cluster} --type merge -p '{"spec":{"clusterFence":"Fenced"}}'\``,
+  WorkNotApplied: INSPECT_WORK,
+  WorkConflict: INSPECT_WORK,
+  MaintenanceModePending: 'On {cluster}, run `kubectl describe maintenancemodes`',
+  TargetNotSecondary: INSPECT_VRG,
+  FinalSyncPending: INSPECT_VRG,
+  VolumesInUse: INSPECT_VRG,
+  DataNotProtected: INSPECT_VRG,
+  RestorePending: INSPECT_VRG,
+};
+
+type AdviceNames = Record<'cluster' | 'name' | 'namespace' | 'vrgNamespace' | 'work' | 'step', string> & { plan: number };
+
+const fillNames = (text: string, names: AdviceNames): string =>
+  text.replace(/\{(cluster|name|namespace|vrgNamespace|work|step|plan)\}/g, (_, key: keyof AdviceNames) =>
+    String(names[key]),
   );
+
+/** The advice for a Stuck reason, with the object's names filled in. */
+export const stuckAdviceFor = (reason: StuckReason, names: AdviceNames): string =>
+  fillNames(STUCK_REASONS[reason].todo, names);
+
+export function stuckCommandFor(reason: StuckReason, names: AdviceNames): string | undefined {
+  const command = STUCK_COMMANDS[reason];
+  return command === undefined || names.cluster === '' ? undefined : fillNames(command, names);
+}
 
 /** A Go duration with milliseconds, such as `1m2.5s`. */
 export function goDuration(ms: number): string {

@@ -27,7 +27,7 @@ export const kubeObjectProtectionSchema = z
         namespace: optionalStringField('Namespace of the Recipe.'),
       })
       .optional()
-      .describe('The Recipe that defines the order of capture and recovery. It must exist on both clusters.'),
+      .describe('The Recipe that defines the order of capture and recovery. The hub copies it to the peer.'),
     recipeParameters: z
       .record(z.string(), z.array(z.string()).max(RAMEN_MAX_ITEMS))
       .optional()

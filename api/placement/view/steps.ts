@@ -25,7 +25,7 @@ export function findPlanPosition(control: DRPlacementControl): PlanPosition | un
   const plan = recordedPlanOf(control);
   if (plan === undefined || plan.done !== undefined) return undefined;
   const { reason, message = '' } = findRamenCondition(control, 'Progressing') ?? {};
-  const named = reason === 'WaitingForOldHome' ? message.split(':')[0] : reason;
+  const named = reason === 'WaitingForOldHome' ? /(?:^|\(step )([A-Z]\d+)[:,]/.exec(message)?.[1] : reason;
   const step = planStepsOf(plan).find((name) => name === named);
   return step && { plan, step };
 }

@@ -5,6 +5,9 @@ import type { DRPlacementControl } from '../../../api/placement/types.js';
 import type { CommandContext } from '../core/context.js';
 import { oneLine } from '../core/render/text.js';
 
+/** Precedes the advice in a message. */
+export const FIX = '. To fix: ';
+
 /** Returns sentences about what to do, with the commands in them. */
 export function suggestNextSteps({ formatCommand }: CommandContext, control: DRPlacementControl): string[] {
   const { name } = control.metadata;
@@ -14,6 +17,10 @@ export function suggestNextSteps({ formatCommand }: CommandContext, control: DRP
       "No workflow manages this placement. Check that the bridge runs with --systems placement, and that Ramen's hub operator is stopped.",
     ];
   if (stuck?.status === 'True') return [rewriteCommands(oneLine(stuck.message ?? ''), formatCommand)];
+  const progressing = findRamenCondition(control, 'Progressing');
+  const isAdvised = progressing?.reason === 'Paused' || progressing?.message?.includes(FIX) === true;
+  if (isAdvised && control.status?.progression !== 'TestingFailover')
+    return [rewriteCommands(oneLine(progressing?.message ?? ''), formatCommand)];
   if (control.status?.phase === 'Deleting')
     return [
       `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${formatCommand(`placement abandon ${name} CLUSTER`)}`,
@@ -25,11 +32,15 @@ export function suggestNextSteps({ formatCommand }: CommandContext, control: DRP
       `End the test: ${formatCommand(`placement revert-test ${name}`)}`,
       `Or keep its copy: ${formatCommand(`placement promote ${name}`)}`,
     ];
-  return findRamenCondition(control, 'Progressing')?.reason === 'WaitingForOldHome'
-    ? [
-        `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${formatCommand(`placement abandon ${name} ${old}`)}`,
-      ]
-    : [];
+  if (progressing?.reason === 'WaitingForOldHome')
+    return [
+      `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${formatCommand(`placement abandon ${name} ${old}`)}`,
+    ];
+  return control.metadata.deletionTimestamp === undefined
+    ? []
+    : [
+        `Nothing: the deletion continues when the running plan has ended. To end that plan in its current state: ${formatCommand(`placement abandon ${name} plan`)}`,
+      ];
 }
 
 /** Rewrites the `drover` commands in a message as they must be typed on this machine. */

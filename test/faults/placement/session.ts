@@ -141,7 +141,7 @@ async function currentPositions({ history, temporal }: PlacementTestEnv): Promis
       return [
         {
           step: 'delete',
-          isWaiting: findRamenCondition(control, 'Progressing')?.message?.includes(': waiting') === true,
+          isWaiting: findRamenCondition(control, 'Progressing')?.message?.includes(' is waiting until ') === true,
         },
       ];
     if (control === undefined || isDrpcIdle(control)) return [];

@@ -28,7 +28,7 @@ export interface PlacementDriver {
   lastObserved?: Pick<ObserveTask, 'pace' | 'slowed'> & { at: number };
   /** Called before every effect, to advance or disturb the model. */
   beforeEffect: (what: string) => void;
-  /** Whether the reconciler is waiting only for changes, with no timer. */
+  /** Whether the reconciler is waiting only for changes, or for its next check of the VolSync key. */
   idle: boolean;
   /** Replaces the spec. */
   setSpec: (spec: Partial<PlacementDesired>) => void;
@@ -130,6 +130,10 @@ export function createPlacementDriver(
         case 'placement':
           world.placementMarked = false;
           break;
+        case 'volSyncKey':
+          if (world.volSync !== undefined) world.volSync.hasKey = false;
+          break;
+        case 'peerCopies':
         case 'view':
         case 'fenceWork':
         case 'clusterWork':
@@ -152,7 +156,9 @@ export function createPlacementDriver(
     wait: (ms) => {
       driver.beforeEffect('wait');
       world.now += ms ?? 0;
-      driver.idle = ms === undefined;
+      const { state, request } = driver.placement;
+      const awaitsKeyCheck = state.volSync !== undefined && (state.running ?? request) === undefined && (ms ?? 0) > 60_000;
+      driver.idle = ms === undefined || awaitsKeyCheck;
       return Promise.resolve();
     },
     checkpoint: (state) => {

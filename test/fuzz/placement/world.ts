@@ -14,10 +14,12 @@ import type {
   PlacementObservation,
   ObserveTask,
   StoreAnswer,
+  VolSyncFacts,
   VrgFacts,
   VrgWant,
   WriteResult,
 } from '../../../workflows/placement/contract-activities.js';
+import { findUnlistedClaims, reconcileVolSync, writeAndSyncClaims, type VolSyncModel } from './volsync-model.js';
 
 export const CLUSTERS = ['east', 'west'] as const;
 export type ModelClusterName = (typeof CLUSTERS)[number];
@@ -28,6 +30,7 @@ interface Work extends VrgWant {
   token: WriteToken;
   deleting: boolean;
   drpcUid: string;
+  rdSpec?: string[];
 }
 
 interface Vrg extends VrgWant {
@@ -41,6 +44,8 @@ interface Vrg extends VrgWant {
   dataReady: boolean;
   dataProtected: boolean;
   clusterDataReady: boolean;
+  rdSpec?: string[];
+  volSync?: VolSyncFacts;
 }
 
 export interface ModelCluster {
@@ -61,6 +66,8 @@ export interface ModelCluster {
   resyncing: boolean;
   /** The cluster has not synced since it became primary. */
   isUnsynced?: boolean;
+  /** The VRG agent is removing virtual machines. */
+  isCleaningUp?: true;
   view?: { vrg?: Vrg };
 }
 
@@ -89,6 +96,8 @@ export interface PlacementWorld {
   /** Every value of the plan annotation, in write order. */
   plans: RecordedPlan[];
   hasFailedOver: boolean;
+  /** Set if the application has VolSync claims. */
+  volSync?: VolSyncModel;
   /** The status that Ramen left behind. */
   status?: { phase: string; progression: string };
 }
@@ -154,6 +163,7 @@ export function applyWork(world: PlacementWorld, name: ModelClusterName): void {
     prepareForFinalSync: work.prepareForFinalSync,
     runFinalSync: work.runFinalSync,
     dryRun: work.dryRun,
+    rdSpec: work.rdSpec,
   };
   const test = work.test ?? before?.test;
   const isChanged =
@@ -288,7 +298,9 @@ export function tick(world: PlacementWorld): void {
   for (const name of CLUSTERS) {
     applyWork(world, name);
     reconcileVrg(world, name);
+    reconcileVolSync(world, name);
     reconcileWorkload(world, name);
+    writeAndSyncClaims(world, name);
     writeAndSync(world, name);
     refreshView(world, name);
     const cluster = world.clusters[name];
@@ -305,7 +317,7 @@ const condition = (isTrue: boolean, observedGeneration: number) => ({
   observedGeneration,
 });
 
-function toVrgFacts(vrg: Vrg, { pvc, isUnsynced }: ModelCluster): VrgFacts {
+function toVrgFacts(vrg: Vrg, { pvc, isUnsynced, isCleaningUp }: ModelCluster): VrgFacts {
   const at = vrg.observedGeneration;
   return {
     uid: 'vrg',
@@ -333,6 +345,8 @@ function toVrgFacts(vrg: Vrg, { pvc, isUnsynced }: ModelCluster): VrgFacts {
     failoverIds:
       vrg.replicationState === 'primary' ? [{ replicationId: 'rep-1', storageProvisioner: 'csi' }] : [],
     holdingPvcs: pvc === 'there' && vrg.replicationState === 'secondary' ? ['data'] : [],
+    isCleaningUp,
+    ...(vrg.volSync !== undefined && { volSync: vrg.volSync }),
   };
 }
 
@@ -399,6 +413,7 @@ function readHubFacts(
       isMetro: world.isMetro,
       clusters: ['east', 'west'],
       schedulingIntervalMs: 0,
+      ...(world.volSync !== undefined && { allowsVolSync: true }),
     },
     placement: { uid: 'placement', deleting: false, isMarked: world.placementMarked },
     decision: {
@@ -442,6 +457,8 @@ function hubCluster(
         runFinalSync: work.runFinalSync,
         ...(work.test !== undefined && { test: work.test }),
         isCurrent: true,
+        ...(work.rdSpec !== undefined && { destinations: work.rdSpec }),
+        ...(findUnlistedClaims(world, name).length > 0 && { isVolSyncBehind: true }),
       },
     }),
     ...(world.namespaceWorks.has(name) && { namespaceWork: `ns-${name}` }),
@@ -485,6 +502,17 @@ export function writeHub(
     case 'vrg':
       checkPromotion(world, mutation.cluster as ModelClusterName, mutation.want);
       return writeWork(world, mutation.cluster as ModelClusterName, mutation.want, token ?? '');
+    case 'volSync':
+      return writeDestinations(world, mutation.cluster as ModelClusterName, mutation.remove, token ?? '');
+    case 'volSyncKey': {
+      const { volSync } = world;
+      if (volSync === undefined || volSync.hasKey) return { kind: 'Unchanged' };
+      if (volSync.keyError !== undefined) return { kind: 'Rejected', message: volSync.keyError };
+      volSync.hasKey = true;
+      return { kind: 'Written' };
+    }
+    case 'peerCopies':
+      return { kind: 'Written' };
     case 'adopt': {
       const vrg = world.clusters[mutation.cluster as ModelClusterName].view?.vrg;
       if (vrg === undefined) return { kind: 'Missing', message: 'no view' };
@@ -495,6 +523,24 @@ export function writeHub(
     case 'sweepClaims':
       return { kind: 'Invalid', message: 'only valid for a DRCluster' };
   }
+}
+
+function writeDestinations(
+  world: PlacementWorld,
+  name: ModelClusterName,
+  remove: string[] | undefined,
+  token: WriteToken,
+): WriteResult {
+  const work = world.works[name];
+  if (work === undefined) return { kind: 'Missing', message: 'no manifest' };
+  const { rdSpec: before = [] } = work;
+  const rdSpec =
+    remove === undefined ? [...before, ...findUnlistedClaims(world, name)] : before.filter((claim) => !remove.includes(claim));
+  const result = writeWork(world, name, work, token);
+  const written = world.works[name];
+  if (result.kind === 'Written' && written !== undefined && rdSpec.length !== before.length)
+    written.rdSpec = rdSpec.length > 0 ? rdSpec : undefined;
+  return result;
 }
 
 function writeWork(
@@ -519,6 +565,7 @@ function writeWork(
     prepareForFinalSync: want.prepareForFinalSync,
     runFinalSync: want.runFinalSync,
     dryRun: want.dryRun,
+    rdSpec: (before ?? world.clusters[name].view?.vrg)?.rdSpec,
     ...(action !== undefined && { action }),
     ...(test !== undefined && { test }),
   };
@@ -602,7 +649,7 @@ function writeDecision(
   return { kind: 'Written', decision: readHubFacts(world, {}).decision };
 }
 
-export function queryModelStore({ store }: PlacementWorld): StoreAnswer {
+export function queryModelStore({ store, clusters }: PlacementWorld): StoreAnswer {
   if (!store.known) return { kind: 'Unknown', message: 'no store responds' };
   if (store.primary === undefined) return { kind: 'None' };
   const { cluster, at } = store.primary;
@@ -611,6 +658,7 @@ export function queryModelStore({ store }: PlacementWorld): StoreAnswer {
     cluster,
     at,
     action: '',
+    volSyncClaims: clusters[cluster].vrg?.volSync?.claims,
     failoverIds: [{ replicationId: 'rep-1', storageProvisioner: 'csi' }],
   };
 }

@@ -10,6 +10,7 @@ import { sampleApplication, sampleProtection } from '../../../local/placement/sa
 import { poll } from '../../support/poll.js';
 import { findInvariantViolations } from './invariants.js';
 import { findLostLines, type SimClusterName, type PlacementTestEnv } from './environment.js';
+import { ALLOW_EDIT_ANNOTATION } from '../../../api/placement/decision-guard.js';
 
 /** Retries a request while the hub is unavailable. */
 async function withRetries<T>(send: () => Promise<T>): Promise<T> {
@@ -40,12 +41,18 @@ export class TestApplication {
   }
 
   /** Creates the namespace, the application, the Placement and the DRPlacementControl. */
-  async create({ spec, storageClass }: { spec?: object; storageClass?: string } = {}): Promise<this> {
+  async create({
+    spec,
+    storageClass,
+    annotations,
+  }: { spec?: object; storageClass?: string; annotations?: Record<string, string> } = {}): Promise<this> {
     const { namespace } = this;
+    const [placement, control] = sampleProtection({ namespace, name: 'app' }, spec);
     const objects = [
       { ...SIM_KINDS.namespace, metadata: { name: namespace } },
       sampleApplication(namespace, storageClass),
-      ...sampleProtection({ namespace, name: 'app' }, spec),
+      placement,
+      { ...control, metadata: { ...control.metadata, annotations } },
     ];
     for (const object of objects)
       await withRetries(() =>
@@ -96,7 +103,7 @@ export class TestApplication {
   /** Waits until a step has finished its write and is waiting. */
   async waitUntilWaitingAt(step: string): Promise<void> {
     await this.until(
-      (now) => findRamenCondition(now, 'Progressing')?.message?.startsWith(`${step}: waiting`) === true,
+      (now) => findRamenCondition(now, 'Progressing')?.message?.includes(`(step ${step}, since `) === true,
     );
   }
 
@@ -233,6 +240,18 @@ export class TestApplication {
     return (found?.status?.decisions ?? []).map(({ clusterName, reason }) =>
       reason === '' ? clusterName : `(${clusterName})`,
     );
+  }
+
+  /** Lets the next hand edit of a PlacementDecision pass the admission webhook. @returns its key */
+  async allowDecisionEdit(name = 'app-decision-1') {
+    const key = { ...SIM_KINDS.decision, namespace: this.namespace, name };
+    await this.#env.hub.patch(key, { metadata: { annotations: { [ALLOW_EDIT_ANNOTATION]: 'true' } } }, { kind: 'merge' });
+    return key;
+  }
+
+  async editDecisions(decisions: readonly object[] | null, name?: string): Promise<void> {
+    const key = await this.allowDecisionEdit(name);
+    await this.#env.hub.patch(key, { status: { decisions } }, { kind: 'merge', subresource: 'status' });
   }
 
   workKey(site: SimClusterName) {

@@ -1,6 +1,6 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
-import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
+import { describeUnavailable, findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
 import { moveOf, describeMove } from '../../../../api/placement/move.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import {
@@ -17,7 +17,10 @@ import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
 import { openClusterTemporal } from '../../core/temporal.js';
 import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
-import { suggestNextSteps } from '../next-steps.js';
+import { FIX, suggestNextSteps } from '../next-steps.js';
+import { describeSituation } from '../../../../api/placement/situation.js';
+import { findPlanPosition } from '../../../../api/placement/view/steps.js';
+import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 
 const QUERY_MS = 10_000;
 
@@ -26,7 +29,9 @@ export async function describePlacement(context: CommandContext, loaded: LoadedD
   // Print the hub's state first, because Temporal may be slow or unavailable.
   for (const line of statusLines(context, loaded.control)) out(line);
   for (const line of progressLines(context, await findProgress(context, loaded))) out(line);
-  for (const line of section(context, 'What to do', suggestNextSteps(context, loaded.control))) out(line);
+  // The lines above already have the rest of a message.
+  const advice = suggestNextSteps(context, loaded.control).map((text) => text.split(FIX).at(-1) ?? text);
+  for (const line of section(context, 'What to do', advice)) out(line);
 }
 
 /** The output of `placement describe -o json`. */
@@ -70,16 +75,41 @@ const tableLines = (cells: string[][]): string[] => {
   return first === undefined ? [] : renderTextTable(first, others);
 };
 
+const WAIT = /(The [a-z ]+|Drover) is waiting until (.*?) \(step \S+, since (\S+)\); last seen: /;
+
+/** The fields that a user reads first: where the application is, what is awaited and what is at risk (P10.7). */
+function situationFields(context: CommandContext, control: DRPlacementControl): [string, string][] {
+  const { deletionTimestamp } = control.metadata;
+  const primary = primaryClusterOf(control);
+  const progressing = findRamenCondition(control, 'Progressing');
+  const isDown = findRamenCondition(control, 'Protected')?.message === describeUnavailable(primary ?? '');
+  const running = findPlanPosition(control);
+  const plan = recordedPlanOf(control);
+  // Status names no step while Drover is paused, or while the bridge reports a problem of its own.
+  const isUncertain = progressing?.reason === 'Paused' || (plan !== undefined && plan.done === undefined && running === undefined);
+  const { where, risk } = describeSituation({
+    running,
+    primary,
+    unresponsive: isDown && primary !== undefined ? [primary] : [],
+  });
+  const [, subject, awaited, since] = WAIT.exec(progressing?.message ?? '') ?? [];
+  const when = (time: string | undefined): string => timeWithAge(time, age(time, context.now())) ?? '';
+  const fields: [string, string | undefined][] = [
+    ['Deletion', deletionTimestamp && `It is being deleted, as requested at ${when(deletionTimestamp)}`],
+    ['Now', isUncertain ? `Unverified. The application was last placed on ${primary ?? 'no cluster'}` : where],
+    ['Waiting', awaited && `${subject} is waiting until ${awaited}, since ${when(since)}`],
+    ['At risk', risk],
+  ];
+  return fields.flatMap(([label, text]) => (text === undefined ? [] : [[label, oneLine(text)]]));
+}
+
 function statusLines(context: CommandContext, control: DRPlacementControl): string[] {
   const { metadata, spec, status } = control;
   const synced = status?.lastGroupSyncTime;
   const fields = fieldLines(
     [
       ['Application', `${metadata.namespace ?? ''}/${metadata.name}`],
-      [
-        findRamenCondition(control, 'Available')?.status === 'False' ? 'Last ran on' : 'Runs on',
-        oneLine(primaryClusterOf(control) ?? 'no cluster yet'),
-      ],
+      ...situationFields(context, control),
       ['Requested', oneLine(describeMove(moveOf(spec)))],
       ['State', formatDrpcPhase(control)],
       ['Last sync', timeWithAge(synced, age(synced, context.now()))],
@@ -92,7 +122,7 @@ function statusLines(context: CommandContext, control: DRPlacementControl): stri
     one.type,
     one.status,
     one.reason,
-    one.type === 'Stuck' ? '' : (one.message ?? ''),
+    one.type === 'Stuck' && one.reason !== 'ActivityFailing' ? '' : (one.message?.split(FIX)[0] ?? ''),
   ]);
   return [...fields, ...section(context, 'Conditions', tableLines(conditions))];
 }
