@@ -107,7 +107,10 @@ async function applyMutation(
     case 'volSync':
       return writeVolSyncEntries(hub, await scene(), { ...mutation, token: fencingToken });
     case 'peerCopies':
-      return writePeerCopies(hub, await scene(), { ...mutation, signal: Context.current().cancellationSignal });
+      return writePeerCopies(hub, await scene(), {
+        ...mutation,
+        signal: Context.current().cancellationSignal,
+      });
     case 'volSyncKey':
       return writeVolSyncKey(hub, await scene());
     case 'adopt':

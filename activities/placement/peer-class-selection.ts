@@ -40,7 +40,11 @@ export function selectPeerClasses(
     added.some(
       (each) =>
         each.storageClassName === storageClassName &&
-        (isSync || isSameMethod(each, { grouping: isGrouped && each.grouping, replicationID: protectedByVolSync ? '' : 'any' })),
+        (isSync ||
+          isSameMethod(each, {
+            grouping: isGrouped && each.grouping,
+            replicationID: protectedByVolSync ? '' : 'any',
+          })),
     );
   return claims.every(keepsMethod) ? added : [];
 }

@@ -39,11 +39,17 @@ export async function writePeerCopies(
     ...(isDiscovered ? (drpc.spec.protectedNamespaces ?? []) : []).map((name) => ({ ...NAMESPACE, name })),
     ...(recipe === undefined ? [] : [{ apiVersion: RAMEN_API, kind: 'Recipe', ...recipe }]),
   ];
-  const reads = await Promise.all(sources.map((source) => readOnCluster(hub, { cluster: from, names, source, signal })));
+  const reads = await Promise.all(
+    sources.map((source) => readOnCluster(hub, { cluster: from, names, source, signal })),
+  );
   const keepsScc = retainNamespaceSCCAcrossPeers && drpc.spec.retainNamespaceSCCAcrossPeers === true;
   const copies = reads.flatMap((one) => (one.kind === 'Found' ? [toPeerCopy(one.object, keepsScc)] : []));
   const results = [
-    ...(await writeNamespaces(hub, names, { from, to, copies: copies.filter(({ kind }) => kind === 'Namespace') })),
+    ...(await writeNamespaces(hub, names, {
+      from,
+      to,
+      copies: copies.filter(({ kind }) => kind === 'Namespace'),
+    })),
     ...(await writeRecipe(hub, names, { from, to, copy: copies.find(({ kind }) => kind === 'Recipe') })),
     ...reads.filter((one) => one.kind === 'Missing'),
   ];
@@ -51,7 +57,10 @@ export async function writePeerCopies(
 }
 
 /** OpenShift assigns the `sa.scc` ranges of each cluster by itself, unless the user wants the same ones on both. */
-export function toPeerCopy({ apiVersion, kind, metadata, ...rest }: TypedObject, keepsScc: boolean): TypedObject {
+export function toPeerCopy(
+  { apiVersion, kind, metadata, ...rest }: TypedObject,
+  keepsScc: boolean,
+): TypedObject {
   const { name, namespace, labels } = metadata;
   const annotations = Object.fromEntries(
     Object.entries(metadata.annotations ?? {}).filter(
@@ -60,7 +69,12 @@ export function toPeerCopy({ apiVersion, kind, metadata, ...rest }: TypedObject,
   );
   return kind === 'Namespace'
     ? { apiVersion, kind, metadata: { name, labels: { ...labels }, annotations } }
-    : { apiVersion, kind, metadata: { name, namespace, labels: { ...labels }, annotations }, spec: rest['spec'] ?? {} };
+    : {
+        apiVersion,
+        kind,
+        metadata: { name, namespace, labels: { ...labels }, annotations },
+        spec: rest['spec'] ?? {},
+      };
 }
 
 /** The source gets bare manifests, or its work agent would keep reverting the user's edits to an earlier copy. */
@@ -72,7 +86,9 @@ async function writeNamespaces(
   if (copies.length === 0) return [];
   const write = (cluster: string, manifests: TypedObject[]): Promise<WriteResult> =>
     writeOrphaningWork(hub, { cluster, name: names.namespaceWork, names }, (existing) => {
-      const byName = new Map([...existing, ...manifests].map((manifest) => [manifest.metadata.name, manifest]));
+      const byName = new Map(
+        [...existing, ...manifests].map((manifest) => [manifest.metadata.name, manifest]),
+      );
       return [...byName.values()];
     });
   const bare = copies.map(({ metadata: { name } }) => ({ ...NAMESPACE, metadata: { name } }));
@@ -99,7 +115,8 @@ export async function removePeerCopies(
 ): Promise<RemoveResult> {
   const name = recipeWorkName(drpc.name, vrgNamespace);
   for (const cluster of clusters)
-    if ((await hub.work(cluster, name)) !== undefined) await hub.kube.delete(HUB_OBJECT_KEYS.work(cluster, name));
+    if ((await hub.work(cluster, name)) !== undefined)
+      await hub.kube.delete(HUB_OBJECT_KEYS.work(cluster, name));
   return { kind: 'Requested' };
 }
 
@@ -127,14 +144,21 @@ async function readOnCluster(
   const object = view?.status?.result;
   if (state === 'found' && isSource(object, source)) return { kind: 'Found', object };
   const what = `${kind} ${place.namespace === undefined ? '' : `${place.namespace}/`}${place.name}`;
-  if (state === 'absent') return { kind: 'Missing', message: `${what} does not exist on ${cluster}; create it there` };
+  if (state === 'absent')
+    return { kind: 'Missing', message: `${what} does not exist on ${cluster}; create it there` };
   const cause = view?.status?.conditions?.[0]?.message?.slice(0, 300) ?? 'its view has no result';
-  return { kind: 'Missing', message: `${what} cannot be read on ${cluster}: ${cause}; check the view agent of ${cluster}` };
+  return {
+    kind: 'Missing',
+    message: `${what} cannot be read on ${cluster}: ${cause}; check the view agent of ${cluster}`,
+  };
 }
 
 /** A cluster may report anything, and must not be able to place other objects on its peer. */
 function isSource(value: unknown, source: Source): value is TypedObject {
   if (!isObject(value) || !isObject(value.metadata)) return false;
   const { name, namespace } = value.metadata;
-  return canonicalJson({ apiVersion: value.apiVersion, kind: value.kind, name, namespace }) === canonicalJson(source);
+  return (
+    canonicalJson({ apiVersion: value.apiVersion, kind: value.kind, name, namespace }) ===
+    canonicalJson(source)
+  );
 }

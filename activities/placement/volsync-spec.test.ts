@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_API, RAMEN_LABELS } from '../../api/placement/names.js';
+import {
+  PLACEMENT_ANNOTATIONS,
+  RAMEN_ANNOTATIONS,
+  RAMEN_API,
+  RAMEN_LABELS,
+} from '../../api/placement/names.js';
 import type { DRPolicy, VolumeReplicationGroup, VrgSpec, VrgStatus } from '../../api/placement/types.js';
 import { volSyncDeliveryNames } from './volsync-key.js';
 import { addVolSyncEntries, removeVolSyncDestinations } from './volsync-spec.js';
@@ -17,7 +22,11 @@ const policy: DRPolicy = {
 };
 
 /** A manifest as Ramen's hub operator writes it. */
-const manifest = (replicationState: string, spec: Partial<VrgSpec> = {}, status?: VrgStatus): VolumeReplicationGroup => ({
+const manifest = (
+  replicationState: string,
+  spec: Partial<VrgSpec> = {},
+  status?: VrgStatus,
+): VolumeReplicationGroup => ({
   apiVersion: RAMEN_API,
   kind: 'VolumeReplicationGroup',
   metadata: {
@@ -41,7 +50,11 @@ const manifest = (replicationState: string, spec: Partial<VrgSpec> = {}, status?
   },
   status,
 });
-const primary = manifest('primary', {}, { protectedPVCs: [{ ...CLAIM, conditions: [], lastSyncTime: 'now', lastSyncBytes: 1 }] });
+const primary = manifest(
+  'primary',
+  {},
+  { protectedPVCs: [{ ...CLAIM, conditions: [], lastSyncTime: 'now', lastSyncBytes: 1 }] },
+);
 const secondary = manifest('secondary', { volSync: { rdSpec: RD_SPEC } });
 
 const sources = (more: Partial<VrgManifestSources> = {}, namespace = 'shop'): VrgManifestSources => ({
@@ -73,7 +86,15 @@ describe('spec.volSync', () => {
       sources({ settings: undefined, before: disabled }),
       sources({ settings: undefined, before: primary }),
     ];
-    expect(cases.map((each) => volSyncOf(each)?.disabled === true)).toEqual([false, true, true, true, false, true, false]);
+    expect(cases.map((each) => volSyncOf(each)?.disabled === true)).toEqual([
+      false,
+      true,
+      true,
+      true,
+      false,
+      true,
+      false,
+    ]);
   });
 
   it("has the DRPlacementControl's moverConfig [P19.1]", () => {
@@ -99,7 +120,11 @@ describe('spec.volSync', () => {
   });
 
   it('has the addresses of the destinations only without Submariner, and only as primary [P19.6]', () => {
-    const peer = manifest('secondary', {}, { rdInfo: [{ protectedPVC: CLAIM, rsyncTLS: { address: 'west.example' } }] });
+    const peer = manifest(
+      'secondary',
+      {},
+      { rdInfo: [{ protectedPVC: CLAIM, rsyncTLS: { address: 'west.example' } }] },
+    );
     expect(addVolSyncEntries(primary, peer)).toBe(primary);
     const annotations = { [RAMEN_ANNOTATIONS.submariner]: 'false' };
     const before = addVolSyncEntries({ ...primary, metadata: { name: 'app', annotations } }, peer);
@@ -110,13 +135,18 @@ describe('spec.volSync', () => {
 });
 
 it("a takeover from Ramen's hub rewrites neither manifest [P18.8] [P19.14]", () => {
-  expect(isVrgManifestCurrent({ ...sources({ live: primary, peer: secondary }), before: primary }, primary)).toBe(true);
+  expect(
+    isVrgManifestCurrent({ ...sources({ live: primary, peer: secondary }), before: primary }, primary),
+  ).toBe(true);
   expect(isVrgManifestCurrent({ ...sources({ peer: primary }), before: secondary }, primary)).toBe(true);
   expect(addVolSyncEntries(secondary, primary)).toBe(secondary);
 });
 
 it("an earlier release's manifest is rewritten only when its application needs that [P18.8]", () => {
-  const before = manifest('primary', { async: { schedulingInterval: '1m', peerClasses }, volSync: { disabled: true } });
+  const before = manifest('primary', {
+    async: { schedulingInterval: '1m', peerClasses },
+    volSync: { disabled: true },
+  });
   before.metadata.annotations = { ...before.metadata.annotations, [PLACEMENT_ANNOTATIONS.token]: '1.1.1' };
   const conditions = ['ClusterDataReady', 'DataReady', 'ClusterDataProtected'].map((type) => ({
     type,
@@ -124,11 +154,16 @@ it("an earlier release's manifest is rewritten only when its application needs t
     reason: 'Ready',
   }));
   const healthy = { state: 'Primary', conditions, protectedPVCs: [{ name: 'db' }], lastGroupSyncTime: 'now' };
-  const isCurrentWith = (status: VrgStatus): boolean => isVrgManifestCurrent({ ...sources(), before }, { ...before, status });
-  expect([healthy, { ...healthy, conditions: [] }, { ...healthy, protectedPVCs: [CLAIM] }].map(isCurrentWith)).toEqual([true, false, false]);
+  const isCurrentWith = (status: VrgStatus): boolean =>
+    isVrgManifestCurrent({ ...sources(), before }, { ...before, status });
+  expect(
+    [healthy, { ...healthy, conditions: [] }, { ...healthy, protectedPVCs: [CLAIM] }].map(isCurrentWith),
+  ).toEqual([true, false, false]);
 });
 
 it('a long name of the delivery is hashed to fit [P19.3]', () => {
   expect(volSyncDeliveryNames({ namespace: 'shop', name: 'app' }).policy).toBe('app-vs-secret');
-  expect(volSyncDeliveryNames({ namespace: 'n'.repeat(40), name: 'a'.repeat(20) }).policy).toMatch(/^vs-secret-[0-9a-f]{12}$/);
+  expect(volSyncDeliveryNames({ namespace: 'n'.repeat(40), name: 'a'.repeat(20) }).policy).toMatch(
+    /^vs-secret-[0-9a-f]{12}$/,
+  );
 });

@@ -155,7 +155,10 @@ describe('the VRG manifest', () => {
     ]);
     expect(classesAfter([], using('rbd', 'bare'))).toEqual([]);
     expect(classesAfter([], using('rbd'))).toEqual([peerClass('rbd')]);
-    const copied = { ...using(), status: { protectedPVCs: [{ storageClassName: 'rbd', protectedByVolSync: true }] } };
+    const copied = {
+      ...using(),
+      status: { protectedPVCs: [{ storageClassName: 'rbd', protectedByVolSync: true }] },
+    };
     expect(classesAfter([], copied)).toEqual([]);
   });
 

@@ -78,9 +78,14 @@ export function writeOrphaningWork(
   return retryHubWrite(async () => {
     const found = await hub.work(cluster, name);
     if (found?.metadata.deletionTimestamp !== undefined) return deleting(cluster, name);
-    const existing = (found?.spec.workload?.manifests ?? []).filter(({ metadata }) => isObject(metadata)) as TypedObject[];
+    const existing = (found?.spec.workload?.manifests ?? []).filter(({ metadata }) =>
+      isObject(metadata),
+    ) as TypedObject[];
     const manifests = edit(existing);
-    if (found?.spec.deleteOption?.propagationPolicy === 'Orphan' && canonicalJson(manifests) === canonicalJson(existing))
+    if (
+      found?.spec.deleteOption?.propagationPolicy === 'Orphan' &&
+      canonicalJson(manifests) === canonicalJson(existing)
+    )
       return { kind: 'Unchanged' };
     return putWork(hub, buildWork({ cluster, name, names, manifests, isOrphan: true }), found);
   });

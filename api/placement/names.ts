@@ -118,7 +118,8 @@ export const RETAINED_FOR_FAILOVER = 'RetainedForFailover';
 export const vrgWorkName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mw`;
 export const namespaceWorkName = (drpc: string, vrgNamespace: string): string =>
   `${drpc}-${vrgNamespace}-ns-mw`;
-export const recipeWorkName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-recipe-mw`;
+export const recipeWorkName = (drpc: string, vrgNamespace: string): string =>
+  `${drpc}-${vrgNamespace}-recipe-mw`;
 export const vrgViewName = (drpc: string, vrgNamespace: string): string => `${drpc}-${vrgNamespace}-vrg-mcv`;
 /** The Secret with the key of VolSync on the managed clusters (P19.3). */
 export const volSyncSecretName = (drpc: string): string => `${drpc}-vs-secret`;

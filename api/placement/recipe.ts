@@ -5,8 +5,10 @@ import type { DRPlacementControl, KubeObjectProtection } from './types.js';
 const VM_SELECTORS = ['PROTECTED_VMS', 'K8S_RESOURCE_SELECTOR', 'PVC_RESOURCE_SELECTOR'];
 
 /** `vm-recipe` of the ops namespace is built into Ramen's operator, and is no object. */
-const isVmRecipe = (protection: KubeObjectProtection | undefined, opsNamespace: string | undefined): boolean =>
-  protection?.recipeRef?.name === 'vm-recipe' && protection.recipeRef.namespace === opsNamespace;
+const isVmRecipe = (
+  protection: KubeObjectProtection | undefined,
+  opsNamespace: string | undefined,
+): boolean => protection?.recipeRef?.name === 'vm-recipe' && protection.recipeRef.namespace === opsNamespace;
 
 /** Whether two applications protect different virtual machines, so that they can share a namespace. */
 export const protectSeparateVms = (
@@ -26,7 +28,9 @@ export function recipeObjectOf(
   { vrgNamespace, opsNamespace }: { vrgNamespace: string; opsNamespace: string | undefined },
 ): { namespace: string; name: string } | undefined {
   const { name, namespace } = kubeObjectProtection?.recipeRef ?? {};
-  return !name || isVmRecipe(kubeObjectProtection, opsNamespace) ? undefined : { namespace: namespace || vrgNamespace, name };
+  return !name || isVmRecipe(kubeObjectProtection, opsNamespace)
+    ? undefined
+    : { namespace: namespace || vrgNamespace, name };
 }
 
 /** Whether the peer needs copies of objects from the primary cluster. */

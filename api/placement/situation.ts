@@ -29,7 +29,8 @@ export function describeSituation({ running, primary, unresponsive }: PlacementP
   const { plan, step } = running;
   const { home, target } = plan;
   const peer = plan.clusters.find((cluster) => cluster !== target) ?? target;
-  const noReplica = (cluster: string): string => `It cannot fail over until ${cluster} is ready and has synced`;
+  const noReplica = (cluster: string): string =>
+    `It cannot fail over until ${cluster} is ready and has synced`;
   if (AFTER_PLACING.has(step)) return { where: runsOn(target), risk: noReplica(peer) };
   switch (plan.sequence) {
     case 'deploy':
@@ -38,9 +39,15 @@ export function describeSituation({ running, primary, unresponsive }: PlacementP
     case 'relocateHome':
       return { where: `The application stays on ${target}`, risk: noReplica(peer) };
     case 'failover':
-      return { where: `The application last ran on ${home} and has not started on ${target}`, risk: describeLoss(plan) };
+      return {
+        where: `The application last ran on ${home} and has not started on ${target}`,
+        risk: describeLoss(plan),
+      };
     case 'promote':
-      return { where: `The application runs on ${home}, and its test copy on ${target}`, risk: describeLoss(plan) };
+      return {
+        where: `The application runs on ${home}, and its test copy on ${target}`,
+        risk: describeLoss(plan),
+      };
     case 'test':
       return {
         where: step === 'T1' ? `${runsOn(home)}, and a test copy runs on ${target}` : runsOn(home),
@@ -64,4 +71,6 @@ const describeLoss = ({ home, target, before: { lastGroupSyncTime } }: RecordedP
 
 /** The cluster on which the user must remove a discovered application (P18.5). */
 export const cleanupClusterOf = (plan: RecordedPlan): string =>
-  plan.sequence === 'relocate' ? plan.home : (plan.clusters.find((cluster) => cluster !== plan.target) ?? plan.home);
+  plan.sequence === 'relocate'
+    ? plan.home
+    : (plan.clusters.find((cluster) => cluster !== plan.target) ?? plan.home);

@@ -329,7 +329,12 @@ describe('a DRPlacementControl', () => {
     const own = discovered(['a']);
     own.spec.kubeObjectProtection = vms('one');
     const countFindings = (kubeObjectProtection: ReturnType<typeof vms>): number => {
-      const other = neighbor({ namespace: 'ramen-ops', name: 'other', protectedNamespaces: ['a'], kubeObjectProtection });
+      const other = neighbor({
+        namespace: 'ramen-ops',
+        name: 'other',
+        protectedNamespaces: ['a'],
+        kubeObjectProtection,
+      });
       return validateDrpcSpec(own, contextWith({ ...inOps, neighbors: [other] })).length;
     };
     expect([vms('two'), vms('one'), vms('two', 'custom')].map(countFindings)).toEqual([0, 1, 1]);

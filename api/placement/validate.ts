@@ -302,7 +302,11 @@ const checkUnsupported = ({ unsupported }: DrpcValidationContext): DrpcFinding[]
 function checkNetworkMapping({ policy, isDeployed }: DrpcValidationContext): DrpcFinding[] {
   if (policy?.spec.networkMappingRef === undefined) return [];
   const message = `DRPolicy "${policy.metadata.name}" has spec.networkMappingRef, but Drover does not translate the static IP addresses of virtual machines; use a policy without it`;
-  return [isDeployed ? { kind: 'warning', reason: 'NetworkMappingIgnored', message } : refused(message, 'UnsupportedField')];
+  return [
+    isDeployed
+      ? { kind: 'warning', reason: 'NetworkMappingIgnored', message }
+      : refused(message, 'UnsupportedField'),
+  ];
 }
 
 /** P2.9. */

@@ -2,7 +2,12 @@
  * Builds the status of a DRPlacementControl from its workflow's reports and the view of the primary cluster (P10).
  * Pure.
  */
-import { describeUnavailable, findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
+import {
+  describeUnavailable,
+  findRamenCondition,
+  primaryClusterOf,
+  vrgNamespaceOf,
+} from '../../api/placement/control.js';
 import {
   isManagedClusterAvailable,
   isVrg,
@@ -26,6 +31,7 @@ import {
   mergeRamenConditions,
   type RamenConditionUpdates,
 } from './conditions.js';
+import { describeSpentSnapshots } from '../../api/placement/volsync.js';
 
 const MAX_PVCS = 1000;
 const MAX_SKEW_MS = 60_000;
@@ -114,7 +120,8 @@ function applyProtectionStatus(
   const observedGeneration = findRamenCondition(control, 'Available')?.observedGeneration;
   const withProtected = (is: RamenCondition['status'], reason: string, message: string): DrpcStatus =>
     setDrpcConditions(status, { Protected: { status: is, reason, message, observedGeneration } }, now);
-  if (status?.phase === 'Deleting') return withProtected('False', 'Deleting', 'the protection is being removed');
+  if (status?.phase === 'Deleting')
+    return withProtected('False', 'Deleting', 'the protection is being removed');
   const primary = primaryClusterOf(control);
   if (primary === undefined || isLeaving(control, primary))
     return { ...withProtected('Unknown', 'Unknown', 'the application is not placed yet'), ...NOTHING_SYNCED };
@@ -138,6 +145,9 @@ function applyProtectionStatus(
     );
   if (vrg.spec.replicationState !== 'primary')
     return withProtected('False', 'Progressing', `${primary} is not primary`);
+  const spent = describeSpentSnapshots(vrg, recordedPlanOf(control));
+  if (spent !== undefined)
+    return { ...withProtected('False', 'Progressing', spent), ...statusFromVrg(vrg, control) };
   const { ok, reason, message } = evaluateVrgProtection(vrg, { isAsync: vrg.spec.sync === undefined });
   return { ...withProtected(ok ? 'True' : 'False', reason, message), ...statusFromVrg(vrg, control) };
 }

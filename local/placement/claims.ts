@@ -193,7 +193,11 @@ async function bind(
     if (wanted !== undefined) return REQUEUE_MS;
     // The volume of an earlier claim with this name is still being deleted or released.
     const id = imageIdOf(claim);
-    if (volumes.list().some(({ spec }) => spec.csi?.volumeHandle === id)) return REQUEUE_MS;
+    const earlier = volumes.list().find(({ spec }) => spec.csi?.volumeHandle === id);
+    if (earlier !== undefined) {
+      await discardIfReleased(context, earlier);
+      return REQUEUE_MS;
+    }
     volume = await provision(context, claim);
   }
   if (volume.metadata.deletionTimestamp !== undefined) return REQUEUE_MS;
@@ -210,6 +214,20 @@ async function bind(
     { kind: 'merge', subresource: 'status' },
   );
   return undefined;
+}
+
+/** Kubernetes leaves a Released volume unused and provisions an empty one. Here the new one needs its image name. */
+async function discardIfReleased(
+  { own }: SimAgentContext,
+  { metadata, spec, status }: SimVolume,
+): Promise<void> {
+  if (status?.phase !== 'Released' || spec.persistentVolumeReclaimPolicy === 'Delete') return;
+  const { name, resourceVersion } = metadata;
+  await own.patch(
+    { ...SIM_KINDS.volume, name },
+    { metadata: { resourceVersion }, spec: { persistentVolumeReclaimPolicy: 'Delete' } },
+    { kind: 'merge' },
+  );
 }
 
 /** A VolSync claim has the same image name on both clusters and after every move, so that its lines are easy to follow. */

@@ -160,10 +160,14 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
     const recipe = { apiVersion: RAMEN_API, kind: 'Recipe', namespace: 'legacy', name: 'db' };
     const annotations = { team: 'a', 'openshift.io/sa.scc.uid-range': '1000/100' };
     for (const { kube } of [env.east, env.west]) await applyObject(kube, RECIPE_CRD);
-    await env.east.kube.create({ ...SIM_KINDS.namespace, metadata: { name: 'legacy', labels: { tier: 'old' }, annotations } });
+    await env.east.kube.create({
+      ...SIM_KINDS.namespace,
+      metadata: { name: 'legacy', labels: { tier: 'old' }, annotations },
+    });
     const { apiVersion, kind, ...metadata } = recipe;
     await poll(
-      () => env.east.kube.create({ apiVersion, kind, metadata, spec: { appType: 'db' } }).then(() => '', String),
+      () =>
+        env.east.kube.create({ apiVersion, kind, metadata, spec: { appType: 'db' } }).then(() => '', String),
       (error) => error === '',
     );
     await protect(
@@ -171,8 +175,12 @@ describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () =>
       { protectedNamespaces: ['legacy'], kubeObjectProtection: { recipeRef: metadata } },
     );
     const timeout = env.timeoutMs;
-    await expect.poll(() => env.west.kube.get(recipe), { timeout }).toMatchObject({ spec: { appType: 'db' } });
-    await expect.poll(() => env.west.kube.get(legacy), { timeout }).toMatchObject({ metadata: { labels: { tier: 'old' } } });
+    await expect
+      .poll(() => env.west.kube.get(recipe), { timeout })
+      .toMatchObject({ spec: { appType: 'db' } });
+    await expect
+      .poll(() => env.west.kube.get(legacy), { timeout })
+      .toMatchObject({ metadata: { labels: { tier: 'old' } } });
     expect((await env.west.kube.get(legacy))?.metadata.annotations).toEqual({ team: 'a' });
   });
 });

@@ -22,9 +22,15 @@ const FILES = { storageClass: 'cephfs' };
 
 const volSyncOn = async (app: TestApplication, site: SimClusterName) =>
   vrgInWork(await env.hub.get<ManifestWork>(app.workKey(site)))?.spec.volSync;
-const hubKeyOf = ({ namespace }: TestApplication) => ({ ...SIM_KINDS.secret, namespace, name: 'app-vs-secret-hub' });
+const hubKeyOf = ({ namespace }: TestApplication) => ({
+  ...SIM_KINDS.secret,
+  namespace,
+  name: 'app-vs-secret-hub',
+});
 const keyOn = async ({ namespace }: TestApplication, site: SimClusterName) =>
-  (await env[site].kube.get<SimSecret>({ ...SIM_KINDS.secret, namespace, name: 'app-vs-secret' }))?.data?.['psk.txt'];
+  (await env[site].kube.get<SimSecret>({ ...SIM_KINDS.secret, namespace, name: 'app-vs-secret' }))?.data?.[
+    'psk.txt'
+  ];
 
 describe.concurrent('a VolSync application', TIMEOUT, () => {
   it('is deployed, tested, relocated without loss and deleted [P19.2] [P19.3] [P19.4] [P19.8] [P19.12] [P19.13]', async ({
@@ -38,6 +44,7 @@ describe.concurrent('a VolSync application', TIMEOUT, () => {
 
     await app.test('west');
     await app.waitForWriteOn('west');
+    expect(await app.waitForCondition('Protected', 'False')).toContain('during a test failover');
     await app.patch({ spec: { action: null, dryRun: null } });
     await app.waitUntilIdleOn('east');
 
@@ -51,7 +58,9 @@ describe.concurrent('a VolSync application', TIMEOUT, () => {
     expect([await env.hub.get(hubKeyOf(app)), await env.hub.get(policy)]).toEqual([undefined, undefined]);
   });
 
-  it('gets addresses without Submariner, and a new key when its key is lost [P19.6] [P19.14]', async ({ expect }) => {
+  it('gets addresses without Submariner, and a new key when its key is lost [P19.6] [P19.14]', async ({
+    expect,
+  }) => {
     const app = await new TestApplication(env, 'direct').create({
       ...FILES,
       annotations: { [RAMEN_ANNOTATIONS.submariner]: 'false' },

@@ -214,7 +214,12 @@ function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isN
   placement.sent = text;
   placement.wasPrimaryDown = isDown;
   return {
-    update: { ...lasting, conditions: explainConditions(placement, lasting.conditions), events: placement.events.splice(0), ended: placement.ended.splice(0) },
+    update: {
+      ...lasting,
+      conditions: explainConditions(placement, lasting.conditions),
+      events: placement.events.splice(0),
+      ended: placement.ended.splice(0),
+    },
     isNew,
   };
 }
@@ -234,7 +239,8 @@ function explainConditions(
       ? condition
       : { ...condition, message: `${explanation}${condition.message.slice(message.length)}` };
   // While the application is moving, Available only repeats the phase.
-  const isMoving = state.running !== undefined && Available?.status === 'False' && Available.message === Available.reason;
+  const isMoving =
+    state.running !== undefined && Available?.status === 'False' && Available.message === Available.reason;
   return {
     ...conditions,
     Available: isMoving ? { ...Available, message: situationOf(placement).where } : Available,
@@ -445,7 +451,12 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const message = `${step}: waiting until ${awaited}; last seen: ${seen}`;
   const waitReason =
     waiting.endless === true && reason === 'ClusterUnreachable' ? 'WaitingForOldHome' : reason;
-  placement.waiting = { reason: waitReason, step, message, explanation: explainWait(placement, waiting, false) };
+  placement.waiting = {
+    reason: waitReason,
+    step,
+    message,
+    explanation: explainWait(placement, waiting, false),
+  };
   const bound = boundMs(waiting.bound, times);
   const isOver =
     waiting.isFinal === true ||
@@ -459,7 +470,8 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   }
   const { vrgNamespace = name.namespace } = state;
   const work = vrgWorkName(name.name, vrgNamespace);
-  const advice = waiting.advice ?? stuckAdviceFor(reason, { ...name, cluster, vrgNamespace, work, step, plan });
+  const advice =
+    waiting.advice ?? stuckAdviceFor(reason, { ...name, cluster, vrgNamespace, work, step, plan });
   const since =
     state.stuck?.step === step && state.stuck.plan === plan
       ? state.stuck.since

@@ -56,13 +56,16 @@ export function situationOf({ state: { running, home }, answers }: PlacementCont
 /** The message of Progressing or, with `isStuck`, of Stuck and its Event. */
 export function explainWait(placement: PlacementContext, wait: PlacementWait, isStuck: boolean): string {
   const { state } = placement;
-  const { where, risk = state.trouble && 'A failover may be impossible or lose data until then' } = situationOf(placement);
+  const { where, risk = state.trouble && 'A failover may be impossible or lose data until then' } =
+    situationOf(placement);
   const since = new Date(wait.since).toISOString().replace(/\.\d+Z$/, 'Z');
   const fix = fixFor(placement, wait, isStuck);
   return [
     `${subjectOf(placement, wait)} is waiting until ${awaitedOf(placement, wait)} (step ${wait.step}, since ${since}); last seen: ${wait.seen}`,
     // While adoption is paused, the workflow does not know where the application runs.
-    ...(state.paused !== undefined || state.fence === 0 ? [] : [where, ...(risk === undefined ? [] : [risk])]),
+    ...(state.paused !== undefined || state.fence === 0
+      ? []
+      : [where, ...(risk === undefined ? [] : [risk])]),
     ...(fix === undefined ? [] : [`To fix: ${fix}`]),
   ].join('. ');
 }
@@ -84,7 +87,8 @@ function awaitedOf(placement: PlacementContext, wait: PlacementWait): string {
   // The other waits are not the check of a step, and describe themselves.
   if (running === undefined || step !== stepNameOf(running)) return awaited;
   if (step === 'T1') return 'you end it or keep its copy';
-  if (isUserCleaningUp(placement, wait)) return `you remove the application from ${cleanupClusterOf(running.record)}`;
+  if (isUserCleaningUp(placement, wait))
+    return `you remove the application from ${cleanupClusterOf(running.record)}`;
   if (reason === 'FinalSyncPending' && step !== 'R4')
     return fillClusterNames('{home} is ready for the final sync', running);
   if (cluster === undefined) return awaited;
@@ -124,7 +128,8 @@ function describeWayOut(
   if (cluster === source && running?.record.action !== 'Failover')
     return `; if it is lost, ${drover(`failover ${name} ${other}`)} continues from the last sync`;
   if (cluster !== running?.record.target || running.record.dryRun) return '';
-  const isPastReturn = running.record.volSync === true && running.sequence === 'relocate' && !['R2', 'R3'].includes(step);
+  const isPastReturn =
+    running.record.volSync === true && running.sequence === 'relocate' && !['R2', 'R3'].includes(step);
   return isPastReturn
     ? '; if it is permanently lost, see "VolSync" in the Drover manual'
     : `; if it is lost, ${drover(`failover ${name} ${other}`)} returns to ${other}`;

@@ -5,6 +5,7 @@ import { awaitsProtection, type ObserveTask } from './contract-activities.js';
 import { placementTimesFor } from './context.js';
 import type { PlacementContext } from './context.js';
 import { stepNameOf } from './plan.js';
+import { awaitsResync } from './volsync.js';
 
 /**
  * How long after a plan its first sync is polled at the fast pace. It is not scaled, because agents run in real time.
@@ -25,7 +26,11 @@ export function viewPaceFor(
   const { running, clusters = [] } = placement.state;
   const now = placement.effects.now();
   const since = running?.since ?? (isAsking ? (placement.request?.since ?? now) : undefined);
-  if (since === undefined) return { pace: now < watchedUntil(placement) ? 'untilProtected' : 'slow' };
+  if (since === undefined) {
+    if (now >= watchedUntil(placement)) return { pace: 'slow' };
+    // After a test, the primary itself reports that it is protected.
+    return { pace: awaitsResync(placement.state) ? 'fast' : 'untilProtected' };
+  }
   const pace = now - since < fastForMs(placementTimesFor(placement)) ? 'fast' : 'slow';
   const slowed = clusters.filter((cluster) => !read.includes(cluster));
   return {
@@ -37,7 +42,10 @@ export function viewPaceFor(
 /** When an idle placement must reconcile again to slow down a fast view, or undefined if no view is fast. */
 export function slowDownAt(placement: PlacementContext): number | undefined {
   const { obs, pace } = placement;
-  const isFast = pace === 'untilProtected' && Object.values(obs?.clusters ?? {}).some(awaitsProtection);
+  const isFast =
+    pace === 'untilProtected'
+      ? Object.values(obs?.clusters ?? {}).some(awaitsProtection)
+      : pace === 'fast' && placement.state.volSync !== undefined;
   return isFast ? watchedUntil(placement) : undefined;
 }
 

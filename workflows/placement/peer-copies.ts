@@ -7,7 +7,10 @@ import type { IdleProblem } from './problems.js';
 import { restingPollMs } from './waits.js';
 
 /** Copies them after each move and then periodically. Call it only while the placement is idle. */
-export async function maintainPeerCopies(placement: PlacementContext, obs: PlacementObservation): Promise<void> {
+export async function maintainPeerCopies(
+  placement: PlacementContext,
+  obs: PlacementObservation,
+): Promise<void> {
   const { state, effects } = placement;
   const { home: from, clusters, peerCopy } = state;
   if (from === undefined || clusters === undefined) return;

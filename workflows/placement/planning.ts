@@ -189,7 +189,8 @@ const PROMPTS_UNTIL_DEMOTED = 'placement-prompts-until-demoted';
 /** Shows whether the operator or the user is removing a discovered application's virtual machines (P18.5). */
 export function reportCleanup({ state, obs }: PlacementContext, plan: RunningPlan): void {
   const { progression } = state.shown;
-  if (obs === undefined || (progression !== 'WaitOnUserToCleanUp' && progression !== 'CleanupReadiness')) return;
+  if (obs === undefined || (progression !== 'WaitOnUserToCleanUp' && progression !== 'CleanupReadiness'))
+    return;
   const isAutomatic = foundVrgOf(obs, cleanupClusterOf(plan.record))?.vrg.isCleaningUp === true;
   state.shown = { ...state.shown, progression: isAutomatic ? 'CleanupReadiness' : 'WaitOnUserToCleanUp' };
 }

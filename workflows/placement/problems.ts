@@ -38,7 +38,8 @@ export function recordIdleProblem(
     findUnrepairedDrift(placement) ??
     findDeletingWork(placement, obs, state.home) ??
     findVolSyncProblem(placement) ??
-    peerProblem ?? findPeerCopyProblem(placement);
+    peerProblem ??
+    findPeerCopyProblem(placement);
   if (problem === undefined) {
     delete state.trouble;
     clearWait(placement);

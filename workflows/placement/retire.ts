@@ -168,7 +168,10 @@ async function cleanUp(placement: PlacementContext, clusters: [string, string] |
     if (decisionRefusal !== undefined) refusals.push(decisionRefusal);
     const own = (clusters ?? []).filter((cluster) => !isForeign(placement, obs.hub.clusters[cluster]?.work));
     const key = state.volSync === undefined ? [] : [{ kind: 'volSyncKey' as const }];
-    const copies = obs.hub.drpc?.needsPeerCopies === true || state.peerCopy !== undefined ? [{ kind: 'peerCopies' as const, clusters: own }] : [];
+    const copies =
+      obs.hub.drpc?.needsPeerCopies === true || state.peerCopy !== undefined
+        ? [{ kind: 'peerCopies' as const, clusters: own }]
+        : [];
     for (const target of [...key, ...copies, ...leftovers(obs, own)]) {
       const refused = await remove(placement, target, `X3 remove ${target.kind}`);
       if (refused !== undefined) refusals.push(refused);

@@ -287,7 +287,14 @@ export const PLACEMENT_STEPS = {
   },
   R5: {
     ...PLACEMENT_OUTLINE.R5,
-    shows: [{ at: 'enter', phase: 'Relocating', progression: 'EnsuringVolumesAreSecondary', discovered: 'WaitOnUserToCleanUp' }],
+    shows: [
+      {
+        at: 'enter',
+        phase: 'Relocating',
+        progression: 'EnsuringVolumesAreSecondary',
+        discovered: 'WaitOnUserToCleanUp',
+      },
+    ],
     writes: [{ kind: 'vrg', on: 'home', want: { ...SECONDARY, action: 'Relocate' } }],
     proof: 'homeIsSecondary',
     bound: 'secondary',

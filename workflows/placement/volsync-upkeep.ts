@@ -6,7 +6,7 @@ import { clusterAnswerOf, isVrgReady, otherClusterOf, vrgWorkOf } from './facts.
 import { stepNameOf } from './plan.js';
 import type { IdleProblem } from './problems.js';
 import type { PlacementState } from './state.js';
-import { findObsoleteDestinations, findStoppedClaims, listClaims } from './volsync.js';
+import { awaitsResync, findObsoleteDestinations, findStoppedClaims, listClaims } from './volsync.js';
 import { restingPollMs } from './waits.js';
 
 /** Returns `adopt` if another controller has taken over. */
@@ -84,7 +84,8 @@ export function volSyncDueAt(placement: PlacementContext): number | undefined {
   const { state, effects, volSyncFailure } = placement;
   if (state.volSync === undefined || state.home === undefined) return undefined;
   const soon = effects.now() + placementTimesFor(placement).repair;
-  const isWatched = volSyncFailure !== undefined || findStoppedClaims(state).length > 0;
+  const isWatched =
+    volSyncFailure !== undefined || findStoppedClaims(state).length > 0 || awaitsResync(state);
   return Math.min(state.volSync.key?.dueAt ?? soon, isWatched ? soon : Infinity);
 }
 

@@ -67,6 +67,12 @@ export function findStoppedClaims({ volSync, home }: PlacementState): string[] {
   return findUnsyncedClaims(volSync.claims[volSync.stopped.cluster] ?? {}, volSync.stopped.at);
 }
 
+/** Whether the primary still reports syncs from before a test, whose snapshots are gone (P19.12). */
+export function awaitsResync({ volSync, home = '' }: PlacementState): boolean {
+  const [, since] = Object.entries(volSync?.demotedAt ?? {}).find(([cluster]) => cluster !== home) ?? [];
+  return Object.values(volSync?.claims[home] ?? {}).some((at) => Date.parse(at) <= (since ?? 0));
+}
+
 /** The claims that have not synced after this time, in milliseconds. */
 const findUnsyncedClaims = (claims: VolSyncClaims, since = 0): string[] =>
   Object.keys(claims).filter((claim) => !(Date.parse(claims[claim] ?? '') > since));

@@ -35,7 +35,8 @@ export const slowPollAfter = (ageMs: number, times: Pick<PlacementTimes, 'pollSc
   pollAfter(Math.max(ageMs, 600_000 * times.pollScale), times);
 
 /** How often an idle placement checks objects whose changes cause no signal. */
-export const restingPollMs = ({ pollScale, repair }: PlacementTimes): number => Math.max(LAST_POLL * pollScale, repair);
+export const restingPollMs = ({ pollScale, repair }: PlacementTimes): number =>
+  Math.max(LAST_POLL * pollScale, repair);
 
 /** The age at which a wait is stuck, or undefined for never. */
 export const boundMs = (
@@ -108,7 +109,8 @@ export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }>
     todo: 'on {cluster}, run `kubectl annotate pvc CLAIM volsync.backube/use-copy-trigger- -n NAMESPACE` and `kubectl delete replicationsource CLAIM -n NAMESPACE` for each claim, or relocate the application',
   },
   PeerCopyFailed: {
-    means: "the Recipe, or the labels and annotations of a discovered application's namespaces, cannot be copied to the peer",
+    means:
+      "the Recipe, or the labels and annotations of a discovered application's namespaces, cannot be copied to the peer",
     todo: 'correct the cause that the error names; the copy is retried every minute',
   },
   StoreUnknown: {
@@ -155,7 +157,9 @@ const STUCK_COMMANDS: Partial<Record<StuckReason, string>> = {
   RestorePending: INSPECT_VRG,
 };
 
-type AdviceNames = Record<'cluster' | 'name' | 'namespace' | 'vrgNamespace' | 'work' | 'step', string> & { plan: number };
+type AdviceNames = Record<'cluster' | 'name' | 'namespace' | 'vrgNamespace' | 'work' | 'step', string> & {
+  plan: number;
+};
 
 const fillNames = (text: string, names: AdviceNames): string =>
   text.replace(/\{(cluster|name|namespace|vrgNamespace|work|step|plan)\}/g, (_, key: keyof AdviceNames) =>

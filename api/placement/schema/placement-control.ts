@@ -47,7 +47,12 @@ export const drpcSpecSchema = z
       .meta(PRESERVE)
       .optional()
       .describe("Settings of VolSync. Its moverConfig is passed to both clusters' VolumeReplicationGroups."),
-    retainNamespaceSCCAcrossPeers: z.boolean().optional().describe("Copy the sa.scc annotations of the protected namespaces to the peer. Ramen's settings must allow it too."),
+    retainNamespaceSCCAcrossPeers: z
+      .boolean()
+      .optional()
+      .describe(
+        "Copy the sa.scc annotations of the protected namespaces to the peer. Ramen's settings must allow it too.",
+      ),
   })
   .describe('The application to protect, and where it should run.');
 

@@ -141,7 +141,8 @@ async function currentPositions({ history, temporal }: PlacementTestEnv): Promis
       return [
         {
           step: 'delete',
-          isWaiting: findRamenCondition(control, 'Progressing')?.message?.includes(' is waiting until ') === true,
+          isWaiting:
+            findRamenCondition(control, 'Progressing')?.message?.includes(' is waiting until ') === true,
         },
       ];
     if (control === undefined || isDrpcIdle(control)) return [];

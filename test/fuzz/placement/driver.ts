@@ -157,7 +157,8 @@ export function createPlacementDriver(
       driver.beforeEffect('wait');
       world.now += ms ?? 0;
       const { state, request } = driver.placement;
-      const awaitsKeyCheck = state.volSync !== undefined && (state.running ?? request) === undefined && (ms ?? 0) > 60_000;
+      const awaitsKeyCheck =
+        state.volSync !== undefined && (state.running ?? request) === undefined && (ms ?? 0) > 60_000;
       driver.idle = ms === undefined || awaitsKeyCheck;
       return Promise.resolve();
     },

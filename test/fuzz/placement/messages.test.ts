@@ -17,7 +17,9 @@ it('a Metro failover names the fence and its command before it is stuck [P10.7]'
   expect(withoutTimes(Progressing?.message)).toMatch(
     `The failover is waiting until east is fenced (step F3, since TIME); last seen: DRCluster east is not Fenced. ${where}. `,
   );
-  expect(Progressing?.message).toContain(`kubectl patch drcluster east --type merge -p '{"spec":{"clusterFence":"Fenced"}}'`);
+  expect(Progressing?.message).toContain(
+    `kubectl patch drcluster east --type merge -p '{"spec":{"clusterFence":"Fenced"}}'`,
+  );
 });
 
 it('a relocation whose source is lost reports the outage, the risk and the way out [P10.7]', async () => {
@@ -61,7 +63,9 @@ it('a discovered application asks for its removal from R3 until it is demoted [P
   await driver.until('the wait', () => driver.placement.waiting?.reason === 'VolumesInUse');
   const shown = driver.updates.slice(length).map(({ progression }) => progression);
   expect([...new Set(shown)].slice(-2)).toEqual(['PreparingFinalSync', 'WaitOnUserToCleanUp']);
-  expect(conditionsOf(driver).Progressing?.message).toMatch(/until you remove the application from east .*To fix: delete its workloads/);
+  expect(conditionsOf(driver).Progressing?.message).toMatch(
+    /until you remove the application from east .*To fix: delete its workloads/,
+  );
   world.clusters.east.isCleaningUp = true;
   await driver.reconcile();
   expect(driver.updates.at(-1)?.progression).toBe('CleanupReadiness');

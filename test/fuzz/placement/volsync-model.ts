@@ -50,7 +50,9 @@ export function reconcileVolSync(world: PlacementWorld, name: ModelClusterName):
     vrg.volSync = rdSpec.length > 0 ? { claims: {}, destinations: rdSpec } : undefined;
     return;
   }
-  const withoutSnapshot = site.isRestored ? [] : rdSpec.filter((claim) => site.snapshots[claim] === undefined);
+  const withoutSnapshot = site.isRestored
+    ? []
+    : rdSpec.filter((claim) => site.snapshots[claim] === undefined);
   if (withoutSnapshot.length > 0) Object.assign(vrg, { dataReady: false, clusterDataReady: false });
   else {
     if (!site.isRestored) Object.assign(site.claims, structuredClone(pick(site.snapshots, rdSpec)));
@@ -100,6 +102,7 @@ function syncClaims({ volSync, clusters, now }: PlacementWorld, name: ModelClust
 export function findUnlistedClaims(world: PlacementWorld, name: ModelClusterName): string[] {
   const work = world.works[name];
   const peer = world.clusters[name === 'east' ? 'west' : 'east'].view?.vrg;
-  if (work?.replicationState !== 'secondary' || peer?.replicationState !== 'primary' || peer.dryRun) return [];
+  if (work?.replicationState !== 'secondary' || peer?.replicationState !== 'primary' || peer.dryRun)
+    return [];
   return Object.keys(peer.volSync?.claims ?? {}).filter((claim) => work.rdSpec?.includes(claim) !== true);
 }

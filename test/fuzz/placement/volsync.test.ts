@@ -42,14 +42,26 @@ const requesting =
 
 function skip(driver: PlacementDriver, step: string): void {
   const at = new Date(driver.world.now).toISOString();
-  driver.words.push({ verb: 'skip', plan: driver.placement.state.plan, step, id: `${step} ${at}`, at, seal: '' });
+  driver.words.push({
+    verb: 'skip',
+    plan: driver.placement.state.plan,
+    step,
+    id: `${step} ${at}`,
+    at,
+    seal: '',
+  });
 }
 
 const stuckOf = ({ updates }: PlacementDriver) => updates.at(-1)?.conditions.Stuck;
 const peerOf = (name: ModelClusterName): ModelClusterName => (name === 'east' ? 'west' : 'east');
 
 /** Expects that the application runs on a cluster and is replicated, and that its claims have all lines or their first. */
-function expectProtectedOn({ world }: PlacementDriver, name: ModelClusterName, keeps: 'all' | 'synced', at = ''): void {
+function expectProtectedOn(
+  { world }: PlacementDriver,
+  name: ModelClusterName,
+  keeps: 'all' | 'synced',
+  at = '',
+): void {
   const { wanted = [], written = {}, sites } = world.volSync ?? {};
   const found = summarizePlacement(world);
   // A second failover before the replicated volume has resynced is allowed.
@@ -83,7 +95,9 @@ it('runs S1 after the application is placed, and gives the former primary its en
   const driver = await requesting(failoverSpec('west'))();
   driver.writes.length = 0;
   await runUntilStable(driver);
-  expect(driver.placement.state.past[0]?.steps.map(({ step }) => step).join(' ')).toBe('F2 F3 F4 F5 F6 F7 S1 F8 F9 F10');
+  expect(driver.placement.state.past[0]?.steps.map(({ step }) => step).join(' ')).toBe(
+    'F2 F3 F4 F5 F6 F7 S1 F8 F9 F10',
+  );
   expect(driver.writes.filter((write) => write.includes('"volSync"'))).toEqual([
     'S1 {"kind":"volSync","cluster":"west","remove":["app/files"]} Written',
     'F10 {"kind":"volSync","cluster":"east"} Written',
@@ -111,13 +125,17 @@ describe('claims that change', () => {
     expect(driver.volSync.sites.west.snapshots).toHaveProperty(['app/files']);
   });
 
-  it.each([[['app/files', 'app/logs']], [[]]])('to %j before any effect of a relocation lose nothing [P19.10]', async (wanted) => {
-    const change = ({ world }: PlacementDriver): void => void Object.assign(world.volSync ?? {}, { wanted });
-    for await (const { driver, at } of interruptAtEachEffect(requesting(relocateSpec('west')), change)) {
-      if (wanted.length > 0) expectProtectedOn(driver, 'west', 'all', at);
-      else expect(summarizePlacement(driver.world), at).toEqual(healthyOn('west'));
-    }
-  });
+  it.each([[['app/files', 'app/logs']], [[]]])(
+    'to %j before any effect of a relocation lose nothing [P19.10]',
+    async (wanted) => {
+      const change = ({ world }: PlacementDriver): void =>
+        void Object.assign(world.volSync ?? {}, { wanted });
+      for await (const { driver, at } of interruptAtEachEffect(requesting(relocateSpec('west')), change)) {
+        if (wanted.length > 0) expectProtectedOn(driver, 'west', 'all', at);
+        else expect(summarizePlacement(driver.world), at).toEqual(healthyOn('west'));
+      }
+    },
+  );
 });
 
 describe('a failover', () => {
@@ -133,7 +151,9 @@ describe('a failover', () => {
     expect(driver.world.decision.current).toBe('east');
     skip(driver, 'F1');
     await driver.until('F8', () => driver.step() === 'F8');
-    expect(driver.events).toContainEqual(expect.stringMatching(/^ClaimsNotRestored: app\/logs had no snapshot/));
+    expect(driver.events).toContainEqual(
+      expect.stringMatching(/^ClaimsNotRestored: app\/logs had no snapshot/),
+    );
     expect(driver.volSync.sites.west.claims['app/files']?.[0]).toBe(driver.volSync.written['app/files']?.[0]);
   });
 
@@ -205,7 +225,10 @@ describe('a relocation', () => {
     expect(stuckOf(driver)?.message).not.toContain('R4/skip');
     skip(driver, 'R4');
     await reconcileTimes(driver, 3);
-    expect([driver.step(), driver.events]).toEqual(['R4', expect.arrayContaining([expect.stringContaining('R4 cannot be skipped')])]);
+    expect([driver.step(), driver.events]).toEqual([
+      'R4',
+      expect.arrayContaining([expect.stringContaining('R4 cannot be skipped')]),
+    ]);
   });
 
   it('of an unknown plan pauses the adoption until the spec finishes it [P19.11]', async () => {
@@ -218,7 +241,9 @@ describe('a relocation', () => {
     driver.restart();
     driver.volSync.isInterrupted = false;
     await reconcileTimes(driver, 3);
-    expect(driver.placement.state.paused?.message).toContain('set action: Relocate and preferredCluster: west');
+    expect(driver.placement.state.paused?.message).toContain(
+      'set action: Relocate and preferredCluster: west',
+    );
     driver.setSpec(relocateSpec('west'));
     await driver.until('the relocation', () => driver.placement.state.running !== undefined);
     await runUntilStable(driver);
@@ -228,7 +253,10 @@ describe('a relocation', () => {
 
 it('reports a key that cannot be delivered, replaces a lost one, and deletes it last [P19.3] [P19.13] [P19.14]', async () => {
   const driver = await deploy({ keyError: 'the hub has no CRD for Policy' });
-  expect(stuckOf(driver)).toMatchObject({ status: 'True', message: expect.stringContaining('no CRD for Policy') });
+  expect(stuckOf(driver)).toMatchObject({
+    status: 'True',
+    message: expect.stringContaining('no CRD for Policy'),
+  });
   delete driver.volSync.keyError;
   await runUntilStable(driver);
   expectProtectedOn(driver, 'east', 'all');
@@ -241,40 +269,53 @@ it('reports a key that cannot be delivered, replaces a lost one, and deletes it 
   expect([driver.world.released, driver.volSync.hasKey]).toEqual([true, false]);
 });
 
-it('never starts on an empty claim after random edits, outages and lost workflows [P19.7] [P19.9] [P19.11]', { timeout: 1_800_000 }, async () => {
-  const cluster = fc.constantFrom(...CLUSTERS);
-  const specs = CLUSTERS.flatMap((to) => [failoverSpec(to), relocateSpec(to), testFailoverSpec(to)]);
-  const event = fc.oneof({ weight: 6, arbitrary: fc.constantFrom(DEPLOY_SPEC, ...specs) }, { weight: 2, arbitrary: cluster }, fc.constant('lost' as const));
-  const property = fc.asyncProperty(fc.array(fc.tuple(fc.nat(25), event), { maxLength: 8 }), cluster, async (events, to) => {
-    const driver = await deploy();
-    const { beforeEffect, world } = driver;
-    const left = [...events];
-    let waited = 0;
-    driver.beforeEffect = (what) => {
-      beforeEffect(what);
-      if (waited++ < (left[0]?.[0] ?? Infinity)) return;
-      waited = 0;
-      const next = left.shift()?.[1];
-      if (next === 'lost') loseWorkflow();
-      else if (typeof next === 'string') world.clusters[next].alive = !world.clusters[next].alive;
-      else if (next !== undefined) driver.setSpec(next);
-    };
-    await driver.until('all random events', () => left.length === 0);
-    for (const name of CLUSTERS) world.clusters[name].alive = true;
-    // The user restarts a stopped schedule, as SyncStopped advises.
-    driver.beforeEffect = (what) => {
-      beforeEffect(what);
-      for (const name of CLUSTERS) driver.volSync.sites[name].isStopped &&= world.works[name]?.prepareForFinalSync === true;
-    };
-    await runUntilStable(driver);
-    if (driver.step() === 'T1') {
-      driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
-      await runUntilStable(driver);
-    }
-    driver.setSpec(relocateSpec(to));
-    await runUntilStable(driver);
-    expectProtectedOn(driver, to, 'synced', driver.writes.slice(-30).join('\n'));
-  });
-  const cases = process.env.DROVER_PLACEMENT_CASES;
-  await fc.assert(property, cases === undefined ? { numRuns: 100, seed: 1 } : { numRuns: Number(cases) });
-});
+it(
+  'never starts on an empty claim after random edits, outages and lost workflows [P19.7] [P19.9] [P19.11]',
+  { timeout: 1_800_000 },
+  async () => {
+    const cluster = fc.constantFrom(...CLUSTERS);
+    const specs = CLUSTERS.flatMap((to) => [failoverSpec(to), relocateSpec(to), testFailoverSpec(to)]);
+    const event = fc.oneof(
+      { weight: 6, arbitrary: fc.constantFrom(DEPLOY_SPEC, ...specs) },
+      { weight: 2, arbitrary: cluster },
+      fc.constant('lost' as const),
+    );
+    const property = fc.asyncProperty(
+      fc.array(fc.tuple(fc.nat(25), event), { maxLength: 8 }),
+      cluster,
+      async (events, to) => {
+        const driver = await deploy();
+        const { beforeEffect, world } = driver;
+        const left = [...events];
+        let waited = 0;
+        driver.beforeEffect = (what) => {
+          beforeEffect(what);
+          if (waited++ < (left[0]?.[0] ?? Infinity)) return;
+          waited = 0;
+          const next = left.shift()?.[1];
+          if (next === 'lost') loseWorkflow();
+          else if (typeof next === 'string') world.clusters[next].alive = !world.clusters[next].alive;
+          else if (next !== undefined) driver.setSpec(next);
+        };
+        await driver.until('all random events', () => left.length === 0);
+        for (const name of CLUSTERS) world.clusters[name].alive = true;
+        // The user restarts a stopped schedule, as SyncStopped advises.
+        driver.beforeEffect = (what) => {
+          beforeEffect(what);
+          for (const name of CLUSTERS)
+            driver.volSync.sites[name].isStopped &&= world.works[name]?.prepareForFinalSync === true;
+        };
+        await runUntilStable(driver);
+        if (driver.step() === 'T1') {
+          driver.setSpec(failoverSpec(driver.placement.state.running?.record.target as ModelClusterName));
+          await runUntilStable(driver);
+        }
+        driver.setSpec(relocateSpec(to));
+        await runUntilStable(driver);
+        expectProtectedOn(driver, to, 'synced', driver.writes.slice(-30).join('\n'));
+      },
+    );
+    const cases = process.env.DROVER_PLACEMENT_CASES;
+    await fc.assert(property, cases === undefined ? { numRuns: 100, seed: 1 } : { numRuns: Number(cases) });
+  },
+);

@@ -19,7 +19,12 @@ import type {
   VrgWant,
   WriteResult,
 } from '../../../workflows/placement/contract-activities.js';
-import { findUnlistedClaims, reconcileVolSync, writeAndSyncClaims, type VolSyncModel } from './volsync-model.js';
+import {
+  findUnlistedClaims,
+  reconcileVolSync,
+  writeAndSyncClaims,
+  type VolSyncModel,
+} from './volsync-model.js';
 
 export const CLUSTERS = ['east', 'west'] as const;
 export type ModelClusterName = (typeof CLUSTERS)[number];
@@ -535,7 +540,9 @@ function writeDestinations(
   if (work === undefined) return { kind: 'Missing', message: 'no manifest' };
   const { rdSpec: before = [] } = work;
   const rdSpec =
-    remove === undefined ? [...before, ...findUnlistedClaims(world, name)] : before.filter((claim) => !remove.includes(claim));
+    remove === undefined
+      ? [...before, ...findUnlistedClaims(world, name)]
+      : before.filter((claim) => !remove.includes(claim));
   const result = writeWork(world, name, work, token);
   const written = world.works[name];
   if (result.kind === 'Written' && written !== undefined && rdSpec.length !== before.length)

@@ -245,7 +245,11 @@ export class TestApplication {
   /** Lets the next hand edit of a PlacementDecision pass the admission webhook. @returns its key */
   async allowDecisionEdit(name = 'app-decision-1') {
     const key = { ...SIM_KINDS.decision, namespace: this.namespace, name };
-    await this.#env.hub.patch(key, { metadata: { annotations: { [ALLOW_EDIT_ANNOTATION]: 'true' } } }, { kind: 'merge' });
+    await this.#env.hub.patch(
+      key,
+      { metadata: { annotations: { [ALLOW_EDIT_ANNOTATION]: 'true' } } },
+      { kind: 'merge' },
+    );
     return key;
   }
 

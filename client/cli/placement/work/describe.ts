@@ -1,6 +1,10 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
-import { describeUnavailable, findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
+import {
+  describeUnavailable,
+  findRamenCondition,
+  primaryClusterOf,
+} from '../../../../api/placement/control.js';
 import { moveOf, describeMove } from '../../../../api/placement/move.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import {
@@ -86,7 +90,9 @@ function situationFields(context: CommandContext, control: DRPlacementControl): 
   const running = findPlanPosition(control);
   const plan = recordedPlanOf(control);
   // Status names no step while Drover is paused, or while the bridge reports a problem of its own.
-  const isUncertain = progressing?.reason === 'Paused' || (plan !== undefined && plan.done === undefined && running === undefined);
+  const isUncertain =
+    progressing?.reason === 'Paused' ||
+    (plan !== undefined && plan.done === undefined && running === undefined);
   const { where, risk } = describeSituation({
     running,
     primary,
@@ -96,7 +102,10 @@ function situationFields(context: CommandContext, control: DRPlacementControl): 
   const when = (time: string | undefined): string => timeWithAge(time, age(time, context.now())) ?? '';
   const fields: [string, string | undefined][] = [
     ['Deletion', deletionTimestamp && `It is being deleted, as requested at ${when(deletionTimestamp)}`],
-    ['Now', isUncertain ? `Unverified. The application was last placed on ${primary ?? 'no cluster'}` : where],
+    [
+      'Now',
+      isUncertain ? `Unverified. The application was last placed on ${primary ?? 'no cluster'}` : where,
+    ],
     ['Waiting', awaited && `${subject} is waiting until ${awaited}, since ${when(since)}`],
     ['At risk', risk],
   ];

@@ -3,12 +3,21 @@ import { RAMEN_ANNOTATIONS } from '../../../../api/placement/names.js';
 import { assessUpgrade } from './assess.js';
 import { listPlacementFeaturesInUse } from './placements.js';
 
-const control = (name: string) => ({ metadata: { namespace: 'shop', name }, spec: { placementRef: { name } } });
+const control = (name: string) => ({
+  metadata: { namespace: 'shop', name },
+  spec: { placementRef: { name } },
+});
 const work = (name: string, volSync: object) => ({
   metadata: { name: `${name}-shop-vrg-mw` },
   spec: {
     workload: {
-      manifests: [{ kind: 'VolumeReplicationGroup', metadata: { name }, spec: { replicationState: 'secondary', volSync } }],
+      manifests: [
+        {
+          kind: 'VolumeReplicationGroup',
+          metadata: { name },
+          spec: { replicationState: 'secondary', volSync },
+        },
+      ],
     },
   },
 });
@@ -24,10 +33,16 @@ const OBJECTS: Record<string, object[]> = {
 it('refuses a downgrade while a placement uses VolSync or a PlacementRule [P25.2]', async () => {
   const list = ({ kind }: { kind: string }) => Promise.resolve({ items: OBJECTS[kind] });
   const placements = await listPlacementFeaturesInUse({ list } as never);
-  expect(placements).toEqual(['placement shop/files uses VolSync', 'placement shop/old uses a PlacementRule']);
+  expect(placements).toEqual([
+    'placement shop/files uses VolSync',
+    'placement shop/old uses a PlacementRule',
+  ]);
   const programs = [{ version: '0.2.1' }] as never;
   const assess = (version: string) =>
-    assessUpgrade({ target: { version }, kept: [], programs, definitions: [], runs: [], placements }).obstacles;
-  expect(assess('0.1.0')).toMatchObject([{ reason: 'placements', what: expect.stringContaining(placements.join(', ')) }]);
+    assessUpgrade({ target: { version }, kept: [], programs, definitions: [], runs: [], placements })
+      .obstacles;
+  expect(assess('0.1.0')).toMatchObject([
+    { reason: 'placements', what: expect.stringContaining(placements.join(', ')) },
+  ]);
   expect(assess('0.2.0')).toEqual([]);
 });

@@ -2,7 +2,11 @@
 import { vrgNamespaceOf } from '../../../../api/placement/control.js';
 import { vrgInWork } from '../../../../api/placement/managed-objects.js';
 import { DRPC, OCM_APIS, vrgWorkName } from '../../../../api/placement/names.js';
-import { PLACEMENT_RULE, isClaimedPlacement, type PlacementRule } from '../../../../api/placement/placement-rule.js';
+import {
+  PLACEMENT_RULE,
+  isClaimedPlacement,
+  type PlacementRule,
+} from '../../../../api/placement/placement-rule.js';
 import { needsPeerCopies } from '../../../../api/placement/recipe.js';
 import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl, ManifestWork } from '../../../../api/placement/types.js';
@@ -29,18 +33,27 @@ export async function listPlacementFeaturesInUse(kube: Pick<KubeClient, 'list'>)
     list<ManifestWork>({ apiVersion: OCM_APIS.work, kind: 'ManifestWork' }),
     list<PlacementRule>(PLACEMENT_RULE),
   ]);
-  const receiving = new Set(works.filter((work) => hasVolSync(vrgInWork(work))).map(({ metadata }) => metadata.name));
-  const claimed = new Set(rules.filter(isClaimedPlacement).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+  const receiving = new Set(
+    works.filter((work) => hasVolSync(vrgInWork(work))).map(({ metadata }) => metadata.name),
+  );
+  const claimed = new Set(
+    rules.filter(isClaimedPlacement).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`),
+  );
   const featureOf = (control: DRPlacementControl): string | undefined => {
     const { metadata, spec } = control;
     // During a move, neither manifest may have destinations.
-    if (recordedPlanOf(control)?.volSync === true || receiving.has(vrgWorkName(metadata.name, vrgNamespaceOf(control))))
+    if (
+      recordedPlanOf(control)?.volSync === true ||
+      receiving.has(vrgWorkName(metadata.name, vrgNamespaceOf(control)))
+    )
       return 'VolSync';
     if (claimed.has(`${metadata.namespace}/${spec.placementRef.name}`)) return 'a PlacementRule';
     return needsPeerCopies(control) ? 'protectedNamespaces or a Recipe' : undefined;
   };
   return controls.flatMap((control) => {
     const feature = featureOf(control);
-    return feature === undefined ? [] : [`placement ${control.metadata.namespace}/${control.metadata.name} uses ${feature}`];
+    return feature === undefined
+      ? []
+      : [`placement ${control.metadata.namespace}/${control.metadata.name} uses ${feature}`];
   });
 }
