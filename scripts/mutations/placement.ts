@@ -67,6 +67,18 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
   },
   {
+    name: 'pl-rdspec',
+    breaks: 'a promotion drops rdSpec, so VolSync claims are not restored from their snapshots',
+    edits: [
+      {
+        file: 'activities/placement/volsync-spec.ts',
+        from: '    ...kept,\n',
+        to: "    ...kept,\n    ...(want.replicationState === 'primary' && { rdSpec: undefined }),\n",
+      },
+    ],
+    guards: [{ kind: 'faults', args: '--kind placement --volsync 100 --faults 40 --journeys 8'.split(' ') }],
+  },
+  {
     name: 'pl-retained',
     breaks: 'the retained decision is removed although the target is not currently Ready',
     edits: [

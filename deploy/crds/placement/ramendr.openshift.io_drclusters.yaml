@@ -85,7 +85,7 @@ spec:
                   description: Starting, Available, Fencing, Fenced, Unfencing or Unfenced.
                   type: string
                 conditions:
-                  description: Validated, Fenced and Clean.
+                  description: Validated, Configured, CIDRsValidated, Fenced and Clean.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type

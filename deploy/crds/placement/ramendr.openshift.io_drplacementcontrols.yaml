@@ -204,7 +204,7 @@ spec:
                       description: Interval between captures, such as 5m.
                       type: string
                     recipeRef:
-                      description: The Recipe that defines the order of capture and recovery. It must exist on both clusters.
+                      description: The Recipe that defines the order of capture and recovery. The hub copies it to the peer.
                       type: object
                       properties:
                         name:
@@ -254,11 +254,11 @@ spec:
                               - key
                               - operator
                 volSyncSpec:
-                  description: "Ignored: VolSync is not supported."
+                  description: Settings of VolSync. Its moverConfig is passed to both clusters' VolumeReplicationGroups.
                   x-kubernetes-preserve-unknown-fields: true
                   type: object
                 retainNamespaceSCCAcrossPeers:
-                  description: Ignored.
+                  description: Copy the sa.scc annotations of the protected namespaces to the peer. Ramen's settings must allow it too.
                   type: boolean
               required:
                 - placementRef

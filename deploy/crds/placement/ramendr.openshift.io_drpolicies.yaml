@@ -173,7 +173,7 @@ spec:
               type: object
               properties:
                 conditions:
-                  description: "Validated: both DRClusters exist and have been validated."
+                  description: Validated, PeerClassesDiscovered and StorageClassesLabelled.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -218,7 +218,7 @@ spec:
                   type: object
                   properties:
                     peerClasses:
-                      description: Drover passes these on, but never discovers or clears them.
+                      description: The StorageClasses that both clusters report and can replicate.
                       maxItems: 10000
                       type: array
                       items:
@@ -249,7 +249,7 @@ spec:
                   type: object
                   properties:
                     peerClasses:
-                      description: Drover passes these on, but never discovers or clears them.
+                      description: The StorageClasses that both clusters report and can replicate.
                       maxItems: 10000
                       type: array
                       items:

@@ -25,6 +25,10 @@ rules:
     resources: [deployments]
     resourceNames: [multicluster-global-hub-manager]
     verbs: [get]
+  # Whether Global Hub manages the Kafka ACLs of a hub, and so revokes them when a migration is deleted.
+  - apiGroups: [kafka.strimzi.io]
+    resources: [kafkausers]
+    verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -146,6 +150,10 @@ rules:
     verbs: [get]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
+    verbs: [list]
+  # The gateway sends an order once Global Hub has granted the hub access to the topic.
+  - apiGroups: [kafka.strimzi.io]
+    resources: [kafkausers]
     verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -27,7 +27,10 @@ rules:
     verbs: [get, list, create, patch, delete]
   - apiGroups: [view.open-cluster-management.io]
     resources: [managedclusterviews]
-    verbs: [get, create, patch, delete]
+    verbs: [get, list, create, patch, delete]
+  - apiGroups: [addon.open-cluster-management.io]
+    resources: [managedclusteraddons]
+    verbs: [get, create]
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters]
     verbs: [get]
@@ -42,7 +45,10 @@ rules:
     verbs: [patch]
   - apiGroups: [apps.open-cluster-management.io]
     resources: [placementrules]
-    verbs: [get]
+    verbs: [get, patch, delete]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules/status]
+    verbs: [patch]
   - apiGroups: [argoproj.io]
     resources: [applicationsets]
     verbs: [list]
@@ -66,7 +72,42 @@ subjects:
     name: drover-placement
     namespace: {{ .Release.Namespace }}
 ---
-# Ramen's configuration and the credentials of its S3 profiles, in the namespace set by --ramen-namespace.
+# The key of a VolSync application, and the Policy that delivers it, are in the namespace of its DRPlacementControl. To
+# limit access to Secrets, replace the ClusterRoleBinding with a RoleBinding in each of those namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: drover-placement-volsync
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+rules:
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, create, delete]
+  - apiGroups: [policy.open-cluster-management.io]
+    resources: [policies, placementbindings]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
+    verbs: [create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: drover-placement-volsync
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: drover-placement-volsync
+subjects:
+  - kind: ServiceAccount
+    name: drover-placement
+    namespace: {{ .Release.Namespace }}
+---
+# Ramen's configuration, the credentials of its S3 profiles and the Policies that deliver them, in the namespace set by
+# --ramen-namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -81,7 +122,13 @@ rules:
     verbs: [get]
   - apiGroups: ['']
     resources: [secrets]
-    verbs: [get]
+    verbs: [get, patch]
+  - apiGroups: [policy.open-cluster-management.io]
+    resources: [policies, placementbindings]
+    verbs: [get, create, patch, delete]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
+    verbs: [list, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -156,6 +203,9 @@ rules:
   - apiGroups: [cluster.open-cluster-management.io]
     resources: [managedclusters, placements, placementdecisions]
     verbs: [get, list, watch]
+  - apiGroups: [apps.open-cluster-management.io]
+    resources: [placementrules]
+    verbs: [get, list, watch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [hub.ramendr.openshift.io]
@@ -170,6 +220,35 @@ metadata:
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
+  name: drover-placement-bridge
+subjects:
+  - kind: ServiceAccount
+    name: drover-bridge
+    namespace: {{ .Release.Namespace }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-placement-bridge
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+  namespace: {{ index $.Values.bridge.settings "ramen-namespace" | default "ramen-system" }}
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [ramen-hub-operator-config]
+    verbs: [list, watch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-placement-bridge
+  labels:
+    {{- include "drover.labels" $ | nindent 4 }}
+  namespace: {{ index $.Values.bridge.settings "ramen-namespace" | default "ramen-system" }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
   name: drover-placement-bridge
 subjects:
   - kind: ServiceAccount

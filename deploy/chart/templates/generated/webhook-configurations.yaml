@@ -248,6 +248,80 @@ webhooks:
     admissionReviewVersions:
       - v1
 {{- end }}
+{{- if (contains "placement" ($.Values.bridge.settings.systems | default "")) }}
+  - name: guard-placementdecisions.ramendr.openshift.io
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - cluster.open-cluster-management.io
+        apiVersions:
+          - v1beta1
+        operations:
+          - UPDATE
+          - DELETE
+        resources:
+          - placementdecisions
+          - placementdecisions/status
+        scope: Namespaced
+    matchConditions:
+      - name: not-drover
+        expression: '!has(request.options.fieldManager) || request.options.fieldManager != "drover-placement"'
+      - name: written-by-drover-or-ramen
+        expression: (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/token" in oldObject.metadata.annotations) || (has(oldObject.metadata.labels) && "velero.io/exclude-from-backup" in oldObject.metadata.labels)
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+{{- end }}
+{{- if (contains "placement" ($.Values.bridge.settings.systems | default "")) }}
+  - name: guard-placementrules.ramendr.openshift.io
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig:
+      service:
+        namespace: {{ .Release.Namespace }}
+        name: drover-webhook
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - apps.open-cluster-management.io
+        apiVersions:
+          - v1
+        operations:
+          - UPDATE
+        resources:
+          - placementrules/status
+        scope: Namespaced
+    matchConditions:
+      - name: not-drover
+        expression: '!has(request.options.fieldManager) || request.options.fieldManager != "drover-placement"'
+      - name: claimed
+        expression: (has(oldObject.metadata.annotations) && "drplacementcontrol.ramendr.openshift.io/drpc-name" in oldObject.metadata.annotations)
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+{{- end }}
 {{- if (contains "migration" ($.Values.bridge.settings.systems | default "")) }}
   - name: validate.global-hub.open-cluster-management.io
     failurePolicy: Ignore

@@ -93,7 +93,7 @@ spec:
                   type: object
                   properties:
                     peerClasses:
-                      description: Drover passes these on, but never discovers or clears them.
+                      description: The StorageClasses that both clusters report and can replicate.
                       maxItems: 10000
                       type: array
                       items:
@@ -226,7 +226,7 @@ spec:
                   type: object
                   properties:
                     peerClasses:
-                      description: Drover passes these on, but never discovers or clears them.
+                      description: The StorageClasses that both clusters report and can replicate.
                       maxItems: 10000
                       type: array
                       items:
@@ -257,10 +257,10 @@ spec:
                   type: object
                   properties:
                     disabled:
-                      description: Drover always sets this to true.
+                      description: True for Metro, and if Ramen's settings disable VolSync for this application.
                       type: boolean
                     rdSpec:
-                      description: "Destinations. Ignored: VolSync is not supported."
+                      description: The claims that a secondary receives, and that a promotion restores.
                       maxItems: 10000
                       type: array
                       items:
@@ -268,7 +268,15 @@ spec:
                         x-kubernetes-preserve-unknown-fields: true
                         type: object
                     rsSpec:
-                      description: "Sources. Ignored: VolSync is not supported."
+                      description: "Without Submariner: the address to which a primary sends each claim."
+                      maxItems: 10000
+                      type: array
+                      items:
+                        description: A VolSync-specific entry.
+                        x-kubernetes-preserve-unknown-fields: true
+                        type: object
+                    moverConfig:
+                      description: The security settings of each claim's mover.
                       maxItems: 10000
                       type: array
                       items:
@@ -298,7 +306,7 @@ spec:
                       description: Interval between captures, such as 5m.
                       type: string
                     recipeRef:
-                      description: The Recipe that defines the order of capture and recovery. It must exist on both clusters.
+                      description: The Recipe that defines the order of capture and recovery. The hub copies it to the peer.
                       type: object
                       properties:
                         name:
@@ -425,7 +433,7 @@ spec:
                         description: Namespace of the PersistentVolumeClaim.
                         type: string
                       protectedByVolSync:
-                        description: If true, Drover does not manage the application.
+                        description: Whether VolSync copies the volume, rather than the storage system.
                         type: boolean
                       storageClassName:
                         description: Name of the StorageClass.
@@ -530,7 +538,7 @@ spec:
                         items:
                           type: string
                 rdInfo:
-                  description: "Endpoints of the replication destinations. Ignored: VolSync is not supported."
+                  description: Endpoints of the replication destinations.
                   maxItems: 10000
                   type: array
                   items:
