@@ -233,7 +233,8 @@ async function deleteApplied({ own }: SimAgentContext, name: string): Promise<nu
       const object = await own.get(key);
       if (object === undefined) return 0;
       if (object.metadata.deletionTimestamp === undefined) await own.delete(key);
-      return (await own.get(key)) === undefined ? 0 : 1;
+      // A simulated cluster has no namespace controller, so a deleted Namespace stays Terminating.
+      return key.kind === 'Namespace' || (await own.get(key)) === undefined ? 0 : 1;
     }),
   );
   return left.reduce<number>((sum, one) => sum + one, 0);

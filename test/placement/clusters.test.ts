@@ -332,6 +332,7 @@ it(
   TIMEOUT,
   async () => {
     await env.hub.delete(WEST);
+    expect(await waitForReason(WEST, 'Configured', 'Deleting')).toContain('waits for DRPolicy regional');
     await env.hub.delete(REGIONAL);
     await waitFor(env.hub, WEST, (found) => !found);
     await poll(

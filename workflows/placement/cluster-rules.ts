@@ -67,7 +67,7 @@ export function decideDrClusterActions(
       observedGeneration: generation,
       conditions: {
         Validated: validated,
-        ...configConditions(obs, generation),
+        ...configConditions(isRetiring ? withBlockedDeletion(obs) : obs, generation),
         ...(fencing.fenced !== undefined && { Fenced: fencing.fenced }),
         ...(fencing.clean !== undefined && { Clean: fencing.clean }),
       },
@@ -166,6 +166,17 @@ function deletionActions(
     },
   };
 }
+
+const withBlockedDeletion = (obs: DrClusterObservation): DrClusterObservation => ({
+  ...obs,
+  configProblems: obs.configProblems && [
+    {
+      reason: 'Deleting',
+      message: `the deletion waits for DRPolicy ${obs.policies.join(', ')}; delete that first`,
+    },
+    ...obs.configProblems,
+  ],
+});
 
 const fenceRemoval = ({
   peer,
