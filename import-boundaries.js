@@ -139,7 +139,7 @@ export const ALLOWED_IMPORTS = {
 const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context)',
   'placement/(control|names|recorded-plan|requests|steps|token)',
-  'migration/(messages|names|schema|signed-token|stages)',
+  'migration/(hub-link|messages|names|schema|signed-token|stages|works-warning)',
   'plan/(progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/drill/placed-inputs',

@@ -1,7 +1,6 @@
 /** Runs hubs alongside the local control plane, which acts as their global hub. */
 import { join } from 'node:path';
 import { GROUP } from '../../api/core/group.js';
-import { GLOBAL_HUB } from '../../api/migration/messages.js';
 import type { KubeClient } from '../../kube/client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
 import { readMigrationTokenKeys } from '../../components/migration/shared/token-keys.js';
@@ -94,7 +93,7 @@ export async function startLocalHubs(global: LocalGlobalHub, options: HubsOption
       args: [JSON.stringify(simulator)],
       port: ports.hubSimulator,
     }),
-    ...(transport === 'native' ? [] : [startGateway(global, { ...native, ...events(GLOBAL_HUB, paths) })]),
+    ...(transport === 'native' ? [] : [startGateway(global, { ...native, ...events('global-hub', paths) })]),
     ...hubs.map(async (hub) => {
       const args = toFlagArgs({
         hub: hub.name,
