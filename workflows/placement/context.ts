@@ -5,7 +5,6 @@
  */
 import type { Desired, Retirement } from '../core/contract-entity.js';
 import type {
-  PlacementCondition,
   PlacementDesired,
   PlacementEvent,
   PlacementTimes,
@@ -23,11 +22,10 @@ import type {
   WriteResult,
 } from './contract-activities.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
-import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
 import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import { formatRecordedSteps } from '../../api/placement/steps.js';
 import { compareFencingTokens, formatFencingToken, parseFencingToken } from '../../api/placement/token.js';
-import { knownDecision, stepNameOf, stepSummaryOf } from './plan.js';
+import { knownDecision } from './plan.js';
 import type { PlacementState } from './state.js';
 import { buildPlacementUpdate } from './status.js';
 import type { StuckReason } from './terms.js';
@@ -38,11 +36,11 @@ import {
   slowPollAfter,
   pollAfter,
   withDefaultTimes,
-  pauseAdviceFor,
 } from './waits.js';
 import type { PlacementStep } from './steps.js';
 import { noteVolSyncWrite, observeVolSync } from './volsync.js';
-import { explainWait, situationOf } from './explain.js';
+import { explainWait } from './explain.js';
+import { explainConditions, progressingOf } from './conditions.js';
 
 /** The side effects of a placement. */
 export interface PlacementEffects {
@@ -149,53 +147,6 @@ export function queuePlacementEvent(
   placement.events.push({ type, reason, message });
 }
 
-/** Builds the Progressing condition (P10.4). */
-function progressingOf({
-  state,
-  waiting,
-  request,
-  effects,
-  name: object,
-}: PlacementContext): Omit<PlacementCondition, 'observedGeneration'> {
-  const { running, paused, refused } = state;
-  const name = running === undefined ? undefined : stepNameOf(running);
-  const advice = request?.advice === undefined ? '' : `. To fix: ${request.advice}`;
-  const pendingRequest =
-    request === undefined
-      ? ''
-      : `; ${request.action} to ${request.target} is waiting: ${request.until}${advice}`;
-  if (running !== undefined && name !== undefined) {
-    const refusal = refused === undefined ? '' : `${REFUSED_MEANWHILE}${refused.message}`;
-    const reason = waiting?.reason === 'WaitingForOldHome' ? waiting.reason : name;
-    return {
-      status: 'True',
-      reason,
-      message: `${waiting?.message ?? stepSummaryOf(name, running)}${pendingRequest}${refusal}`,
-    };
-  }
-  // The plan is past its last step but has not ended, and a reverted test still shows the test's phase.
-  if (running !== undefined)
-    return {
-      status: 'True',
-      reason: running.steps.at(-1)?.step ?? 'Initiating',
-      message: running.steps.at(-1)?.summary ?? '',
-    };
-  if (paused !== undefined)
-    return {
-      status: 'False',
-      reason: 'Paused',
-      message:
-        advice === ''
-          ? `${paused.message}. ${paused.remedy ?? pauseAdviceFor({ ...object, plan: state.plan })}`
-          : `${paused.message}${pendingRequest}`,
-    };
-  if (waiting !== undefined) return { status: 'True', reason: waiting.step, message: waiting.message };
-  if (effects.retiring() !== undefined) return { status: 'True', reason: 'Deleting', message: '' };
-  if (refused === undefined && state.observed > state.handled)
-    return { status: 'True', reason: 'Initiating', message: 'about to process the latest spec' };
-  return { status: 'False', reason: 'Idle', message: '' };
-}
-
 const EXPLAINS_OUTAGE = 'placement-explains-outage';
 
 /** Builds the current status update, and drains the queued Events and ended steps into it. */
@@ -221,31 +172,6 @@ function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isN
       ended: placement.ended.splice(0),
     },
     isNew,
-  };
-}
-
-/** Replaces the messages that identify a state with those that explain it (P10.7). */
-function explainConditions(
-  placement: PlacementContext,
-  conditions: PlacementUpdate['conditions'],
-): PlacementUpdate['conditions'] {
-  const { waiting, state } = placement;
-  const { Available, Progressing, Stuck } = conditions;
-  const explain = (
-    condition: PlacementCondition | undefined,
-    { message, explanation = message }: { message?: string; explanation?: string } = {},
-  ): PlacementCondition | undefined =>
-    message === undefined || condition?.message.startsWith(message) !== true
-      ? condition
-      : { ...condition, message: `${explanation}${condition.message.slice(message.length)}` };
-  // While the application is moving, Available only repeats the phase.
-  const isMoving =
-    state.running !== undefined && Available?.status === 'False' && Available.message === Available.reason;
-  return {
-    ...conditions,
-    Available: isMoving ? { ...Available, message: situationOf(placement).where } : Available,
-    Stuck: explain(Stuck, state.stuck),
-    Progressing: explain(Progressing, waiting),
   };
 }
 

@@ -1,6 +1,6 @@
 /** A request that waits for its gate or for the running plan (P9.3, P19.9). */
 import type { PlacementContext } from './context.js';
-import type { RequestGateResult } from './requests.js';
+import type { RequestGateResult } from './request-gates.js';
 import type { PlacementIntent } from './state.js';
 
 /** Records the waiting request for status. */

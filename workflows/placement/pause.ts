@@ -10,7 +10,8 @@ import {
 import type { PlacementContext } from './context.js';
 import { expectedTokensOf } from './plan.js';
 import { beginPlan, archivePlan, beginPlanInPlace } from './planning.js';
-import { checkRequestGate, findSourceCluster, placementIntentOf } from './requests.js';
+import { checkRequestGate } from './request-gates.js';
+import { findSourceCluster, placementIntentOf } from './requests.js';
 import type { PlacementIntent } from './state.js';
 import { noteHeldRequest } from './held-request.js';
 import { lastVrgOf, type PlacementObservation } from './contract-activities.js';

@@ -18,7 +18,7 @@ import { statusAtMoment } from './status.js';
 import type { StepMoment } from './status.js';
 import type { PlacementSequenceName } from './terms.js';
 import { goDuration } from './waits.js';
-import { isFailoverSkipped } from './requests.js';
+import { isFailoverSkipped } from './request-gates.js';
 import { cleanupClusterOf } from '../../api/placement/situation.js';
 
 /** The number of ended plans kept for the `progress` query. */

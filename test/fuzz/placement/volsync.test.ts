@@ -160,7 +160,9 @@ describe('a failover', () => {
   it('waits for a new sync after a test, which has used up the snapshot [P19.9] [P19.12]', async () => {
     const driver = await requesting(DEPLOY_SPEC, testFailoverSpec('west'))();
     driver.volSync.isInterrupted = true;
-    await runUntilStable(driver);
+    await driver.until('the end of the test', () => driver.placement.state.last?.sequence === 'revert');
+    await driver.reconcile();
+    expect(driver.lastObserved?.pace).toBe('fast');
     driver.setSpec(failoverSpec('west'));
     await reconcileTimes(driver, 3);
     expect(stuckOf(driver)?.message).toContain('F1/skip');
