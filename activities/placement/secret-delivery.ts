@@ -106,7 +106,7 @@ export async function removeSecretDelivery(
  */
 export async function findMissingDeliveryCrds(
   hub: PlacementHubClient,
-  options: { refresh?: boolean } = {},
+  options: { refresh?: true } = {},
 ): Promise<string | undefined> {
   const missing: string[] = [];
   for (const { apiVersion, kind } of [POLICY_TYPE, BINDING_TYPE, PLACEMENT_RULE_TYPE]) {

@@ -1,10 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import {
-  validateDrpcSpec,
-  type DrpcFinding,
-  type DrpcNeighbor,
-  type DrpcValidationContext,
-} from './validate.js';
+import type { DrpcFinding } from './finding.js';
+import { validateDrpcSpec, type DrpcNeighbor, type DrpcValidationContext } from './validate.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl, DRPolicy, Placement, PlacementDecision } from './types.js';
 

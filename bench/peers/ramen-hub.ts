@@ -41,7 +41,7 @@ export async function startRamenHub(binary: string, { kube, kubeconfig }: System
     env: { KUBECONFIG: kubeconfig, RAMEN_CONTROLLER_TYPE: 'dr-hub', POD_NAMESPACE: SIM_RAMEN_NAMESPACE },
     stdio: ['ignore', log.fd, log.fd],
   });
-  await once(child, 'spawn').finally(() => log.close());
+  await Promise.all([once(child, 'spawn'), log.close()]);
   const exited = once(child, 'exit').then(([code]) => {
     throw new Error(`Ramen's hub operator exited with code ${String(code)}; see ${logPath}`);
   });

@@ -23,8 +23,10 @@ export const claimNameOf = ({ namespace = '', name }: { namespace?: string; name
 export const isSameClaim = (a: ClaimName, b: { namespace?: string; name: string }): boolean =>
   a.namespace === b.namespace && a.name === b.name;
 
-export const findEntry = (entries: SimVolSyncEntry[] | undefined, claim: ClaimName) =>
-  entries?.find(({ protectedPVC }) => isSameClaim(claim, protectedPVC));
+export const findEntry = (
+  entries: SimVolSyncEntry[] | undefined,
+  claim: ClaimName,
+): SimVolSyncEntry | undefined => entries?.find(({ protectedPVC }) => isSameClaim(claim, protectedPVC));
 
 export const isHeld = ({ metadata }: SimClaim): boolean =>
   metadata.finalizers?.includes(VOLSYNC_FINALIZER) === true;

@@ -24,6 +24,10 @@ export const ramenPolicySpecSchema = z
       .describe(
         'Interval between syncs, such as 5m, 1h or 1d. Empty or zero means Metro DR, where both clusters share the same storage. Immutable.',
       ),
+    networkMappingRef: z
+      .object({ name: z.string().optional().describe('Name of the mapping.') })
+      .optional()
+      .describe('Not supported: a new DRPlacementControl with such a policy is rejected.'),
     replicationClassSelector: labelSelectorField('Selects VolumeReplicationClasses. Immutable.')
       .meta(immutableFieldRule('replicationClassSelector'))
       .optional(),

@@ -63,6 +63,13 @@ spec:
                     - rule: self == oldSelf
                       message: schedulingInterval is immutable
                   type: string
+                networkMappingRef:
+                  description: "Not supported: a DRPlacementControl whose policy sets it is rejected."
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the mapping.
+                      type: string
                 replicationClassSelector:
                   description: Selects VolumeReplicationClasses. Immutable.
                   x-kubernetes-validations:
