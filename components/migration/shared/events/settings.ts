@@ -7,7 +7,7 @@ import { path } from '../../../../runtime/options/types.js';
 export const EVENT_TRANSPORT_OPTIONS = group('CloudEvents', {
   'kafka-config': optional(path, {
     description: 'JSON file with the Kafka brokers and their credentials',
-    see: 'hub-migration/cloudevents.md',
+    see: 'hub-migration/kafka.md',
   }),
   'http-config': optional(path, {
     description: "JSON file with the port to listen on and each peer's URL and token",
