@@ -250,6 +250,10 @@ function drClusterFacts(cluster: DRCluster): NonNullable<HubClusterFacts['drClus
   return {
     deleting: metadata.deletionTimestamp !== undefined,
     fenced: isFencedNow(cluster),
+    ...(cluster.spec.clusterFence === 'Fenced' &&
+      !isFencedNow(cluster) && {
+        pendingFence: findRamenCondition(cluster, 'Fenced')?.message ?? 'no status yet',
+      }),
     activated: (status?.maintenanceModes ?? [])
       .filter(({ conditions }) => isTrue(conditions, 'FailoverActivated') !== undefined)
       .map(({ targetID }) => targetID),

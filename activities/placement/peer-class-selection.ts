@@ -5,7 +5,7 @@ import { isMetro, unlabelledStorageClasses } from '../../api/placement/policy.js
 import type { DRPolicy, PeerClass, ProtectedPvc } from '../../api/placement/types.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
 import { peerClassesOf } from './vrg-facts.js';
-import type { VrgManifestSources } from './vrg-manifest.js';
+import type { VrgManifestSources } from './vrg-sources.js';
 
 /** Losing a class can leave a volume unprotected, so none is removed. Only classes that volumes use are changed or added. */
 export function selectPeerClasses(

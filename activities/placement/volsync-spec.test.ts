@@ -9,7 +9,8 @@ import type { DRPolicy, VolumeReplicationGroup, VrgSpec, VrgStatus } from '../..
 import { volSyncDeliveryNames } from './volsync-key.js';
 import { addVolSyncEntries, removeVolSyncDestinations } from './volsync-spec.js';
 import { isVrgManifestCurrent, vrgWantOf } from './vrg-current.js';
-import { EMPTY_CLASS_SELECTORS, buildVrg, type VrgManifestSources } from './vrg-manifest.js';
+import { EMPTY_CLASS_SELECTORS, buildVrg } from './vrg-manifest.js';
+import type { VrgManifestSources } from './vrg-sources.js';
 
 const CLAIM = { namespace: 'shop', name: 'files', protectedByVolSync: true, storageClassName: 'cephfs' };
 const RD_SPEC = [{ protectedPVC: CLAIM }];

@@ -11,7 +11,7 @@ import type {
 } from '../../api/placement/types.js';
 import { claimKeyOf, volSyncClaimsOf, volSyncDestinationsOf } from '../../api/placement/volsync.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import type { VrgManifestSources } from './vrg-manifest.js';
+import type { VrgManifestSources } from './vrg-sources.js';
 
 type VolSyncSpec = NonNullable<VrgSpec['volSync']>;
 

@@ -5,7 +5,8 @@ import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import { evaluateVrgProtection } from '../../api/placement/protected.js';
 import { hasVolSync } from '../../api/placement/volsync.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import { EMPTY_CLASS_SELECTORS, buildVrg, type VrgManifestSources } from './vrg-manifest.js';
+import { EMPTY_CLASS_SELECTORS, buildVrg } from './vrg-manifest.js';
+import type { VrgManifestSources } from './vrg-sources.js';
 
 /** Extracts the desired state from a manifest, that is, the `VrgWant` that would leave it unchanged. */
 export const vrgWantOf = ({ metadata, spec }: VolumeReplicationGroup): VrgWant => {

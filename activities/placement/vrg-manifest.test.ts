@@ -7,7 +7,8 @@ import type {
   VolumeReplicationGroup,
 } from '../../api/placement/types.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import { EMPTY_CLASS_SELECTORS, buildVrg, type VrgManifestSources } from './vrg-manifest.js';
+import { EMPTY_CLASS_SELECTORS, buildVrg } from './vrg-manifest.js';
+import type { VrgManifestSources } from './vrg-sources.js';
 
 const OWN = 'drplacementcontrol.ramendr.openshift.io';
 const drpc: DRPlacementControl = {

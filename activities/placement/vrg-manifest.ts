@@ -10,35 +10,12 @@ import {
   RAMEN_API,
   RAMEN_LABELS,
 } from '../../api/placement/names.js';
-import type {
-  DRCluster,
-  DRPlacementControl,
-  DRPolicy,
-  VolumeReplicationGroup,
-  VrgSpec,
-} from '../../api/placement/types.js';
+import type { VolumeReplicationGroup, VrgSpec } from '../../api/placement/types.js';
 import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
 import type { VrgWant } from '../../workflows/placement/contract-activities.js';
-import type { RamenSettings } from '../../api/placement/settings.js';
 import { selectPeerClasses } from './peer-class-selection.js';
 import { buildVolSyncSpec } from './volsync-spec.js';
-
-export interface VrgManifestSources {
-  drpc: DRPlacementControl;
-  vrgNamespace: string;
-  cluster: string;
-  /** Undefined if it was deleted. Its values are then taken from the existing manifest. */
-  policy: DRPolicy | undefined;
-  drClusters: readonly DRCluster[];
-  /** The existing manifest. */
-  before?: VolumeReplicationGroup;
-  /** The other cluster's manifest. */
-  peer?: VolumeReplicationGroup;
-  /** The VRG as the cluster last reported it. */
-  live?: VolumeReplicationGroup;
-  /** Undefined if they cannot be read. */
-  settings?: Pick<RamenSettings, 'volSyncDisabled' | 'multiNamespaceVolSync' | 'opsNamespace'>;
-}
+import type { VrgManifestSources } from './vrg-sources.js';
 
 export type VrgBuildResult =
   | { kind: 'built'; vrg: VolumeReplicationGroup }

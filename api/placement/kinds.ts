@@ -26,6 +26,11 @@ const VALIDATED = column(
   '.status.conditions[?(@.type=="Validated")].status',
   'Whether the resource is valid and ready for use',
 );
+const CONFIGURED = column(
+  'Configured',
+  '.status.conditions[?(@.type=="Configured")].status',
+  "Whether the cluster has been sent Ramen's current settings and Secrets",
+);
 
 const ACCESS: readonly Access[] = [
   { role: 'bridge', verbs: ['get', 'list', 'watch', 'patch'] },
@@ -86,7 +91,7 @@ export const PLACEMENT_KINDS = [
     description: 'A managed cluster that takes part in disaster recovery.',
     spec: drClusterSpecSchema,
     status: drClusterStatusSchema,
-    columns: [AGE, VALIDATED, column('Phase', '.status.phase', 'Whether it is fenced')],
+    columns: [AGE, VALIDATED, column('Phase', '.status.phase', 'Whether it is fenced'), CONFIGURED],
     reviewed: false,
     access: ACCESS,
   },

@@ -9,6 +9,8 @@ export interface PlacementPosition {
   primary?: string;
   /** The clusters that are known not to respond. */
   unresponsive: readonly string[];
+  /** Both clusters share the storage, so a failover loses no writes. */
+  isMetro?: boolean;
 }
 
 /** Both are sentences without a final period. */
@@ -19,7 +21,12 @@ export interface PlacementSituation {
 
 const AFTER_PLACING: ReadonlySet<PlacementStepName> = new Set(['D4', 'S1', 'F8', 'F9', 'F10', 'R8']);
 
-export function describeSituation({ running, primary, unresponsive }: PlacementPosition): PlacementSituation {
+export function describeSituation({
+  running,
+  primary,
+  unresponsive,
+  isMetro,
+}: PlacementPosition): PlacementSituation {
   const runsOn = (cluster: string): string =>
     unresponsive.includes(cluster)
       ? `The application is placed on ${cluster}, which does not respond`
@@ -41,7 +48,7 @@ export function describeSituation({ running, primary, unresponsive }: PlacementP
     case 'failover':
       return {
         where: `The application last ran on ${home} and has not started on ${target}`,
-        risk: describeLoss(plan),
+        ...(isMetro !== true && { risk: describeLoss(plan) }),
       };
     case 'promote':
       return {

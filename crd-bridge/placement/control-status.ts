@@ -123,8 +123,10 @@ function applyProtectionStatus(
   if (status?.phase === 'Deleting')
     return withProtected('False', 'Deleting', 'the protection is being removed');
   const primary = primaryClusterOf(control);
-  if (primary === undefined || isLeaving(control, primary))
-    return { ...withProtected('Unknown', 'Unknown', 'the application is not placed yet'), ...NOTHING_SYNCED };
+  if (primary === undefined || isLeaving(control, primary)) {
+    const message = `the application is ${primary === undefined ? 'not placed yet' : `leaving ${primary}`}`;
+    return { ...withProtected('Unknown', 'Unknown', message), ...NOTHING_SYNCED };
+  }
   if (!isManagedClusterAvailable(caches.managed.get(undefined, primary)))
     return withProtected('Unknown', 'Unknown', describeUnavailable(primary));
   const view = caches.views.get(primary, vrgViewName(metadata.name, vrgNamespaceOf(control)));

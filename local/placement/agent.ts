@@ -2,7 +2,7 @@ import type { KubeClient } from '../../kube/client.js';
 import type { HubLink } from './cache.js';
 import type { SimAgentsConfig } from './config.js';
 import type { SimMover } from './mover.js';
-import type { SimOperator } from './operator.js';
+import type { SimS3Profile } from './s3.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
 
@@ -24,6 +24,15 @@ export interface SimAgentContext {
 /** A simulated agent, which runs until the signal aborts. */
 export interface SimAgent {
   run(signal: AbortSignal): Promise<unknown>;
+}
+
+/** The installation of Ramen's operator, as the other agents see it. */
+export interface SimOperator extends SimAgent {
+  isRunning(): boolean;
+  /** Returns undefined if the profile or its keys are not on this cluster. */
+  findS3Profile(name: string): SimS3Profile | undefined;
+  /** Returns the decoded value of a key of a Secret on this cluster. */
+  readSecret(namespace: string | undefined, name: string, key: string): string | undefined;
 }
 
 /** Tracks simulated delays. */

@@ -6,7 +6,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { KubeObject } from '../../kube/object.js';
-import type { SimAgent, SimAgentContext } from './agent.js';
+import type { SimAgentContext, SimOperator } from './agent.js';
 import { createSimCache } from './cache.js';
 import { SIM_KINDS, type SimSecret } from './kinds.js';
 import type { SimS3Profile } from './s3.js';
@@ -15,14 +15,6 @@ const CONFIG_MAP = 'ramen-dr-cluster-operator-config';
 const SUBSCRIPTION = 'ramen-dr-cluster-subscription';
 /** How often an agent of a stopped operator checks whether it runs again. */
 export const OPERATOR_STOPPED_MS = 1000;
-
-export interface SimOperator extends SimAgent {
-  isRunning(): boolean;
-  /** Returns undefined if the profile or its keys are not on this cluster. */
-  findS3Profile(name: string): SimS3Profile | undefined;
-  /** Returns the decoded value of a key of a Secret on this cluster. */
-  readSecret(namespace: string | undefined, name: string, key: string): string | undefined;
-}
 
 interface ConfigMap extends KubeObject {
   data?: Record<string, string>;

@@ -84,7 +84,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'workflows/placement/checks.ts',
-        from: 'isVrgReady(target) && isVrgPrimary(target)',
+        from: 'isVrgReady(target, without) && isVrgPrimary(target)',
         to: 'true',
       },
     ],

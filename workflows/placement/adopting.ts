@@ -18,7 +18,7 @@ import {
   placementTimesFor,
   writePlacementObject,
 } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
 import { enterStep, archivePlan } from './planning.js';

@@ -162,8 +162,10 @@ const isMetro = ({ obs }: PlacementCheckContext): boolean => obs.hub.policy?.isM
 function oldIsFenced(context: PlacementCheckContext): PlacementCheckResult {
   const { plan, state, obs } = context;
   const old = clusterForRole(plan, 'old');
-  if (state.placed[old] === false || obs.hub.clusters[old]?.drCluster?.fenced === true) return OK;
-  return { ok: false, reason: 'NotFenced', cluster: old, seen: `DRCluster ${old} is not Fenced` };
+  const { fenced, pendingFence } = obs.hub.clusters[old]?.drCluster ?? {};
+  if (state.placed[old] === false || fenced === true) return OK;
+  const seen = `DRCluster ${old} is not Fenced${pendingFence === undefined ? '' : ` yet: ${pendingFence}`}`;
+  return { ok: false, reason: 'NotFenced', cluster: old, seen };
 }
 
 function isActivated(context: PlacementCheckContext): PlacementCheckResult {

@@ -4,7 +4,7 @@ import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
 import { stepNameOf, stepSummaryOf } from './plan.js';
 import { pauseAdviceFor } from './waits.js';
 import { situationOf } from './explain.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 
 /** Builds the Progressing condition (P10.4). */
 export function progressingOf({

@@ -232,6 +232,8 @@ export interface HubClusterFacts {
     deleting: boolean;
     /** Condition Fenced is True at metadata.generation. */
     fenced: boolean;
+    /** Set if the spec requests a fence that is not in place: what the DRCluster reports about it. */
+    pendingFence?: string;
     /** replicationIDs whose FailoverActivated is True in status.maintenanceModes. */
     activated: string[];
   };

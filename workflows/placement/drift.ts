@@ -7,7 +7,7 @@ import {
   placementTimesFor,
   writePlacementObject,
 } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import type { PlacementState, WrittenDecision, WrittenVrg } from './state.js';
 
 /** An object that must be rewritten. */

@@ -7,7 +7,7 @@
 import { vrgWorkName } from '../../api/placement/names.js';
 import { cleanupClusterOf, describeSituation } from '../../api/placement/situation.js';
 import type { PlacementSituation } from '../../api/placement/situation.js';
-import type { PlacementContext, PlacementWait } from './context.js';
+import type { PlacementContext, PlacementWait } from './context-types.js';
 import { fillClusterNames, stepNameOf } from './plan.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
 import { stuckAdviceFor, stuckCommandFor } from './waits.js';
@@ -44,11 +44,16 @@ const AWAITED: Partial<Record<StuckReason, string>> = {
 /** Waits that do not end unless the user acts, so their advice is shown before they count as stuck. */
 const NEEDS_USER: ReadonlySet<StuckReason> = new Set(['NotFenced']);
 
-export function situationOf({ state: { running, home }, answers }: PlacementContext): PlacementSituation {
+export function situationOf({
+  state: { running, home },
+  answers,
+  obs,
+}: PlacementContext): PlacementSituation {
   const step = running && stepNameOf(running);
   return describeSituation({
     ...(running !== undefined && step !== undefined && { running: { plan: running.record, step } }),
     primary: home,
+    isMetro: obs?.hub.policy?.isMetro,
     unresponsive: Object.keys(answers).filter((cluster) => answers[cluster]?.kind === 'Unknown'),
   });
 }
@@ -105,6 +110,8 @@ function fixFor(placement: PlacementContext, wait: PlacementWait, isStuck: boole
     return `delete its workloads and PersistentVolumeClaims on ${cleanupClusterOf(state.running.record)}; the VolumeReplicationGroup keeps the volumes`;
   if (!isStuck && !NEEDS_USER.has(reason)) return undefined;
   if (wait.advice !== undefined) return wait.advice;
+  if (reason === 'NotFenced' && placement.obs?.hub.clusters[cluster]?.drCluster?.pendingFence !== undefined)
+    return `the fence is already requested, and \`kubectl describe drcluster ${cluster}\` shows its progress; if you have cut ${cluster} off from the storage yourself, run \`kubectl patch drcluster ${cluster} --type merge -p '{"spec":{"clusterFence":"ManuallyFenced"}}'\``;
   if (reason === 'ClusterUnreachable' && cluster !== '')
     return `restore ${cluster}, and the operation resumes${describeWayOut(placement, wait, drover)}`;
   const vrgNamespace = state.vrgNamespace ?? name.namespace;

@@ -1,5 +1,5 @@
 /** A request that waits for its gate or for the running plan (P9.3, P19.9). */
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import type { RequestGateResult } from './request-gates.js';
 import type { PlacementIntent } from './state.js';
 

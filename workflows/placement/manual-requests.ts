@@ -1,7 +1,7 @@
 /** Handles manual requests to a placement: retry, skip and abandon (P11.3, P12.3). */
 import type { PlacementResolveRequest } from './contract.js';
 import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import type { PlacementState } from './state.js';
 import { RECORDED_ANNOTATIONS, stepNameOf } from './plan.js';
 import { archivePlan } from './planning.js';

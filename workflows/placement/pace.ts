@@ -3,7 +3,7 @@ import { clusterForRole } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import { awaitsProtection, type ObserveTask } from './contract-activities.js';
 import { placementTimesFor } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { stepNameOf } from './plan.js';
 import { awaitsResync } from './volsync.js';
 

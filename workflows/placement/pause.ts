@@ -7,7 +7,7 @@ import {
   mirrorPlacementStatus,
   placementTimesFor,
 } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { expectedTokensOf } from './plan.js';
 import { beginPlan, archivePlan, beginPlanInPlace } from './planning.js';
 import { checkRequestGate } from './request-gates.js';

@@ -1,9 +1,8 @@
 /** Keeps the Recipe and the namespaces of a discovered application current on its peer (P18.7). */
 import type { PlacementObservation } from './contract-activities.js';
 import { placementTimesFor, writePlacementObject } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { IdleProblem, PlacementContext } from './context-types.js';
 import { clusterAnswerOf, otherClusterOf } from './facts.js';
-import type { IdleProblem } from './problems.js';
 import { restingPollMs } from './waits.js';
 
 /** Copies them after each move and then periodically. Call it only while the placement is idle. */

@@ -40,7 +40,7 @@ import {
   reportAndWait,
   reportFailingActivity,
 } from './context.js';
-import type { PlacementEffects, PlacementContext } from './context.js';
+import type { PlacementEffects, PlacementContext } from './context-types.js';
 import { reconcilePlacement } from './reconcile.js';
 import { buildPlacementProgress } from './progress.js';
 import { startPlacementReporter, type PlacementReporter } from './reporter.js';

@@ -7,7 +7,7 @@ import {
   queuePlacementEvent,
   writePlacementObject,
 } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { conflictRowOf } from './conflicts.js';
 import { foundVrgOf, vrgWorkOf } from './facts.js';
 import { RECORDED_ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';

@@ -10,15 +10,10 @@ import {
   vrgWorkOf,
 } from './facts.js';
 import { clearWait, recordWait, placementTimesFor } from './context.js';
-import type { PlacementContext, PlacementWait } from './context.js';
+import type { IdleProblem, PlacementContext } from './context-types.js';
 import { boundMs } from './waits.js';
 import { findVolSyncProblem } from './volsync-upkeep.js';
 import { findPeerCopyProblem } from './peer-copies.js';
-
-export type IdleProblem = Pick<
-  PlacementWait,
-  'reason' | 'cluster' | 'awaited' | 'seen' | 'bound' | 'isFinal'
->;
 
 /** Used in place of a step name in Progressing and Stuck. */
 const STEP = 'Drift';

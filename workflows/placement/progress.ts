@@ -1,7 +1,7 @@
 /** Builds the result of the `progress` query. Pure. */
 import type { PlacementProgress, PlanView } from './contract.js';
 import type { ClusterAnswer } from './contract-activities.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import type { RunningPlan } from './state.js';
 
 export function buildPlacementProgress({ state, request, answers }: PlacementContext): PlacementProgress {

@@ -16,7 +16,7 @@ import {
   placementTimesFor,
   writePlacementObject,
 } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { isSecondaryProven, clusterAnswerOf, otherClusterOf } from './facts.js';
 import { viewPaceFor, slowDownAt } from './pace.js';
 import { yieldToHigherFence, reconcilePaused } from './pause.js';

@@ -19,7 +19,16 @@ import {
   findObsoleteDestinations,
   listClaims,
 } from './volsync.js';
-import type { PlacementRequestContext } from './requests.js';
+import type { Desired } from '../core/contract-entity.js';
+import type { PlacementDesired } from './contract.js';
+import type { PlacementObservation } from './contract-activities.js';
+
+export interface PlacementRequestContext {
+  state: PlacementState;
+  desired: Desired<PlacementDesired>;
+  obs: PlacementObservation;
+  retiring: boolean;
+}
 
 /** Whether a request may begin (F1, R1, P8.1). */
 export type RequestGateResult =

@@ -3,12 +3,11 @@ import { PLAN_CONFLICTS, conflictRowOf } from './conflicts.js';
 import type { ConflictResolution, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../core/contract-entity.js';
 import type { PlacementAction, PlacementDesired } from './contract.js';
-import type { PlacementObservation } from './contract-activities.js';
 import { otherClusterOf } from './facts.js';
 import { stepNameOf } from './plan.js';
 import type { PlacementState, RunningPlan, PlacementIntent } from './state.js';
 import type { PlacementSequenceName } from './terms.js';
-import { checkRequestGate, type RequestGateResult } from './request-gates.js';
+import { checkRequestGate, type PlacementRequestContext, type RequestGateResult } from './request-gates.js';
 
 export type PlacementRequestDecision =
   /** The request is already done or in progress. */
@@ -30,13 +29,6 @@ export type PlacementRequestDecision =
       provision?: string;
       isBack?: true;
     };
-
-export interface PlacementRequestContext {
-  state: PlacementState;
-  desired: Desired<PlacementDesired>;
-  obs: PlacementObservation;
-  retiring: boolean;
-}
 
 /** The action that a spec requests, or undefined if it needs no plan. */
 export function placementIntentOf(

@@ -4,7 +4,7 @@ import type { PlacementObservation } from './contract-activities.js';
 import { findLostDecision, findResumeStep } from './adoption.js';
 import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven, otherClusterOf } from './facts.js';
 import { recordPlacementAnnotations, queuePlacementEvent, writePlacementObject } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
 import { enterStep, stepIndexOf, beginPlanInPlace } from './planning.js';

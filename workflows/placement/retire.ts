@@ -10,7 +10,7 @@ import {
   reportAndWait,
   writePlacementObject,
 } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { handlePlacementManualRequest } from './manual-requests.js';
 
 /** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */

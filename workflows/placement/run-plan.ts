@@ -8,7 +8,8 @@ import {
   reportAndWait,
   writePlacementObject,
 } from './context.js';
-import type { PlacementContext, PlacementWriteOutcome } from './context.js';
+import type { PlacementWriteOutcome } from './context.js';
+import type { PlacementContext } from './context-types.js';
 import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf } from './facts.js';
 import { yieldToHigherFence } from './pause.js';
 import {

@@ -1,10 +1,9 @@
 /** Keeps VolSync's key and lists up to date between the steps of plans (P19.2 to P19.6). */
 import type { PlacementMutation, PlacementObservation } from './contract-activities.js';
 import { placementTimesFor, queuePlacementEvent, writePlacementObject } from './context.js';
-import type { PlacementContext } from './context.js';
+import type { IdleProblem, PlacementContext } from './context-types.js';
 import { clusterAnswerOf, isVrgReady, otherClusterOf, vrgWorkOf } from './facts.js';
 import { stepNameOf } from './plan.js';
-import type { IdleProblem } from './problems.js';
 import type { PlacementState } from './state.js';
 import { awaitsResync, findObsoleteDestinations, findStoppedClaims, listClaims } from './volsync.js';
 import { restingPollMs } from './waits.js';

@@ -35,10 +35,6 @@ export const ramenPolicySpecSchema = z
       .meta(immutableFieldRule('volumeSnapshotClassSelector'))
       .optional(),
     volumeGroupSnapshotClassSelector: labelSelectorField('Selects VolumeGroupSnapshotClasses.').optional(),
-    networkMappingRef: z
-      .object({ name: optionalStringField('Name of the mapping.') })
-      .optional()
-      .describe('Not supported: a DRPlacementControl whose policy sets it is rejected.'),
   })
   .describe('Two clusters, and how volumes are replicated between them.');
 

@@ -45,7 +45,7 @@ export async function loadDrpc(context: CommandContext, text: string): Promise<L
 
 /** Formats the phase and progression. */
 export const formatDrpcPhase = ({ status }: DRPlacementControl): string =>
-  oneLine([status?.phase ?? 'New', status?.progression].filter(Boolean).join(', '));
+  oneLine([...new Set([status?.phase ?? 'New', status?.progression])].filter(Boolean).join(', '));
 
 /** The lines that every confirmation prompt starts with. */
 export function drpcConfirmationFacts({ hub, key, control }: LoadedDrpc): (readonly [string, string])[] {

@@ -1,9 +1,10 @@
 import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
-import { findRamenCondition } from '../../../api/placement/control.js';
+import { findRamenCondition, isDrpcIdle } from '../../../api/placement/control.js';
 import { recordedPlanOf } from '../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import type { CommandContext } from '../core/context.js';
 import { oneLine } from '../core/render/text.js';
+import { findPrimaryOutage } from './situation.js';
 
 /** Precedes the advice in a message. */
 export const FIX = '. To fix: ';
@@ -21,9 +22,10 @@ export function suggestNextSteps({ formatCommand }: CommandContext, control: DRP
   const isAdvised = progressing?.reason === 'Paused' || progressing?.message?.includes(FIX) === true;
   if (isAdvised && control.status?.progression !== 'TestingFailover')
     return [rewriteCommands(oneLine(progressing?.message ?? ''), formatCommand)];
+  const down = findPrimaryOutage(control)?.cluster;
   if (control.status?.phase === 'Deleting')
     return [
-      `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${formatCommand(`placement abandon ${name} CLUSTER`)}`,
+      `Nothing: it is deleted once both clusters have removed the protection. If a cluster is permanently lost: ${formatCommand(`placement abandon ${name} ${oneLine(down ?? 'CLUSTER')}`)}`,
     ];
   const plan = recordedPlanOf(control);
   const old = oneLine(plan?.clusters.find((cluster) => cluster !== plan.target) ?? 'CLUSTER');
@@ -35,6 +37,11 @@ export function suggestNextSteps({ formatCommand }: CommandContext, control: DRP
   if (progressing?.reason === 'WaitingForOldHome')
     return [
       `Nothing: ${old} is cleaned up when it returns. If it is permanently lost: ${formatCommand(`placement abandon ${name} ${old}`)}`,
+    ];
+  const peer = plan?.clusters.find((cluster) => cluster !== down);
+  if (down !== undefined && peer !== undefined && isDrpcIdle(control))
+    return [
+      `If ${oneLine(down)} will not return soon: ${formatCommand(`placement failover ${name} ${oneLine(peer)}`)}`,
     ];
   return control.metadata.deletionTimestamp === undefined
     ? []

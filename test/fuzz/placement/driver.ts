@@ -7,7 +7,7 @@ import type {
 } from '../../../workflows/placement/contract.js';
 import type { ObserveTask } from '../../../workflows/placement/contract-activities.js';
 import { EpochOver, createPlacementContext } from '../../../workflows/placement/context.js';
-import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/context.js';
+import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/context-types.js';
 import { reconcilePlacement } from '../../../workflows/placement/reconcile.js';
 import { initialPlacementState } from '../../../workflows/placement/state.js';
 import { stepNameOf } from '../../../workflows/placement/plan.js';

@@ -22,6 +22,16 @@ it('a Metro failover names the fence and its command before it is stuck [P10.7]'
   );
 });
 
+it('a Metro failover does not ask again for a fence that has failed [P10.7]', async () => {
+  const driver = await driverAfter();
+  Object.assign(driver.world, { isMetro: true, pendingFence: 'spec.cidrs is empty' });
+  driver.setSpec(failoverSpec('west'));
+  await driver.until('the wait', () => driver.placement.waiting?.step === 'F3');
+  const { message } = conditionsOf(driver).Progressing ?? {};
+  expect(message).toMatch(/not Fenced yet: spec.cidrs is empty.*already requested.*"ManuallyFenced"/);
+  expect(message).not.toMatch(/"Fenced"|lost/);
+});
+
 it('a relocation whose source is lost reports the outage, the risk and the way out [P10.7]', async () => {
   const driver = await driverAfter();
   driver.setSpec(relocateSpec('west'));

@@ -85,6 +85,7 @@ export interface PlacementWorld {
   placementMarked: boolean;
   claims: Partial<Record<ModelClusterName, string[]>>;
   activated: boolean;
+  pendingFence?: string;
   fenced: Partial<Record<ModelClusterName, boolean>>;
   isMetro: boolean;
   annotations: Record<string, string>;
@@ -471,6 +472,7 @@ function hubCluster(
       drCluster: {
         deleting: false,
         fenced: world.fenced[name] === true,
+        ...(world.pendingFence !== undefined && { pendingFence: world.pendingFence }),
         activated: world.activated ? claims : [],
       },
     }),

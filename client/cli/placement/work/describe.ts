@@ -1,12 +1,9 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
-import {
-  describeUnavailable,
-  findRamenCondition,
-  primaryClusterOf,
-} from '../../../../api/placement/control.js';
+import { RAMEN_API } from '../../../../api/placement/names.js';
+import { isMetro } from '../../../../api/placement/policy.js';
 import { moveOf, describeMove } from '../../../../api/placement/move.js';
-import type { DRPlacementControl } from '../../../../api/placement/types.js';
+import type { DRPlacementControl, DRPolicy } from '../../../../api/placement/types.js';
 import {
   PLACEMENT_PROGRESS_QUERY,
   type PlacementProgress,
@@ -22,16 +19,14 @@ import { age } from '../../core/render/time.js';
 import { openClusterTemporal } from '../../core/temporal.js';
 import { formatDrpcPhase, type LoadedDrpc } from '../control.js';
 import { FIX, suggestNextSteps } from '../next-steps.js';
-import { describeSituation } from '../../../../api/placement/situation.js';
-import { findPlanPosition } from '../../../../api/placement/view/steps.js';
-import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
+import { listSituationFields } from '../situation.js';
 
 const QUERY_MS = 10_000;
 
 export async function describePlacement(context: CommandContext, loaded: LoadedDrpc): Promise<void> {
   const { out } = context.terminal;
   // Print the hub's state first, because Temporal may be slow or unavailable.
-  for (const line of statusLines(context, loaded.control)) out(line);
+  for (const line of statusLines(context, loaded.control, await hasMetroPolicy(loaded))) out(line);
   for (const line of progressLines(context, await findProgress(context, loaded))) out(line);
   // The lines above already have the rest of a message.
   const advice = suggestNextSteps(context, loaded.control).map((text) => text.split(FIX).at(-1) ?? text);
@@ -79,46 +74,20 @@ const tableLines = (cells: string[][]): string[] => {
   return first === undefined ? [] : renderTextTable(first, others);
 };
 
-const WAIT = /(The [a-z ]+|Drover) is waiting until (.*?) \(step \S+, since (\S+)\); last seen: /;
-
-/** The fields that a user reads first: where the application is, what is awaited and what is at risk (P10.7). */
-function situationFields(context: CommandContext, control: DRPlacementControl): [string, string][] {
-  const { deletionTimestamp } = control.metadata;
-  const primary = primaryClusterOf(control);
-  const progressing = findRamenCondition(control, 'Progressing');
-  const isDown = findRamenCondition(control, 'Protected')?.message === describeUnavailable(primary ?? '');
-  const running = findPlanPosition(control);
-  const plan = recordedPlanOf(control);
-  // Status names no step while Drover is paused, or while the bridge reports a problem of its own.
-  const isUncertain =
-    progressing?.reason === 'Paused' ||
-    (plan !== undefined && plan.done === undefined && running === undefined);
-  const { where, risk } = describeSituation({
-    running,
-    primary,
-    unresponsive: isDown && primary !== undefined ? [primary] : [],
-  });
-  const [, subject, awaited, since] = WAIT.exec(progressing?.message ?? '') ?? [];
-  const when = (time: string | undefined): string => timeWithAge(time, age(time, context.now())) ?? '';
-  const fields: [string, string | undefined][] = [
-    ['Deletion', deletionTimestamp && `It is being deleted, as requested at ${when(deletionTimestamp)}`],
-    [
-      'Now',
-      isUncertain ? `Unverified. The application was last placed on ${primary ?? 'no cluster'}` : where,
-    ],
-    ['Waiting', awaited && `${subject} is waiting until ${awaited}, since ${when(since)}`],
-    ['At risk', risk],
-  ];
-  return fields.flatMap(([label, text]) => (text === undefined ? [] : [[label, oneLine(text)]]));
+/** If the policy cannot be read, the output errs toward warning of data loss. */
+async function hasMetroPolicy({ hub, control }: LoadedDrpc): Promise<boolean> {
+  const key = { apiVersion: RAMEN_API, kind: 'DRPolicy', name: control.spec.drPolicyRef.name ?? '' };
+  const policy = await hub.kube.get<DRPolicy>(key).catch(() => undefined);
+  return policy !== undefined && isMetro(policy);
 }
 
-function statusLines(context: CommandContext, control: DRPlacementControl): string[] {
+function statusLines(context: CommandContext, control: DRPlacementControl, sharesStorage: boolean): string[] {
   const { metadata, spec, status } = control;
   const synced = status?.lastGroupSyncTime;
   const fields = fieldLines(
     [
       ['Application', `${metadata.namespace ?? ''}/${metadata.name}`],
-      ...situationFields(context, control),
+      ...listSituationFields(control, { now: context.now(), isMetro: sharesStorage }),
       ['Requested', oneLine(describeMove(moveOf(spec)))],
       ['State', formatDrpcPhase(control)],
       ['Last sync', timeWithAge(synced, age(synced, context.now()))],
