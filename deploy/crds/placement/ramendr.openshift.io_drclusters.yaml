@@ -30,6 +30,10 @@ spec:
           type: string
           jsonPath: .status.phase
           description: Whether it is fenced
+        - name: Configured
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Configured")].status
+          description: Whether the cluster has been sent Ramen's current settings and Secrets
       schema:
         openAPIV3Schema:
           type: object

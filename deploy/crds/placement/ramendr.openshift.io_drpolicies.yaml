@@ -64,7 +64,7 @@ spec:
                       message: schedulingInterval is immutable
                   type: string
                 networkMappingRef:
-                  description: "Not supported: a DRPlacementControl whose policy sets it is rejected."
+                  description: "Not supported: a new DRPlacementControl with such a policy is rejected."
                   type: object
                   properties:
                     name:
