@@ -3232,3 +3232,60 @@ spec:
       for: 0m
       labels:
         severity: warning
+  - name: drover-placement
+    rules:
+    - alert: DroverPlacementStuck
+      annotations:
+        description: The Stuck condition is True for {{ $value }} of the DRPlacementControls.
+          It has the cause and the fix.
+        runbook_url: docs/operate/runbooks.md#droverplacementstuck
+        summary: 'A placement is stuck: {{ $labels.reason }}'
+      expr: max by (reason) (drover_placement_stuck) > 0
+      for: 1m
+      labels:
+        severity: critical
+    - alert: DroverVolumeSyncLate
+      annotations:
+        description: The last sync is at least three intervals old. A failover would
+          lose everything written since then.
+        runbook_url: docs/operate/runbooks.md#drovervolumesynclate
+        summary: The volumes of {{ $labels.obj_namespace }}/{{ $labels.obj_name }} are
+          not syncing
+      expr: |-
+        (time() - max by (obj_namespace, obj_name, policyname) (ramen_last_sync_timestamp_seconds > 0))
+          / on (policyname) group_left () max by (policyname) (ramen_policy_schedule_interval_seconds) >= 3
+      for: 1m
+      labels:
+        severity: critical
+    - alert: DroverWorkloadUnprotected
+      annotations:
+        description: The Protected condition of its DRPlacementControl is not True.
+          It has the cause.
+        runbook_url: docs/operate/runbooks.md#droverworkloadunprotected
+        summary: Application {{ $labels.obj_namespace }}/{{ $labels.obj_name }} is not
+          protected
+      expr: max by (obj_namespace, obj_name) (ramen_workload_protection_status) == 0
+      for: 10m
+      labels:
+        severity: critical
+    - alert: DroverCleanupPending
+      annotations:
+        description: The move cannot finish until a user deletes the workload from the
+          previous primary cluster.
+        runbook_url: docs/operate/runbooks.md#drovercleanuppending
+        summary: Application {{ $labels.obj_namespace }}/{{ $labels.obj_name }} needs
+          a cleanup
+      expr: max by (obj_namespace, obj_name) (ramen_progression_state) == 1
+      for: 15m
+      labels:
+        severity: critical
+    - alert: DroverInvalidCIDRs
+      annotations:
+        description: Its spec.cidrs is malformed or incomplete. The CIDRsValidated condition
+          names the entries.
+        runbook_url: docs/operate/runbooks.md#droverinvalidcidrs
+        summary: DRCluster {{ $labels.obj_name }} cannot be fenced
+      expr: max by (obj_name) (ramen_invalid_cidrs_detected) == 1
+      for: 1m
+      labels:
+        severity: critical
