@@ -1,4 +1,4 @@
-/** A hub with protected applications that have no volumes, so that their clusters respond immediately. */
+/** A hub with protected applications. Each has one volume and no workload, so that the simulated clusters have little to do. */
 import type { History } from '@temporalio/common/proto-utils';
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { primaryClusterOf, isDrpcIdle } from '../../api/placement/control.js';
@@ -14,6 +14,8 @@ import { countApiWrites } from './own-writes.js';
 import { withProgressStep } from './progress.js';
 import { watchViewLatency, type ViewLatency } from './view-latency.js';
 import type { LocalEnvironmentControl } from './system.js';
+import type { KubeObject } from '../../kube/object.js';
+import { SIM_APPLICATION_LABEL } from '../../local/placement/gitops.js';
 
 export interface PlacementHub {
   embedded: LocalEnvironmentControl;
@@ -39,6 +41,24 @@ export interface PlacementHub {
 /** The namespace of the applications. */
 export const BENCH_NAMESPACE = 'protected';
 const CONCURRENCY = 10;
+
+/** A move waits while an application protects no claim (P18.2), so each one needs a claim. */
+function buildApplication(name: string): KubeObject & { data: Record<string, string> } {
+  const claim = {
+    ...SIM_KINDS.claim,
+    metadata: { name, labels: { app: name } },
+    spec: {
+      storageClassName: 'regional',
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+    },
+  };
+  return {
+    ...SIM_KINDS.configMap,
+    metadata: { namespace: BENCH_NAMESPACE, name, labels: { [SIM_APPLICATION_LABEL]: name } },
+    data: { namespace: BENCH_NAMESPACE, manifests: JSON.stringify(claim) },
+  };
+}
 
 /** Turns a fresh local environment into a hub. No cleanup is needed, because the environment is deleted afterwards. */
 export async function openPlacementHub({ system, progress }: Bench): Promise<PlacementHub> {
@@ -66,7 +86,8 @@ export async function openPlacementHub({ system, progress }: Bench): Promise<Pla
       const pending = names.values();
       const deployNext = async (): Promise<void> => {
         for (const name of pending) {
-          for (const object of sampleProtection({ namespace, name })) await kube.create(object);
+          for (const object of [buildApplication(name), ...sampleProtection({ namespace, name })])
+            await kube.create(object);
           await controls.until(name, isDrpcIdle);
         }
       };

@@ -157,8 +157,7 @@ function createProcessControl(
     },
     seedEtcd: (objects) => seedEtcd(paths, objects),
     async addSites() {
-      // Nothing changes for an application without volumes, and reconciling 200 of them every five seconds takes most
-      // of a core.
+      // Nothing is written to the volumes, and reconciling 200 VRGs every five seconds takes most of a core.
       await up({ ...upOptions, placement: { knobs: { vrgAgain: 3_600_000 } } });
     },
     killSite: async (name) => (await openSimCluster(paths.root, name)).kill(),

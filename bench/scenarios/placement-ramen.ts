@@ -17,7 +17,7 @@ import { median, sum } from '../lib/statistics.js';
 import { startRamenHub } from '../peers/ramen-hub.js';
 
 /** Time for the work that follows the last action, or a takeover, to finish. */
-const SETTLE_MS = 40_000;
+const SETTLE_MS = 30_000;
 /** The managed clusters' agents make these writes, not the hub's controller. */
 const AGENT_WRITES = /(manifestworks|managedclusterviews|managedclusters)\/status$/;
 

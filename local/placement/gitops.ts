@@ -7,7 +7,7 @@ import { parseAllDocuments } from 'yaml';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject, ObjectKey, TypedObject } from '../../kube/object.js';
 import type { SimAgent, SimAgentContext } from './agent.js';
-import { createSimCache, splitCacheKey } from './cache.js';
+import { createSimCache, splitCacheKey, type SimCache } from './cache.js';
 import { SIM_KINDS, type SimDecision, type SimPlacementRule } from './kinds.js';
 import { createSimWorkQueue } from './queue.js';
 
@@ -39,13 +39,31 @@ export function createGitopsAgent(context: SimAgentContext): SimAgent {
     labelSelector: SIM_APPLICATION_LABEL,
     onKey: (key) => queue.add(key),
   });
-  const onKey = (key: string): void => {
-    const { namespace } = splitCacheKey(key);
+  /** Enqueues the applications of a Placement or, if that is unknown, all those in the namespace. */
+  const enqueue = (namespace: string | undefined, placement: string | undefined): void => {
     for (const { metadata } of applications.list())
-      if (metadata.namespace === namespace) queue.add(`${metadata.namespace}/${metadata.name}`);
+      if (
+        metadata.namespace === namespace &&
+        [undefined, metadata.labels?.[SIM_APPLICATION_LABEL]].includes(placement)
+      )
+        queue.add(`${metadata.namespace}/${metadata.name}`);
   };
-  const decisions = createSimCache<SimDecision>({ ...common, ...SIM_KINDS.decision, onKey });
-  const rules = createSimCache<SimPlacementRule>({ ...common, ...SIM_KINDS.placementRule, onKey });
+  const decisions: SimCache<SimDecision> = createSimCache<SimDecision>({
+    ...common,
+    ...SIM_KINDS.decision,
+    onKey: (key) => {
+      const { namespace, name } = splitCacheKey(key);
+      enqueue(namespace, decisions.get(namespace, name)?.metadata.labels?.[PLACEMENT_LABEL]);
+    },
+  });
+  const rules = createSimCache<SimPlacementRule>({
+    ...common,
+    ...SIM_KINDS.placementRule,
+    onKey: (key) => {
+      const { namespace, name } = splitCacheKey(key);
+      enqueue(namespace, name);
+    },
+  });
   async function reconcile(key: string): Promise<number | undefined> {
     if (link.cut) return REQUEUE_MS * 5;
     const { namespace = '', name } = splitCacheKey(key);
