@@ -1,7 +1,7 @@
 /** Decides what follows from an object's status (F2.1). */
 import { isGoing } from '../../api/task-flow/context.js';
 import type { Look } from '../../api/task-flow/context.js';
-import { isFinalRunStatus } from '../../api/task-flow/definition.js';
+import { initialStatusOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/annotations.js';
 import { failed } from '../../api/task-flow/outcomes.js';
@@ -35,6 +35,7 @@ export async function decideNextStep(
   definition: Definition,
   context: Look,
   timing: FlowTiming,
+  statusGeneration?: number,
 ): Promise<FlowReply> {
   const { idle, kind, run } = definition;
   const { status, spec, object } = context;
@@ -52,7 +53,10 @@ export async function decideNextStep(
     ]);
     const isOver = isFinalRunStatus(definition, status) || isGoing(object);
     return decided(
-      flow ?? (isOver ? { next: 'end', succeeded: status === run?.succeeded } : { next: 'terminal' }),
+      flow ??
+        (isOver
+          ? { next: 'end', succeeded: status === run?.succeeded }
+          : decideInTerminalStatus(definition, context, statusGeneration)),
       shown,
     );
   }
@@ -81,6 +85,22 @@ export async function decideNextStep(
       : { next: 'status', status: requireKnownStatus(definition, 'select', choice.status), why },
     shown,
   );
+}
+
+/** Starts an object over if its definition asks for that and its spec is newer than the one that led here (F2.8). */
+function decideInTerminalStatus(
+  definition: Definition,
+  { object, spec, status }: Look,
+  statusGeneration: number | undefined,
+): FlowDecision {
+  if (definition.startOver?.includes(status) !== true) return { next: 'terminal' };
+  const { generation = 1 } = object.metadata;
+  // Without a record, only the first generation is known to have been tried. One more attempt is better than a
+  // correction that is ignored.
+  const tried = statusGeneration ?? object.status?.observedGeneration ?? 1;
+  return generation > tried
+    ? { next: 'status', status: initialStatusOf(definition, spec), startsOver: true }
+    : { next: 'terminal', generation };
 }
 
 /** @throws an `InvalidResult` failure if the kind does not define `status` */

@@ -32,7 +32,7 @@ export async function executeWorkerRequest(
     case 'open':
       return resolveStartingPoint(definition, context, timing);
     case 'decide':
-      return decideNextStep(definition, context, timing);
+      return decideNextStep(definition, context, timing, call.statusGeneration);
     case 'observe':
       return { kind: 'done', shown: await observeForStatus(definition, context) };
     case 'plan': {

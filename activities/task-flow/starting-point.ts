@@ -3,6 +3,7 @@
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import type { Look } from '../../api/task-flow/context.js';
+import { initialStatusOf } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
 import type { FlowOutcome } from '../../workflows/task-flow/contract.js';
@@ -30,7 +31,7 @@ export function resolveStartingPoint(
   { object, spec }: Look,
   timing: FlowTiming,
 ): FlowOutcome {
-  const { initial, kind, run } = definition;
+  const { kind, run } = definition;
   const { status = '', operationContext: context, conditions = [] } = object.status ?? {};
   const opened = {
     kind: 'opened' as const,
@@ -39,7 +40,7 @@ export function resolveStartingPoint(
     quietMs: (parseEpochAnnotation(object.metadata)?.epoch ?? 1) > 1 ? timing.quietMs : 0,
     spec: run && requireBoundedSize('the spec of a run', spec),
   };
-  if (status === '') return { ...opened, status: typeof initial === 'string' ? initial : initial(spec) };
+  if (status === '') return { ...opened, status: initialStatusOf(definition, spec) };
   if (status !== ARCHIVED && !kind.statuses.includes(status))
     return unknownValueOutcome(status, 'status.status', status, kind.statuses);
   const flows = definition.flows.filter(({ on }) => on === status);

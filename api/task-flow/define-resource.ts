@@ -70,11 +70,13 @@ function* checkKnown({ kind }: Definition, path: string, statuses: readonly unkn
 }
 
 function* checkStatuses(definition: Definition): Generator<string> {
-  const { kind, initial, idle, terminal = [], flows, deletion, run } = definition;
+  const { kind, initial, idle, terminal = [], startOver = [], flows, deletion, run } = definition;
   yield* checkKnown(definition, 'initial', [initial]);
   yield* checkKnown(definition, 'idle', idle);
   yield* checkKnown(definition, 'terminal', terminal);
   yield* checkKnown(definition, 'run', [run?.succeeded, run?.failed]);
+  for (const status of startOver.filter((one) => !terminal.includes(one)))
+    yield `startOver has "${status}", which is not terminal; the terminal statuses are: ${terminal.join(', ') || 'none'}`;
   if (kind.statuses.includes('Failed'))
     yield 'status "Failed" is reserved for archived flows; use another name';
   if (kind.status?.safeParse({}).success === false)

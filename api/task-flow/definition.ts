@@ -4,7 +4,7 @@ import type { AnyTask, Awaitable, Flow } from './flow.js';
 import type { Kind, ObjectOf, Resource, ResourceType, ShownOf, SpecOf, StatusOf } from './kind.js';
 import type { GoTo, Pending } from './outcomes.js';
 
-/** A validation error in a spec. */
+/** A validation error in a spec, or a warning about it. */
 export interface Violation {
   /** For example, `spec.topology[1].zone`. */
   path: string;
@@ -13,6 +13,12 @@ export interface Violation {
   /** Defaults to `Invalid`. */
   reason?: string;
 }
+
+/** The context of `warn`. The object may not exist yet, so it has no status and no children. */
+export type AdmissionContext<K extends Kind = Kind> = Pick<
+  Look<K>,
+  'name' | 'spec' | 'signal' | 'get' | 'list'
+>;
 
 /** Watches objects that are not children but whose changes trigger a reconcile. */
 export interface Watch<K extends Kind> {
@@ -39,6 +45,8 @@ export interface ResourceOptions<K extends Kind, Facts> {
   idle: readonly [StatusOf<K>, ...StatusOf<K>[]];
   /** The statuses that an object leaves only through manual intervention or deletion. */
   terminal?: readonly StatusOf<K>[];
+  /** The terminal statuses that a new spec also ends: the object returns to its initial status, as after a reset. */
+  startOver?: readonly StatusOf<K>[];
   /** Reads the current state. Returns `facts` for `select`, and fields to write to the status. */
   observe: (c: Look<K>) => Promise<{ facts: Facts; status?: Partial<ShownOf<K>> }>;
   /** Returns the next status, or the current one if there is nothing to do. Must be a pure function. */
@@ -58,14 +66,21 @@ export interface ResourceOptions<K extends Kind, Facts> {
   };
   run?: RunOptions<K>;
   /**
-   * Pure functions. They also apply when no webhook is served: an invalid object reports the errors in its status and
-   * is not reconciled.
+   * `defaults` and `validate` are pure functions. They also apply when no webhook is served: an invalid object reports
+   * the errors in its status and is not reconciled.
    */
   admission?: {
     defaults?: (spec: SpecOf<K>, metadata: Resource['metadata']) => SpecOf<K>;
     validate?: (spec: SpecOf<K>, metadata: Resource['metadata']) => Violation[];
-    /** Only a webhook can check this. */
-    validateChange?: (spec: SpecOf<K>, old: SpecOf<K>) => Violation[];
+    /** Only a webhook can check this. `status` is the object's current status, and empty if it has none yet. */
+    validateChange?: (spec: SpecOf<K>, old: SpecOf<K>, status: StatusOf<K> | 'Failed' | '') => Violation[];
+    /**
+     * Returns warnings about a new or changed spec that is valid, which kubectl prints. Only a webhook calls it. If it
+     * throws or takes longer than 2 s, the request is still allowed.
+     */
+    warn?: (c: AdmissionContext<K>) => Awaitable<Violation[]>;
+    /** The kinds that `warn` reads, other than the operator's own. The bridge gets permission to read them. */
+    reads?: readonly ResourceType[];
   };
   /**
    * Kinds of children whose changes trigger a reconcile. The operator's RBAC roles are generated from `owns`, `writes`,
@@ -92,6 +107,10 @@ export interface Definition extends Omit<ResourceOptions<Kind, unknown>, 'former
   kind: Kind;
   tasks: ReadonlyMap<string, AnyTask>;
 }
+
+/** The status of a new object, and of one that starts over. */
+export const initialStatusOf = ({ initial }: Definition, spec: unknown): string =>
+  typeof initial === 'string' ? initial : initial(spec);
 
 /** The finalizer on the objects of a definition, if any. */
 export const finalizerOf = ({ deletion, run }: Definition): string | undefined =>

@@ -7,7 +7,7 @@ import { keyOf, refOf } from '../core/object-ref.js';
 import { describeReconcileError } from '../core/reconcile-problem.js';
 import type { FlowBridge, ServedKind } from './parts.js';
 import { writeRescueResult, confirmRescue } from './rescue.js';
-import { flowStatusDigest, applyFlowView } from './status.js';
+import { flowStatusDigest, applyFlowView, withFailedGeneration } from './status.js';
 import { acquireRunLocks } from './locks.js';
 
 const DONE = { kind: 'done' } as const;
@@ -93,7 +93,12 @@ async function mirror(
       // later view.
       if (flowStatusDigest(current) !== flowStatusDigest(object))
         throw new Error('the status was changed concurrently');
-      return applyFlowView(definition.kind, current, view, new Date(kube.now()));
+      return applyFlowView(
+        definition.kind,
+        current,
+        withFailedGeneration(definition, view),
+        new Date(kube.now()),
+      );
     });
   const result = await write(request.view).catch((error: unknown) => {
     if (!(error instanceof KubeError) || ![400, 403, 422].includes(error.code)) throw error;

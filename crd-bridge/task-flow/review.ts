@@ -2,7 +2,7 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { canonicalJson } from '../../api/core/json.js';
 import type { Definition } from '../../api/task-flow/definition.js';
-import type { Kind } from '../../api/task-flow/kind.js';
+import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
 import type { Operator } from '../../api/task-flow/operator.js';
@@ -18,6 +18,8 @@ import {
   buildWebhook,
 } from '../webhook/configuration.js';
 import type { WebhookConfigurationOptions, Webhook, WebhookConfiguration } from '../webhook/configuration.js';
+import { collectWarnings } from './warnings.js';
+import type { ReaderFactory } from './warnings.js';
 
 /** The name of an operator's webhook configurations, and the name prefix of its ServiceAccounts, Service and Secret. */
 export const operatorInstallationName = ({ name }: Operator): string => `${name}-operator`;
@@ -78,7 +80,7 @@ export function flowWebhooks(
 
 /** Handles the admission requests from {@link flowWebhooks}. */
 export const flowRules =
-  (operator: Operator, checkAccess: AccessChecker): AdmissionRules =>
+  (operator: Operator, checkAccess: AccessChecker, createReader: ReaderFactory): AdmissionRules =>
   (path, request) => {
     const definition = definitionOf(operator, request.kind);
     if (path === WEBHOOK_PATHS.stamp)
@@ -86,7 +88,7 @@ export const flowRules =
     if (path === WEBHOOK_PATHS.validate)
       return definition === undefined
         ? reviewRescue(operator, request, checkAccess)
-        : reviewObject(definition, request);
+        : reviewWithWarnings(definition, request, createReader);
     return undefined;
   };
 
@@ -100,6 +102,22 @@ function fillDefaults(definition: Definition, { object }: ReviewRequest): Review
     warnings: [],
     patch: [{ op: 'replace', path: '/spec', value: defaults(object.spec, object.metadata) }],
   };
+}
+
+async function reviewWithWarnings(
+  definition: Definition,
+  request: ReviewRequest,
+  createReader: ReaderFactory,
+): Promise<ReviewResponse> {
+  const response = reviewObject(definition, request);
+  const { object, oldObject, namespace } = request;
+  if (
+    !response.allowed ||
+    object === undefined ||
+    canonicalJson(object.spec) === canonicalJson(oldObject?.spec)
+  )
+    return response;
+  return allowedResponse(await collectWarnings(definition, { object, namespace }, createReader));
 }
 
 function reviewObject(definition: Definition, { object, oldObject }: ReviewRequest): ReviewResponse {
@@ -127,10 +145,11 @@ function reviewObject(definition: Definition, { object, oldObject }: ReviewReque
       message: 'the spec cannot be changed; create another object',
     });
   const old = parseFlowSpec(definition, oldObject);
+  const status = (oldObject.status as FlowObject['status'])?.status ?? '';
   return responseForProblems(
     old.problems.length > 0
       ? []
-      : (admission?.validateChange?.(spec, old.spec) ?? []).map(violationToProblem),
+      : (admission?.validateChange?.(spec, old.spec, status) ?? []).map(violationToProblem),
   );
 }
 

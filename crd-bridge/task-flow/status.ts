@@ -1,5 +1,6 @@
 /** Merges a workflow's view into the status of its object. */
 import { canonicalJson } from '../../api/core/json.js';
+import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import type { FlowStatus } from '../../api/task-flow/status.js';
 import type { ContextView, FlowView } from '../../workflows/task-flow/contract.js';
@@ -26,6 +27,19 @@ function withTaskStartTimes(context: ContextView, present: FlowStatus | undefine
       index === context.idx - 1 ? context.since : (earlier[index] ?? ''),
     ),
   };
+}
+
+/**
+ * Marks a failure that a new spec ends with the generation that failed. A client that has just sent a new spec can then
+ * tell the old failure from a new one (F2.8).
+ */
+export function withFailedGeneration({ startOver = [] }: Definition, view: FlowView): FlowView {
+  if (!startOver.includes(view.status)) return view;
+  const { observedGeneration } = view;
+  const conditions = view.conditions.map((one) =>
+    one.type === 'Ready' && one.reason === 'Failed' ? { ...one, observedGeneration } : one,
+  );
+  return { ...view, conditions };
 }
 
 /** Returns the status with a view applied. The author's fields that the view omits are kept. */

@@ -146,6 +146,8 @@ export interface FlowCall<R extends FlowRequest = FlowRequest> {
   interrupted?: boolean;
   /** Whether the work was started by another workflow or another operator. */
   takenUp?: boolean;
+  /** The generation of the spec that led to the status, if this workflow knows it. */
+  statusGeneration?: number;
 }
 
 /** The position in a flow that an object's status records. */
@@ -161,9 +163,11 @@ export interface FlowResumePoint {
 /** What follows from a status. */
 export type FlowDecision =
   | { next: 'flow'; flow: FlowOutline }
-  | { next: 'status'; status: string; why?: FlowNotice }
+  /** `startsOver`: the object leaves a terminal status because its spec has changed. */
+  | { next: 'status'; status: string; why?: FlowNotice; startsOver?: boolean }
   | { next: 'idle'; generation: number; unready?: FlowNotice }
-  | { next: 'terminal' }
+  /** `generation` is set if a later generation starts the object over. */
+  | { next: 'terminal'; generation?: number }
   | { next: 'end'; succeeded: boolean };
 
 /** Why a call has no result yet. The call is retried. */
@@ -235,6 +239,8 @@ export interface FlowEvent extends FlowNotice {
 export interface FlowCondition extends FlowNotice {
   type: string;
   status: 'True' | 'False' | 'Unknown';
+  /** Set by the bridge, not by the workflow (F2.8). */
+  observedGeneration?: number;
 }
 
 export type TaskStatus = 'pending' | 'running' | 'successful' | 'failed';

@@ -26,6 +26,8 @@ export function moveToStatus(state: FlowState, status: string, why?: FlowNotice)
   interruptWork(state);
   setFlowStatus(state, status);
   state.why = why;
+  // A spec that arrived during the flow may have come too late for its plan or its failing task (F2.8).
+  state.statusGeneration = state.run?.generation ?? state.generation;
   state.wasAsked = false;
   delete state.run;
   delete state.hold;
@@ -58,6 +60,7 @@ export function beginFlow(state: FlowState, flow: FlowOutline, now: number, inde
   const run: FlowRun = {
     flow,
     number: state.flowRuns,
+    generation: state.generation,
     index,
     round: 0,
     retryCount: 0,

@@ -188,6 +188,7 @@ function applyMainOutcome(ended: EndedCall, outcome: FlowOutcome): void {
 function applyOpened(state: FlowState, opened: Extract<FlowOutcome, { kind: 'opened' }>, now: number): void {
   const { resume, why } = opened;
   moveToStatus(state, opened.status, why);
+  if (opened.takenUp) delete state.statusGeneration;
   state.isOpen = true;
   state.spec = opened.spec;
   state.takenUp = opened.takenUp;
@@ -214,6 +215,11 @@ function applyDecision(ended: EndedCall, decision: FlowDecision): void {
       return;
     case 'status':
       if (decision.why !== undefined) queueFlowEvent(state, 'Warning', decision.why);
+      if (decision.startsOver === true) {
+        const message = `the spec has changed, so the object leaves status "${state.status}" and starts over`;
+        queueFlowEvent(state, 'Normal', { reason: 'StartedOver', message });
+        clearNotes(state);
+      }
       if (mayChoose(state, decision.status, now)) moveToStatus(state, decision.status, decision.why);
       return;
     case 'idle': {
@@ -229,6 +235,10 @@ function applyDecision(ended: EndedCall, decision: FlowDecision): void {
       );
     }
     case 'terminal':
+      // The generation is written together with the status, for the next workflow of the object. A status write of its
+      // own would be a command that earlier releases cannot replay.
+      if (state.settled !== 'terminal' && decision.generation !== undefined)
+        state.observedGeneration = decision.generation;
       state.settled = 'terminal';
       return delayNextCall(ended, DELAY_POLICIES.idle);
     case 'end':

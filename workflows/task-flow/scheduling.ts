@@ -49,8 +49,8 @@ export function takeDueCalls(state: FlowState, now: number): { due: PlannedCall[
 
 /** Builds the argument of the activity that executes a request. */
 export function buildFlowCall(state: FlowState, object: FlowCall['object'], request: FlowRequest): FlowCall {
-  const { status, standing, spec, notes, interrupted, takenUp } = state;
-  return { object, request, status, standing, spec, notes, interrupted, takenUp };
+  const { status, standing, spec, notes, interrupted, takenUp, statusGeneration } = state;
+  return { object, request, status, standing, spec, notes, interrupted, takenUp, statusGeneration };
 }
 
 function dueAt(state: FlowState, { slot, notBefore = 0 }: PlannedCall): number {

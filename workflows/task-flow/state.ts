@@ -37,6 +37,8 @@ export interface Strand {
 export interface FlowRun {
   flow: FlowOutline;
   number: number;
+  /** The generation when the flow started. */
+  generation?: number;
   index: number;
   round: number;
   retryCount: number;
@@ -94,6 +96,8 @@ export interface FlowState {
   settled?: 'idle' | 'terminal' | 'succeeded' | 'failed';
   generation: number;
   observedGeneration?: number;
+  /** The generation of the spec that led to the status. Absent if the workflow found the status on the object. */
+  statusGeneration?: number;
   standing: ObjectStanding;
   shown?: object;
   /**

@@ -103,6 +103,7 @@ export function applyRescue(state: FlowState, rescue: Rescue, now: number): void
   state.chosen = [];
   if (rescue.verb === 'reset') {
     moveToStatus(state, rescue.targetStatus, { reason: 'Reset', message: `reset by ${rescue.by}` });
+    state.statusGeneration = state.generation;
     clearNotes(state);
     state.isOpen = true;
   } else if (run === undefined) {

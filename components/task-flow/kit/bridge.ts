@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { Worker } from '@temporalio/worker';
+import { createLiveReader } from '../../../activities/task-flow/contexts.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import type { RescueObject } from '../../../api/task-flow/rescue.js';
 import { readTemporalIdentity } from '../../../client/runs/temporal-identity.js';
@@ -20,6 +21,7 @@ import type { FlowBridge, ServedKind } from '../../../crd-bridge/task-flow/parts
 import { createRescueController } from '../../../crd-bridge/task-flow/rescue.js';
 import { flowRules, flowWebhooks, operatorInstallationName } from '../../../crd-bridge/task-flow/review.js';
 import { createFlowController } from '../../../crd-bridge/task-flow/controller.js';
+import { createUnservedController } from '../../../crd-bridge/task-flow/unserved.js';
 import { setUpWebhook } from '../../../crd-bridge/webhook/setup.js';
 import type { AdmissionWebhook } from '../../../crd-bridge/webhook/webhook.js';
 import { runWorker } from '../../../runtime/run-worker.js';
@@ -46,6 +48,10 @@ export async function startOperatorBridge(parts: OperatorDependencies): Promise<
   const controllers = [
     ...[...bridge.served].map(([kind, served]) => ({ kind, work: createFlowController(bridge, served) })),
     { kind: operator.rescue.kind, work: createRescueController(bridge) },
+    ...(operator.unserved ?? []).map((one) => ({
+      kind: one.type.kind,
+      work: createUnservedController(bridge, one),
+    })),
   ].map(({ kind, work }) => ({
     work,
     queue: createControllerQueue(kind, work, { config, log, metrics, mutex }),
@@ -131,7 +137,10 @@ const serveAdmission = (
     metrics,
     tracing,
     kinds: [],
-    rules: () => flowRules(operator, createAccessChecker(kube)),
+    rules: () =>
+      flowRules(operator, createAccessChecker(kube), (namespace, signal) =>
+        createLiveReader(kube, namespace, signal),
+      ),
     secret: `${operatorInstallationName(operator)}-tls`,
     configurations: (options) => flowWebhooks(operator, options),
   });

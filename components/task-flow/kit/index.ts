@@ -24,7 +24,7 @@ export {
 } from '../../../api/task-flow/built-in.js';
 
 export type { Attempt, Look, Manifest, Peer, Ref, Step } from '../../../api/task-flow/context.js';
-export type { Definition, Violation } from '../../../api/task-flow/definition.js';
+export type { AdmissionContext, Definition, Violation } from '../../../api/task-flow/definition.js';
 export type { Flow, Task, Wait } from '../../../api/task-flow/flow.js';
 export type {
   Kind,

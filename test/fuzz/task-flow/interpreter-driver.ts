@@ -8,7 +8,7 @@ import { canonicalJson } from '../../../api/core/json.js';
 import type { Attempt, Look } from '../../../api/task-flow/context.js';
 import type { Definition } from '../../../api/task-flow/definition.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
-import { applyFlowView } from '../../../crd-bridge/task-flow/status.js';
+import { applyFlowView, withFailedGeneration } from '../../../crd-bridge/task-flow/status.js';
 import { buildFlowCall, takeDueCalls } from '../../../workflows/task-flow/scheduling.js';
 import type { FlowCall, FlowReply, Rescue, ObjectStanding } from '../../../workflows/task-flow/contract.js';
 import { applyFlowReply } from '../../../workflows/task-flow/replies.js';
@@ -103,7 +103,12 @@ export class InterpreterDriver {
     const { definition, object, standing } = this;
     switch (request.op) {
       case 'mirror':
-        object.status = applyFlowView(definition.kind, object, request.view, new Date(this.now));
+        object.status = applyFlowView(
+          definition.kind,
+          object,
+          withFailedGeneration(definition, request.view),
+          new Date(this.now),
+        );
         if (this.trace.at(-1) !== request.view.status) this.trace.push(request.view.status);
         this.events.push(...request.events.map(({ reason, message }) => `${reason}: ${message}`));
         return { kind: 'done' };

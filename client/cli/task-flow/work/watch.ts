@@ -60,8 +60,10 @@ export async function watchFlow(
 export function findFlowExitCode({ metadata, status = {} }: FlowObject): number | undefined {
   const ready = findFlowCondition(status, 'Ready');
   if (ready?.status === 'True' && status.observedGeneration === metadata.generation) return EXIT.ok;
+  // The failure is that of an earlier spec, and the object is about to start over (F2.8).
+  const isOutdated = (ready?.observedGeneration ?? Infinity) < (metadata.generation ?? 1);
   if (
-    ready?.reason === 'Failed' ||
+    (ready?.reason === 'Failed' && !isOutdated) ||
     ready?.reason === 'Archived' ||
     findFlowCondition(status, 'Succeeded')?.status === 'False'
   )

@@ -5,7 +5,14 @@ const taskText = (task: AnyTask): string =>
   task.sort === 'each' ? `${task.name} (for each: ${task.tasks.map(taskText).join(', ')})` : task.name;
 
 /** Renders the statuses of a kind as a Mermaid diagram, and its flows as a table. */
-export function renderFlowsSection({ kind, flows, idle, initial, deletion }: Definition): string {
+export function renderFlowsSection({
+  kind,
+  flows,
+  idle,
+  initial,
+  deletion,
+  startOver = [],
+}: Definition): string {
   const id = (status: string): string => `s${kind.statuses.indexOf(status)}`;
   const rows = flows.map((flow) => ({
     ...flow,
@@ -15,6 +22,7 @@ export function renderFlowsSection({ kind, flows, idle, initial, deletion }: Def
     `## Flows of ${kind.kind}`,
     '',
     `\`select\` chooses the next status in ${idle.map((status) => `\`${status}\``).join(' and ')}.${typeof initial === 'string' ? ` The first status is \`${initial}\`.` : ''}`,
+    ...startOver.map((status) => `In \`${status}\`, a new spec starts the object over.`),
     '',
     '```mermaid',
     'flowchart LR',

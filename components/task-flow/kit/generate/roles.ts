@@ -27,12 +27,13 @@ function rulesFor(types: readonly ResourceType[], verbs: string[], subresource =
 
 /** Builds ServiceAccounts and roles for the bridge and the worker. Only the bridge may write status. */
 export function buildOperatorRbac(operator: Operator, namespace: string): TypedObject[] {
-  const { definitions, rescue, replaces } = operator;
+  const { definitions, rescue, replaces, unserved = [] } = operator;
   const name = operatorInstallationName(operator);
   const kinds = definitions.map(({ kind }) => kind);
   const all = (field: 'owns' | 'writes' | 'reads'): ResourceType[] =>
     definitions.flatMap((definition) => definition[field] ?? []);
   const watched = definitions.flatMap(({ watch = [] }) => watch.map(({ type }) => type));
+  const readByAdmission = definitions.flatMap(({ admission }) => admission?.reads ?? []);
   const commonRules = [
     rule('', ['namespaces'], ['get'], 'kube-system'),
     ...(replaces?.lease === undefined
@@ -60,7 +61,11 @@ export function buildOperatorRbac(operator: Operator, namespace: string): TypedO
     })),
     ...grant('bridge', 'ClusterRole', [
       ...commonRules,
-      ...rulesFor([...kinds, rescue, ...all('owns'), ...watched], ['get', 'list', 'watch']),
+      ...rulesFor(
+        [...kinds, rescue, ...all('owns'), ...watched, ...unserved.map(({ type }) => type)],
+        ['get', 'list', 'watch'],
+      ),
+      ...rulesFor(readByAdmission, ['get', 'list']),
       ...rulesFor([...kinds, rescue], ['patch']),
       ...rulesFor([...kinds, rescue], ['patch'], '/status'),
       ...rulesFor(kinds, ['delete']),
