@@ -125,6 +125,7 @@ export const ALLOWED_IMPORTS = {
     'api/core',
     'kube',
     'runtime',
+    'api/task-flow/annotations.ts',
     'components/console/server/sign-in-link.ts',
     TERRAFORM_SHARED,
     MIGRATION_SHARED,

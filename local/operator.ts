@@ -2,18 +2,21 @@
  * Runs a task-flow operator on the local control plane, as two processes that each have only their generated role.
  */
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import { KIT_LABEL } from '../api/task-flow/annotations.js';
 import type { KubeClient } from '../kube/client.js';
 import { loadKubeConfig } from '../kube/config.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
+import type { TypedObject } from '../kube/object.js';
 import { packageRoot } from '../runtime/package-root.js';
 import { respondsOk } from './responds-ok.js';
-import { applyCrds, applyMissingCrds, readObjects } from './apply.js';
+import { applyCrds, readObjects } from './apply.js';
 import type { ChildContext } from './children.js';
 import type { ChildCommand, LocalOperator } from './options.js';
 import { awaitAllOrThrow } from './progress.js';
 import type { ProcessRunner } from './runner.js';
 import { writeJson } from './state.js';
+import type { LocalState } from './state.js';
 import { systemNamespace } from './system-namespace.js';
 
 const TOKEN_SECONDS = 365 * 86_400;
@@ -32,6 +35,18 @@ export async function oceanbaseOperator(env: Record<string, string> = {}): Promi
   };
 }
 
+/** Returns the OceanBase operator if the environment has started it and has not been stopped since. */
+export async function findStartedOperator({
+  mode,
+  processes,
+}: LocalState): Promise<LocalOperator | undefined> {
+  const { operatorBridge, operatorWorker, oceanbase } = processes;
+  const wasStarted = [operatorBridge, operatorWorker, oceanbase]
+    .flatMap((record) => record?.command ?? [])
+    .some((word) => /^oceanbase(-simulator)?\.js$/.test(basename(word)));
+  return wasStarted && mode.cluster === 'embedded' ? oceanbaseOperator() : undefined;
+}
+
 /** Installs an operator and starts those of its processes that are not running. */
 export async function startOperator(
   { name, program, manifests, simulator }: LocalOperator,
@@ -39,11 +54,10 @@ export async function startOperator(
   { paths, ports, temporal, namespace }: Pick<ChildContext, 'paths' | 'ports' | 'temporal' | 'namespace'>,
 ): Promise<void> {
   const admin = createKubeClient(loadKubeConfig({ file: paths.kubeconfig }));
-  const crds = manifests.filter(({ kind }) => kind === 'CustomResourceDefinition');
-  await applyMissingCrds(admin, crds);
+  const isForeign = await Promise.all(manifests.map((object) => isForeignCrd(admin, object)));
   await applyCrds(
     admin,
-    manifests.filter((object) => !crds.includes(object)),
+    manifests.filter((_, index) => !isForeign[index]),
   );
   const start = (
     process: 'oceanbase' | 'operatorBridge' | 'operatorWorker',
@@ -95,6 +109,16 @@ export async function startOperator(
       ? []
       : [start('oceanbase', { ...simulator, args: [...simulator.args, ...flags] }, {})]),
   ]);
+}
+
+/** Whether the cluster has this CRD from another project. The kit's own CRDs are updated, or they would prune new fields. */
+async function isForeignCrd(
+  admin: KubeClient,
+  { apiVersion, kind, metadata }: TypedObject,
+): Promise<boolean> {
+  if (kind !== 'CustomResourceDefinition') return false;
+  const installed = await admin.get({ apiVersion, kind, name: metadata.name });
+  return installed !== undefined && installed.metadata.labels?.[KIT_LABEL] === undefined;
 }
 
 /** Returns the administrator's kubeconfig with a service account token in place of the certificate. */

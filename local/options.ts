@@ -50,7 +50,7 @@ export interface UpOptions {
   webhook?: boolean;
   /** Not started when absent. */
   worker?: ChildCommand;
-  /** An operator of the task-flow kit. Not started when absent. */
+  /** An operator of the task-flow kit. If absent, only an existing OceanBase operator is restarted. */
   operator?: LocalOperator;
   /** `drover-server`. If absent, it is not started and Terraform runs are disabled. */
   server?: ChildCommand;

@@ -14,7 +14,7 @@ import { withLock } from '../runtime/file-lock.js';
 import { hubPaths } from './hubs/records.js';
 import { chooseHubs, startLocalHubs } from './hubs/environment.js';
 import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from './options.js';
-import { startOperator } from './operator.js';
+import { findStartedOperator, startOperator } from './operator.js';
 import { stopProcess } from './processes.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { hasSimClusters, listSimClusterAddresses, stopSimClusters } from './placement/records.js';
@@ -197,7 +197,8 @@ async function startEnvironment(
         state.hubs,
       );
     }
-    await startChildren(options, runner, { cluster, temporal, namespace, paths, ports });
+    const operator = options.operator ?? (await findStartedOperator(state));
+    await startChildren({ ...options, operator }, runner, { cluster, temporal, namespace, paths, ports });
   } catch (error) {
     if (options.signal?.aborted !== true) throw error;
     if (placementPrograms !== undefined || runner.started.includes('etcd'))
