@@ -1,6 +1,7 @@
 /** End-to-end tests of the task-flow kit, using the OceanBase operator and its simulated database. */
 import { beforeAll, expect, it } from 'vitest';
 import { oceanbaseOperator } from '../../local/operator.js';
+import { up } from '../../local/up.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenantOperation } from '../../components/task-flow/oceanbase/kinds/tenant.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
@@ -45,7 +46,8 @@ it('a switchover continues after the operator is killed, and repeats no statemen
   });
   await environment.kill('operatorWorker', 'operatorBridge');
   await held.clear();
-  await environment.restartDead();
+  // Like a plain `drover up`, this does not name the operator.
+  await up({ dataDir: environment.dataDir, ephemeral: true, progress: () => undefined });
 
   expect(await waitForOperation(testNamespace, 'switch')).toEqual(['STARTING', 'RUNNING', 'SUCCESSFUL']);
   expect(await readTenantRoles(testNamespace, pair)).toEqual(['STANDBY', 'PRIMARY']);

@@ -2,9 +2,12 @@
  * Tests the OceanBase operator against the simulator. Effects are read from the simulator's log, and statuses from a
  * watch.
  */
-import { Pod, refOf, Secret } from 'drover/operator';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Pod, refOf, resourceType, Secret } from 'drover/operator';
 import { beforeAll, describe, test } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
+import { applyCrds } from '../../local/apply.js';
 import { oceanbaseOperator } from '../../local/operator.js';
 import {
   OBCluster,
@@ -30,7 +33,12 @@ import {
 } from '../../scripts/task-flow/oceanbase.js';
 import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
 import { workflowIdOf } from '../../scripts/task-flow/test-environment.js';
-import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support/environment.js';
+import {
+  LONG_TIMEOUT,
+  runDroverInNamespace,
+  SHORT_WAITS,
+  useOperatorTestEnvironment,
+} from './support/environment.js';
 
 const environment = useOperatorTestEnvironment(
   oceanbase,
@@ -264,6 +272,77 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     );
   });
 
+  test('[F2.8] a failed tenant takes up a corrected spec', async ({ expect }) => {
+    await shared.create(OBTenant, 'big', { spec: tenantSpec('big', 'east', { pools: poolsOf(99) }) });
+    expect(await shared.waitForReason(OBTenant, 'big', 'Failed')).toContain('spec.pools[0]');
+    await shared.patch(OBTenant, 'big', { spec: { pools: poolsOf(1) } });
+    expect(await runDroverInNamespace(shared, 'flow', 'watch', 'obtenant/big')).toMatchObject({ code: 0 });
+    await shared.ready(OBTenant, 'big');
+    expect(shared.trace(OBTenant, 'big')).toEqual(['creating', 'failed', 'creating', 'running']);
+  });
+
+  test("[F7.14] a standby logs in with the primary's Secret, also after a switchover", async ({ expect }) => {
+    const tenants = { primaryTenant: 'mailp', standbyTenant: 'mails' };
+    await shared.create(Secret, 'unrelated', { stringData: { password: `${PASSWORD}3` } });
+    await shared.create(OBTenant, 'mailp', { spec: tenantSpec('mailp', 'east') });
+    await shared.create(OBTenant, 'mails', {
+      spec: tenantSpec('mails', 'west', {
+        tenantRole: 'STANDBY',
+        source: { tenant: 'mailp' },
+        credentials: { root: 'root', standbyRo: 'unrelated' },
+      }),
+    });
+    await shared.ready(OBTenant, 'mails');
+    await operate('mail', { type: 'SWITCHOVER', switchover: tenants });
+    expect((await waitForOperation(shared, 'mail')).at(-1)).toBe('SUCCESSFUL');
+    expect(await readTenantRoles(shared, tenants)).toEqual(['STANDBY', 'PRIMARY']);
+  });
+
+  test('[F1.9] admission warns about a tenant whose cluster does not exist', async ({ expect }) => {
+    const tryIn = async (cluster: string) => {
+      const file = join(environment.dataDir, `tenant-of-${cluster}.json`);
+      const { apiVersion, kind } = OBTenant;
+      const spec = tenantSpec('lost', cluster);
+      await writeFile(file, JSON.stringify({ apiVersion, kind, metadata: { name: 'lost' }, spec }));
+      return runDroverInNamespace(shared, 'kubectl', 'create', '-f', file, '--dry-run=server');
+    };
+    // The admission webhook fails open, so a busy machine may respond too late.
+    await eventually('the warning', async () =>
+      /Warning: .*spec\.obcluster.*"north".*no such OBCluster/.test((await tryIn('north')).text),
+    );
+    expect(await tryIn('east')).toEqual({ code: 0, text: expect.not.stringContaining('no such OBCluster') });
+  });
+
+  test('[F1.10] a backup policy gets an Event, although its CRD came after the operator', async ({
+    expect,
+  }) => {
+    const testNamespace = await OperatorTestNamespace.open(environment);
+    const [kind, plural] = ['OBTenantBackupPolicy', 'obtenantbackuppolicies'];
+    const schema = { openAPIV3Schema: { type: 'object' } };
+    await applyCrds(environment.kube, [
+      {
+        apiVersion: 'apiextensions.k8s.io/v1',
+        kind: 'CustomResourceDefinition',
+        metadata: { name: `${plural}.${OBTenant.group}` },
+        spec: {
+          group: OBTenant.group,
+          scope: 'Namespaced',
+          names: { kind, plural },
+          versions: [{ name: OBTenant.version, served: true, storage: true, schema }],
+        },
+      },
+    ]);
+    await eventually('the CRD', () =>
+      testNamespace.create(resourceType(OBTenant.apiVersion, kind, plural), 'nightly', {}).then(
+        () => true,
+        () => false,
+      ),
+    );
+    expect(await testNamespace.event('KindNotServed')).toBe(
+      'the oceanbase operator does not serve the kind OBTenantBackupPolicy, so nothing acts on this object; the tenant is not backed up',
+    );
+  });
+
   test(
     '[F7.4] a failed creation drops its pools and keeps its error; pools are added and removed with zones',
     NIGHTLY,
@@ -273,7 +352,6 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       expect(await testNamespace.waitForReason(OBTenant, 't', 'Failed')).toContain('UnknownCharset');
       expect(await effects(testNamespace, /pool/)).toEqual(['create pool', 'drop pool']);
       await testNamespace.patch(OBTenant, 't', { spec: { charset: 'gbk' } });
-      await testNamespace.rescue('reset', OBTenant, 't', { targetStatus: 'creating' });
       await testNamespace.ready(OBTenant, 't');
       await testNamespace.patch(OBTenant, 't', { spec: { pools: poolsOf(1, ['zone2']) } });
       expect((await testNamespace.ready(OBTenant, 't')).status?.tenantRecordInfo).toMatchObject({

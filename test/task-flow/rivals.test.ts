@@ -102,7 +102,6 @@ describe.concurrent('a cluster with a tenant', { ...LONG_TIMEOUT, tags: ['nightl
     await testNamespace.create(OBTenant, 's', standby(99));
     expect(await testNamespace.waitForReason(OBTenant, 's', 'Failed')).toContain('spec.pools[0]');
     await testNamespace.patch(OBTenant, 's', standby(1));
-    await testNamespace.rescue('reset', OBTenant, 's', { targetStatus: 'creating' });
     const handle = environment.temporal.workflow.getHandle(
       workflowIdOf(await testNamespace.ready(OBTenant, 's')),
     );

@@ -42,6 +42,11 @@ rules:
       - obtenants
       - obtenantoperations
       - obresourcerescues
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
+      - obclusteroperations
+      - obtenantvariables
     verbs:
       - get
       - list

@@ -3,7 +3,7 @@ import { builders, defineResource, pending, Secret } from 'drover/operator';
 import { FINALIZERS, isClusterGone, MAX_RETRY, NO_OP_TASK } from '../relations.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { requireUnchanged } from '../rules.js';
+import { requireUnchanged, violationUnless } from '../rules.js';
 import { observe } from './observe.js';
 import * as t from './tasks.js';
 import { isStandby, sourceTenantName, validate, desiredPools, desiredSettings } from './desired.js';
@@ -16,6 +16,7 @@ export const tenant = defineResource(OBTenant, {
   initial: (spec) => (isStandby(spec) ? 'creating empty standby' : 'creating'),
   idle: ['running', 'switching role'],
   terminal: ['failed', 'finalizer finished'],
+  startOver: ['failed'],
   reads: [Secret],
   watch: [
     {
@@ -30,6 +31,13 @@ export const tenant = defineResource(OBTenant, {
   admission: {
     validate,
     validateChange: (spec, old) => requireUnchanged(spec, old, ['obcluster', 'tenantName']),
+    // A missing cluster is no error, because a folder of manifests can be applied in any order.
+    warn: async ({ spec, get }) =>
+      violationUnless(
+        (await get(OBCluster, spec.obcluster)) !== undefined,
+        'spec.obcluster',
+        `is "${spec.obcluster}", but this namespace has no such OBCluster; the tenant waits until it is created`,
+      ),
   },
   observe,
   select({ spec, facts }) {

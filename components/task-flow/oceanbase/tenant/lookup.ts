@@ -2,7 +2,7 @@
 import { failed } from 'drover/operator';
 import type { Look, ObjectOf } from 'drover/operator';
 import type { Login } from '../database/client.js';
-import { connectAsSysRoot, readPassword, listRows, createSession } from '../database/session.js';
+import { canLogIn, connectAsSysRoot, readPassword, listRows, createSession } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { TenantRow } from '../database/statements.js';
 import { oldestFirst } from '../relations.js';
@@ -101,16 +101,18 @@ export const connectToTenant = async (
     password: await readPassword(c, secret),
   });
 
-/** Returns the login that a standby uses to read a primary's log. */
-export const logSourceLogin = async (c: Look, primary: FoundTenant, standby: Tenant): Promise<Login> =>
-  (
-    await connectToTenant(
-      c,
-      primary,
-      standby.spec.credentials?.standbyRo || primary.object.spec.credentials?.standbyRo,
-      STANDBY_USER,
-    )
-  ).login;
+/**
+ * Returns the login that a standby uses to read a primary's log (F7.14). Users are replicated, so the password is in
+ * the Secret of the tenant that was the primary first. After a switchover, that tenant is the standby.
+ */
+export async function logSourceLogin(c: Look, primary: FoundTenant, standby: Tenant): Promise<Login> {
+  const [first, second] = new Set(
+    [primary.object, standby].flatMap(({ spec }) => spec.credentials?.standbyRo || []),
+  );
+  const session = await connectToTenant(c, primary, first, STANDBY_USER);
+  if (second === undefined || (await canLogIn(session))) return session.login;
+  return (await connectToTenant(c, primary, second, STANDBY_USER)).login;
+}
 
 /** Whether the database reports that the first tenant reads the log of the second. */
 export const isStandbyOf = ({ row: { source } }: FoundTenant, { db, row }: FoundTenant): boolean =>
