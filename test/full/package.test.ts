@@ -1,12 +1,11 @@
 /** Drover as a user gets it without a checkout: from a tarball and from a git URL, locally and globally. */
 import { execFile, spawn } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { Endpoints } from '../../local/endpoints.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { expectConsolePages } from '../local/console-pages.js';
@@ -173,28 +172,31 @@ describe.each([
     );
   });
 
-  it('runs the operator example', async () => {
-    await drover('generate operator cache-operator/operator.js --to manifests');
-    await drover('kubectl apply -f manifests/crds.yaml');
-    await drover('kubectl wait --for=condition=Established -f manifests/crds.yaml');
-    const { temporal } = JSON.parse(
-      await readFile(join(project, '.drover/endpoints.json'), 'utf8'),
-    ) as Endpoints;
-    const operator = spawn(
-      process.execPath,
-      ['cache-operator/main.js', '--kubeconfig', '.drover/kubeconfig'],
-      {
-        cwd: project,
-        env: { ...env, TEMPORAL_ADDRESS: temporal },
-        stdio: ['ignore', 'ignore', 'inherit'],
-      },
-    );
-    onTestFinished(() => void operator.kill('SIGKILL'));
-    await drover('kubectl apply -f cache-operator/cache.yaml');
-    await drover('kubectl wait cache/sessions --for=jsonpath={.status.status}=running --timeout=180s');
-    expect(
-      (await drover('kubectl get configmap sessions -o jsonpath={.data.members}')).split(','),
-    ).toHaveLength(3);
+  it('builds and runs the operator that init writes', { timeout: SLOW_MS }, async () => {
+    const folder = join(project, 'my-operator');
+    await drover('init --operator my-operator');
+    // Drover itself is found in the project around it.
+    await run(folder, 'npm', 'install');
+    await run(folder, 'npm', 'run', 'build');
+    await symlink(join(project, '.drover'), join(folder, '.drover'));
+    await drover('kubectl apply -f my-operator/manifests/crds.yaml');
+    await drover('kubectl wait --for=condition=Established -f my-operator/manifests/crds.yaml');
+    const { pid } = spawn('npm', ['run', 'local'], {
+      cwd: folder,
+      env,
+      detached: true,
+      stdio: ['ignore', 'ignore', 'inherit'],
+    });
+    onTestFinished(() => void process.kill(-Number(pid), 'SIGKILL'));
+    const merged = async (keys: number): Promise<unknown> => {
+      await drover(`kubectl wait bundle/shop --for=jsonpath={.status.keys}=${keys} --timeout=180s`);
+      return JSON.parse(await drover('kubectl get configmap shop -o jsonpath={.data}'));
+    };
+    await drover('kubectl apply -f my-operator/bundle.yaml');
+    await drover('flow watch bundle/shop');
+    expect(await merged(2)).toEqual({ DATABASE_HOST: 'db.example.com', MAIL_HOST: 'mail.example.com' });
+    await drover('kubectl delete configmap shop-mail');
+    expect(await merged(1)).toEqual({ DATABASE_HOST: 'db.example.com' });
   });
 
   it('stops, and has written nothing into its install directory, which may be read-only', async () => {

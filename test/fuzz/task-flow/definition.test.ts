@@ -63,15 +63,23 @@ test('[F3.8] a peer whose concurrency slots are full rejects calls without affec
   expect(await tryIn('dead')).toBe('done');
 });
 
-test('the example operator has at most 150 lines, and the manual quotes it verbatim', () => {
-  const code = ['operator.ts', 'main.ts']
-    .map((name) => readFileSync(`examples/cache-operator/${name}`, 'utf8'))
-    .join('');
+test('the example operators have at most 150 lines, and the manual quotes them verbatim', () => {
+  const examples = ['bundle', 'cache'].map((example) =>
+    ['operator.ts', 'main.ts']
+      .map((name) => readFileSync(`examples/${example}-operator/${name}`, 'utf8'))
+      .join(''),
+  );
   const quoted = [...readFileSync('docs/operator-kit/guide.md', 'utf8').matchAll(/```ts\n([^]*?)```/g)].map(
     ([, block = '']) => block,
   );
-  expect(code.split('\n').length).toBeLessThanOrEqual(150);
+  for (const code of examples) expect(code.split('\n').length).toBeLessThanOrEqual(150);
   expect(quoted.length).toBeGreaterThan(3);
-  const tests = readFileSync('test/task-flow/kit.test.ts', 'utf8');
-  for (const block of quoted) expect(code + tests).toContain(block);
+  for (const block of quoted) expect(examples.join('')).toContain(block);
+});
+
+test('the code in the manual adds up to the whole operator that init writes', () => {
+  const quoted = [...readFileSync('docs/operator-kit/guide.md', 'utf8').matchAll(/```ts\n([^]*?)```/g)];
+  expect(quoted.map(([, block]) => block).join('\n')).toContain(
+    readFileSync('examples/bundle-operator/operator.ts', 'utf8'),
+  );
 });

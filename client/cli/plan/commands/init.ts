@@ -9,11 +9,17 @@ export function addInit(program: Command, perform: CommandRunner): void {
       'Write 00-rbac.yaml, 10-workflow.yaml, 20-plan.yaml and 30-execution.yaml, which run unchanged in the local environment and on a cluster. Their JSON Schemas are written to .schemas, so that an editor with yaml-language-server can complete and validate the fields; commit that directory with the files. If any of the files exists, nothing is written.',
     )
     .argument('[dir]', 'directory to write to; it is created if it is missing', '.')
-    .action((dir: string, _options: unknown, self: Command) =>
-      perform(self, async (context) => (await import('../work/init.js')).initProject(context, dir)),
+    .option('--operator', 'write a small operator project for the task-flow kit instead')
+    .action((dir: string, { operator }: { operator?: boolean }, self: Command) =>
+      perform(self, async (context) =>
+        operator === true
+          ? (await import('../../task-flow/work/init.js')).initOperator(context, dir)
+          : (await import('../work/init.js')).initProject(context, dir),
+      ),
     );
   addExamples(command, [
     ['init', 'generate the files in the current directory'],
     ['init dr/shop', 'generate the files in a new directory'],
+    ['init --operator my-operator', 'generate an operator project in a new directory'],
   ]);
 }

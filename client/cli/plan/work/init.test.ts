@@ -41,6 +41,27 @@ describe('drover init', () => {
     expect(output).not.toContain('drover up');
   });
 
+  it('with --operator, writes a project that takes no package named drover from a registry', async () => {
+    const target = join(dir, 'my operator');
+    const { output, code } = await drover('init', '--operator', target);
+    expect(code).toBe(0);
+    expect(output).toContain(`cd '${target}'`);
+    expect((await readdir(target)).sort()).toEqual([
+      'bundle.yaml',
+      'main.ts',
+      'operator.ts',
+      'package.json',
+      'tsconfig.json',
+    ]);
+    expect(await readFile(join(target, 'package.json'), 'utf8')).not.toContain('"drover"');
+  });
+
+  it('with --operator, leaves an existing package.json alone', async () => {
+    await writeFile(join(dir, 'package.json'), '{}');
+    await expect(drover('init', '--operator', dir)).rejects.toThrow('already contains package.json');
+    expect(await readdir(dir)).toEqual(['package.json']);
+  });
+
   it('writes nothing if one of the files exists', async () => {
     await writeFile(join(dir, '20-plan.yaml'), 'mine');
     await expect(drover('init', dir)).rejects.toThrow(

@@ -1,0 +1,4 @@
+import { runOperator } from 'drover/operator';
+import operator from './operator.js';
+
+await runOperator(operator);
