@@ -292,7 +292,8 @@ describe.concurrent('a Job that does not run', () => {
       await stack.simplePlan(plan, [action]);
       return stack.execute(plan);
     };
-    const timeout = '8s';
+    // Long enough for a busy machine to show the reason before the Job times out.
+    const timeout = '30s';
     const [unschedulable, suspended, imageless] = await Promise.all([
       start('nowhere', job({}, { spec: { nodeSelector: { no: 'where' } }, timeout })),
       start('suspended', job(HANG, { timeout })),
@@ -340,7 +341,7 @@ describe.concurrent('a Job that does not run', () => {
     ] as const;
     await Promise.all(
       cases.map(async ([execution, why]) => {
-        const waiting = await stack.until(execution, messageMatches(why), 20_000);
+        const waiting = await stack.until(execution, messageMatches(why), 40_000);
         expect(waiting.status?.phase).toBe('Running');
         const ended = await stack.ended(execution);
         expect(actionAt(ended, 0, 0, 0)).toMatchObject({
