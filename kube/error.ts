@@ -53,6 +53,10 @@ export const isNotFound = (error: unknown): error is KubeError =>
   error.reason !== 'KindNotFound' &&
   error.reason !== 'UnknownPath';
 
+/** Whether the cluster does not serve the kind, usually because its CRD is not installed. */
+export const isKindNotFound = (error: unknown): error is KubeError =>
+  error instanceof KubeError && error.reason === 'KindNotFound';
+
 export const isAlreadyExists = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'AlreadyExists';
 

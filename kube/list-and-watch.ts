@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../api/core/backoff.js';
 import type { Backoff } from '../api/core/backoff.js';
-import { isRetryable, KubeError } from './error.js';
+import { isKindNotFound, isRetryable, KubeError } from './error.js';
 import type { WatchEvent } from './watch.js';
 
 /** An item yielded by {@link listAndWatch}. */
@@ -80,8 +80,7 @@ export const isResourceVersionExpired = (error: unknown): boolean =>
 const isTransient = (error: unknown): boolean => isRetryable(error) || isResourceVersionExpired(error);
 
 /** When a CRD is deleted and recreated, resource versions keep increasing, but the objects may be different. */
-const isVersionLost = (error: unknown): boolean =>
-  isResourceVersionExpired(error) || (error instanceof KubeError && error.reason === 'KindNotFound');
+const isVersionLost = (error: unknown): boolean => isResourceVersionExpired(error) || isKindNotFound(error);
 
 const versionOf = <T>({ object }: WatchEvent<T>): string | undefined =>
   (object as { metadata: { resourceVersion?: string } }).metadata.resourceVersion;

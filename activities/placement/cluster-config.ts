@@ -11,7 +11,7 @@ import {
 import { DR_CLUSTER_WORK_NAME, maintenanceViewName, RAMEN_API } from '../../api/placement/names.js';
 import type { RamenSettings } from '../../api/placement/settings.js';
 import type { DRCluster, DRPolicy, ManagedCluster } from '../../api/placement/types.js';
-import { isAlreadyExists, isConflict, KubeError } from '../../kube/error.js';
+import { isKindNotFound, isAlreadyExists, isConflict, KubeError } from '../../kube/error.js';
 import type { WriteResult } from '../../workflows/placement/contract-activities.js';
 import type { ClusterProblem } from '../../workflows/placement/contract-cluster.js';
 import { listMaintenanceWorks, maintenanceModeInWork } from './claims.js';
@@ -111,7 +111,7 @@ async function createVolSyncAddOn(hub: PlacementHubClient, cluster: string): Pro
     await hub.kube.create({ ...ADD_ON, metadata: { ...place, labels: CREATED_BY_RAMEN }, spec: {} });
     return [];
   } catch (error) {
-    if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
+    if (!isKindNotFound(error)) throw error;
     const message = `VolSync cannot be installed on ${cluster}: the hub has no CRD for ${ADD_ON.kind} (${ADD_ON.apiVersion}); install OCM's add-on CRDs`;
     return [{ reason: 'MissingCRD', message }];
   }

@@ -23,7 +23,7 @@ import type {
   PlacementDecision,
 } from '../../api/placement/types.js';
 import type { KubeClient } from '../../kube/client.js';
-import { KubeError } from '../../kube/error.js';
+import { isKindNotFound, KubeError } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { withIdentityCheck } from '../core/identity.js';
 import type { PlacementDeps } from './deps.js';
@@ -251,7 +251,7 @@ async function ignoreMissingCrd<T>(request: () => Promise<T | undefined>): Promi
   try {
     return await request();
   } catch (error) {
-    if (error instanceof KubeError && error.reason === 'KindNotFound') return undefined;
+    if (isKindNotFound(error)) return undefined;
     throw error;
   }
 }

@@ -3,6 +3,7 @@
  * so every DRCluster computes the same complete list of recipients.
  */
 import { NO_S3, RAMEN_LABELS } from '../../api/placement/names.js';
+import { PLACEMENT_RULE } from '../../api/placement/placement-rule.js';
 import type { RamenSettings } from '../../api/placement/settings.js';
 import type { DRCluster, DRPolicy } from '../../api/placement/types.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
@@ -12,7 +13,6 @@ import { operatorNamespaceOf } from './operator-manifests.js';
 import {
   findMissingDeliveryCrds,
   hubSecretTemplates,
-  PLACEMENT_RULE_TYPE,
   removeSecretDelivery,
   writeSecretDelivery,
   type SecretDelivery,
@@ -102,7 +102,7 @@ const secretKey = (hub: PlacementHubClient, name: string): ObjectKey => ({
 
 /** Returns the clusters of each existing delivery, by the name of its Policy. */
 async function listDeliveries(hub: PlacementHubClient): Promise<Map<string, string[]>> {
-  const rules = await hub.list<PlacementRule>(PLACEMENT_RULE_TYPE, {
+  const rules = await hub.list<PlacementRule>(PLACEMENT_RULE, {
     namespace: hub.ramenNamespace,
     labelSelector: RAMEN_LABELS.createdByRamen,
   });

@@ -2,8 +2,9 @@
  * Delivers a Secret to managed clusters through an OCM Policy. The Policy holds only templates, so no key appears in a
  * ManifestWork or a workflow history (P19.3, P21.5).
  */
+import { PLACEMENT_RULE } from '../../api/placement/placement-rule.js';
 import { keyOf } from '../../kube/client.js';
-import { KubeError } from '../../kube/error.js';
+import { isKindNotFound } from '../../kube/error.js';
 import type { KubeMeta, ObjectKey, TypedObject } from '../../kube/object.js';
 import { CREATED_BY_RAMEN } from './cluster-work.js';
 import type { PlacementHubClient } from './hub.js';
@@ -12,7 +13,6 @@ import { ensureHubObject, hasAllFields, type EnsureResult } from './hub-objects.
 const POLICY_GROUP = 'policy.open-cluster-management.io';
 const RULE_GROUP = 'apps.open-cluster-management.io';
 export const POLICY_TYPE = { apiVersion: `${POLICY_GROUP}/v1`, kind: 'Policy' };
-export const PLACEMENT_RULE_TYPE = { apiVersion: `${RULE_GROUP}/v1`, kind: 'PlacementRule' };
 const BINDING_TYPE = { apiVersion: `${POLICY_GROUP}/v1`, kind: 'PlacementBinding' };
 /** A change of this annotation makes OCM resolve the Policy's hub templates again. */
 const TRIGGER = `${POLICY_GROUP}/trigger-update`;
@@ -90,7 +90,7 @@ export async function removeSecretDelivery(
   const keys: ObjectKey[] = [
     { ...BINDING_TYPE, namespace, name: binding },
     { ...POLICY_TYPE, namespace, name: policy },
-    { ...PLACEMENT_RULE_TYPE, namespace, name: rule },
+    { ...PLACEMENT_RULE, namespace, name: rule },
   ];
   let existed = false;
   for (const key of keys) {
@@ -109,11 +109,11 @@ export async function findMissingDeliveryCrds(
   options: { refresh?: true } = {},
 ): Promise<string | undefined> {
   const missing: string[] = [];
-  for (const { apiVersion, kind } of [POLICY_TYPE, BINDING_TYPE, PLACEMENT_RULE_TYPE]) {
+  for (const { apiVersion, kind } of [POLICY_TYPE, BINDING_TYPE, PLACEMENT_RULE]) {
     try {
       await hub.kube.resolve(apiVersion, kind, options);
     } catch (error) {
-      if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
+      if (!isKindNotFound(error)) throw error;
       missing.push(`${kind} (${apiVersion})`);
     }
   }
@@ -133,7 +133,7 @@ const buildMetadata = ({ names, owner }: SecretDelivery, name: string): KubeMeta
 });
 
 const buildRule = (delivery: SecretDelivery): TypedObject => ({
-  ...PLACEMENT_RULE_TYPE,
+  ...PLACEMENT_RULE,
   metadata: buildMetadata(delivery, delivery.names.rule),
   spec: {
     clusters: delivery.clusters.map((name) => ({ name })),

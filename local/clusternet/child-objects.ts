@@ -1,7 +1,7 @@
 /** Applies and removes objects in a child cluster the way Clusternet's deployer does. */
 import { errorMessage } from '../../api/core/errors.js';
 import { keyOf, type KubeClient } from '../../kube/client.js';
-import { isAlreadyExists, KubeError } from '../../kube/error.js';
+import { isKindNotFound, isAlreadyExists } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
 import { simulatorFieldManager } from './field-manager.js';
 import { clusternetNames } from './labels.js';
@@ -51,7 +51,7 @@ async function withDefaultNamespace(
     const { namespace = 'default' } = object.metadata;
     return { ...object, metadata: { ...object.metadata, namespace } };
   } catch (error) {
-    if (error instanceof KubeError && error.reason === 'KindNotFound') return undefined;
+    if (isKindNotFound(error)) return undefined;
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 /** The work agent: applies ManifestWorks to its cluster (open-cluster-management.io/ocm, pkg/work/spoke). */
 import type { KubeMeta, KubeObject, ObjectKey, TypedObject } from '../../kube/object.js';
-import { KubeError } from '../../kube/error.js';
+import { isKindNotFound, KubeError } from '../../kube/error.js';
 import { DelayTracker, type SimAgent, type SimAgentContext } from './agent.js';
 import { createSimCache, splitCacheKey } from './cache.js';
 import { toSortedJson } from './canonical.js';
@@ -179,7 +179,7 @@ async function prune({ own }: SimAgentContext, tracked: AppliedWork, kept: Objec
   for (const key of dropped)
     if (!shared.includes(identityOf(key)))
       await own.delete(key).catch((error: unknown) => {
-        if (!(error instanceof KubeError && error.reason === 'KindNotFound')) throw error;
+        if (!isKindNotFound(error)) throw error;
       });
 }
 

@@ -3,7 +3,7 @@ import type { Policy } from '../../../api/plan/policy.js';
 import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPolicy, DRPolicySpec } from '../../../api/plan/schema/policy.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isRetryable, KubeError } from '../../../kube/error.js';
+import { isKindNotFound, isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 /** Provides the current policy for a namespace. */
@@ -33,7 +33,7 @@ export function createPolicyCache(kube: KubeClient): PolicyCache {
       return last;
     } catch (error) {
       // An installation with older CRDs has no DRPolicy kind.
-      if (error instanceof KubeError && error.reason === 'KindNotFound') return [];
+      if (isKindNotFound(error)) return [];
       if (last !== undefined && isRetryable(error)) return last;
       throw error;
     }

@@ -2,7 +2,7 @@
 import { isObject } from '../../../api/core/json.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { KubeError } from '../../../kube/error.js';
+import { isKindNotFound } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 
 /** Metadata that the server owns. */
@@ -62,7 +62,7 @@ export async function getObjectIfServed(
   try {
     return await kube.get(key, { signal });
   } catch (error) {
-    if (error instanceof KubeError && error.reason === 'KindNotFound') return undefined;
+    if (isKindNotFound(error)) return undefined;
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the objects of one kind, in the namespace that the flags select. */
 import type { PrinterColumn } from '../../../api/core/kind-descriptor.js';
-import { KubeError } from '../../../kube/error.js';
+import { isKindNotFound } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { ClusterConnection } from '../core/cluster.js';
 import { inNamespace, type CommandContext } from '../core/context.js';
@@ -42,7 +42,7 @@ export async function openKindSource(
       ? undefined
       : (context.options.namespace ?? support.defaultNamespace ?? cluster.namespace);
   const rethrow = (error: unknown): never => {
-    const isCrdMissing = error instanceof KubeError && error.reason === 'KindNotFound';
+    const isCrdMissing = isKindNotFound(error);
     throw (isCrdMissing ? support.explainMissingCrd?.(context) : undefined) ?? error;
   };
   return {

@@ -2,7 +2,7 @@
 import { findRamenCondition, primaryClusterOf } from '../../../api/placement/control.js';
 import { DRPC } from '../../../api/placement/names.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
-import { KubeError } from '../../../kube/error.js';
+import { isKindNotFound } from '../../../kube/error.js';
 import { CliError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
@@ -34,9 +34,7 @@ export async function loadDrpc(context: CommandContext, text: string): Promise<L
   const hub = await context.openCluster();
   const key = { ...DRPC, namespace: hub.namespace, name };
   const control = await hub.kube.get<DRPlacementControl>(key).catch((error: unknown) => {
-    throw error instanceof KubeError && error.reason === 'KindNotFound'
-      ? buildMissingCrdError(DRPC.kind)
-      : error;
+    throw isKindNotFound(error) ? buildMissingCrdError(DRPC.kind) : error;
   });
   if (control !== undefined) return { hub, key, control };
   const missing = { namespace: hub.namespace, name, formatCommand: context.formatCommand };

@@ -1,7 +1,7 @@
 /** Helpers shared by the Clusternet actions. */
 import type { Refusal } from '../../../../api/core/refusal.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { KubeError } from '../../../../kube/error.js';
+import { isKindNotFound } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
 export const APPS = 'apps.clusternet.io/v1alpha1';
@@ -39,7 +39,7 @@ export async function checkClusternetKind(kube: KubeClient, kind: string): Promi
     await kube.resolve(APPS, kind);
     return undefined;
   } catch (error) {
-    if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
+    if (!isKindNotFound(error)) throw error;
     return {
       reason: 'KindNotFound',
       message: `the cluster does not serve kind ${kind} of ${APPS}: Clusternet is not installed; install Clusternet, or remove this action`,

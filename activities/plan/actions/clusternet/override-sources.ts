@@ -1,6 +1,6 @@
 /** Reads a feed's Manifest, and the overrides that apply to it, from the parent cluster. */
 import type { KubeClient } from '../../../../kube/client.js';
-import { KubeError } from '../../../../kube/error.js';
+import { isKindNotFound } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 
 /** The namespace in which Clusternet stores the objects that feeds reference. */
@@ -39,7 +39,7 @@ export async function readOverrideSources(
   const list = async (kind: OverrideQuery['kind'], namespace?: string): Promise<KubeObject[]> => {
     const scope = { signal, ...(namespace !== undefined && { namespace }) };
     const { items } = await kube.list({ apiVersion: APPS, kind }, scope).catch((error: unknown) => {
-      if (error instanceof KubeError && error.reason === 'KindNotFound') return { items: [] };
+      if (isKindNotFound(error)) return { items: [] };
       throw error;
     });
     return items;

@@ -1,10 +1,11 @@
+import { isKindNotFound } from '../../../../kube/error.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { isObject } from '../../../../api/core/json.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { isCrdObject, isKindNotFound } from './documents.js';
+import { isCrdObject } from './documents.js';
 import type { Attempt } from '../../attempt/handler.js';
 import type { ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';

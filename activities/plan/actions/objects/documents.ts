@@ -6,7 +6,7 @@ import type { RenderScope } from '../../../../api/plan/template/render.js';
 import { adviseOnRequestKind } from '../../../../api/plan/validate/manifest-advice.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ResourceType } from '../../../../kube/discovery.js';
-import { KubeError } from '../../../../kube/error.js';
+import { isKindNotFound } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { ObjectOperation } from '../../objects/object-task.js';
@@ -116,10 +116,6 @@ async function resolveWithRefresh(kube: KubeClient, apiVersion: string, kind: st
     return kube.resolve(apiVersion, kind, { refresh: true });
   }
 }
-
-/** Whether an error means that the cluster does not serve the kind. */
-export const isKindNotFound = (error: unknown): error is KubeError =>
-  error instanceof KubeError && error.reason === 'KindNotFound';
 
 export const isCrdObject = ({ apiVersion = '', kind }: KubeObject): boolean =>
   kind === 'CustomResourceDefinition' && apiVersion.startsWith('apiextensions.k8s.io/');

@@ -1,13 +1,8 @@
+import { isKindNotFound } from '../../../../kube/error.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import {
-  findCrdSpec,
-  sortForOperation,
-  isKindNotFound,
-  assignNamespaces,
-  readManifest,
-} from './documents.js';
+import { findCrdSpec, sortForOperation, assignNamespaces, readManifest } from './documents.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { FINALIZER_WAIT_MS } from './object-action.js';
 import type { ObjectHandlerOptions, OutputsBuilder } from './object-action.js';

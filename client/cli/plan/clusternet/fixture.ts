@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { connectToChildCluster } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { ChildConnection } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isAlreadyExists, isNotFound, KubeError } from '../../../../kube/error.js';
+import { isKindNotFound, isAlreadyExists, isNotFound } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -45,7 +45,7 @@ export async function selectCheckMembers(
   const { items } = await kube
     .list<ManagedCluster>({ apiVersion: CLUSTERS_API_VERSION, kind: 'ManagedCluster' }, { signal })
     .catch((error: unknown) => {
-      if (!(error instanceof KubeError) || error.reason !== 'KindNotFound') throw error;
+      if (!isKindNotFound(error)) throw error;
       throw new CliError('Clusternet is not installed in this cluster: it does not serve ManagedCluster', {
         hints: ['choose the parent cluster with --context or --kubeconfig'],
       });

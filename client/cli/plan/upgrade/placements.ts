@@ -12,7 +12,7 @@ import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl, ManifestWork } from '../../../../api/placement/types.js';
 import { hasVolSync } from '../../../../api/placement/volsync.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { KubeError } from '../../../../kube/error.js';
+import { isKindNotFound } from '../../../../kube/error.js';
 
 /** The ID of this change in the changelog, and the first release that includes it. */
 export const PLACEMENTS_CHANGE = { id: 'placements', since: '0.2.0' } as const;
@@ -23,7 +23,7 @@ export async function listPlacementFeaturesInUse(kube: Pick<KubeClient, 'list'>)
     try {
       return (await kube.list<T>(type)).items;
     } catch (error) {
-      if (error instanceof KubeError && error.reason === 'KindNotFound') return [];
+      if (isKindNotFound(error)) return [];
       throw error;
     }
   };
