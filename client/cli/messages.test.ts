@@ -26,7 +26,9 @@ describe('messages', () => {
   it('name no page of docs/, no npm script and no npx', () => {
     expect(lines.length).toBeGreaterThan(10_000);
     const found = lines.filter((line) => /[ ('"`](docs\/|scripts\/|npm (run|test|ci)\b|npx )/.test(line));
-    expect(found.filter((line) => !line.startsWith('client/cli/core/program-name.ts'))).toEqual([]);
+    // `init --operator` names the scripts of the project that it writes, which its own test checks.
+    const exempt = ['client/cli/core/program-name.ts', 'client/cli/task-flow/work/init.ts'];
+    expect(found.filter((line) => !exempt.some((file) => line.startsWith(file)))).toEqual([]);
   });
 
   it('give the real path of a shipped file, or state that it is in the package', () => {

@@ -6,6 +6,8 @@ import { clusterSpec, tenantSpec, topologyOf } from './oceanbase.js';
 const cluster = clusterSpec('db');
 const metadata = { name: 'it', namespace: 'here' };
 
+const readNothing = () => ({ get: () => Promise.resolve(undefined), list: () => Promise.resolve([]) });
+
 function review(path: string, kind: string, change: object) {
   const spec = kind === 'OBCluster' ? cluster : tenantSpec('shop', 'db');
   const request = {
@@ -17,7 +19,7 @@ function review(path: string, kind: string, change: object) {
     oldObject: { metadata, spec },
     object: { metadata, spec: { ...spec, ...change } },
   };
-  return flowRules(oceanbase, () => Promise.resolve(true))(path, request);
+  return flowRules(oceanbase, () => Promise.resolve(true), readNothing)(path, request);
 }
 
 test.each([
@@ -39,8 +41,8 @@ test.each([
     { tenantRole: 'STANDBY', source: { tenant: 'there/other' } },
   ],
   ['OBTenant', 'spec.source.tenant: is missing', { tenantRole: 'STANDBY' }],
-])('[F7.2] admission rejects an %s: %s', (kind, message, change) => {
-  expect(review('/validate', kind, change)).toMatchObject({
+])('[F7.2] admission rejects an %s: %s', async (kind, message, change) => {
+  expect(await review('/validate', kind, change)).toMatchObject({
     allowed: false,
     message: expect.stringContaining(message),
   });
@@ -50,7 +52,7 @@ test.each(['update', 'delete'])(
   '[F6.8] permission to %s alone is not enough to abandon an object',
   async (permission) => {
     const object = { metadata, spec: { type: 'delete', targetKind: 'OBCluster', targetResName: 'db' } };
-    const rules = flowRules(oceanbase, (_who, { verb }) => Promise.resolve(verb === permission));
+    const rules = flowRules(oceanbase, (_who, { verb }) => Promise.resolve(verb === permission), readNothing);
     expect(
       await rules('/validate', {
         uid: '',

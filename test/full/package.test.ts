@@ -1,6 +1,6 @@
 /** Drover as a user gets it without a checkout: from a tarball and from a git URL, locally and globally. */
 import { execFile, spawn } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -181,7 +181,7 @@ describe.each([
     await symlink(join(project, '.drover'), join(folder, '.drover'));
     await drover('kubectl apply -f my-operator/manifests/crds.yaml');
     await drover('kubectl wait --for=condition=Established -f my-operator/manifests/crds.yaml');
-    const { pid } = spawn('npm', ['run', 'local'], {
+    const { pid } = spawn('npm', ['start'], {
       cwd: folder,
       env,
       detached: true,

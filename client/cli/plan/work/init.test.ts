@@ -56,6 +56,13 @@ describe('drover init', () => {
     expect(await readFile(join(target, 'package.json'), 'utf8')).not.toContain('"drover"');
   });
 
+  it('with --operator, names the npm scripts of the project', async () => {
+    const { output } = await drover('init', '--operator', dir);
+    const { scripts } = JSON.parse(await readFile(join(dir, 'package.json'), 'utf8')) as { scripts: object };
+    const named = [...output.matchAll(/npm (?!install)(?:run )?(\w+)/g)].map(([, name]) => name);
+    expect(named).toEqual(Object.keys(scripts));
+  });
+
   it('with --operator, leaves an existing package.json alone', async () => {
     await writeFile(join(dir, 'package.json'), '{}');
     await expect(drover('init', '--operator', dir)).rejects.toThrow('already contains package.json');

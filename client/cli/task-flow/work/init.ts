@@ -14,7 +14,7 @@ const PACKAGE = {
   type: 'module',
   scripts: {
     build: 'tsc && drover generate operator dist/operator.js --to manifests',
-    local: `TEMPORAL_ADDRESS=$(node -p "require('./.drover/endpoints.json').temporal") node dist/main.js --kubeconfig .drover/kubeconfig`,
+    start: `TEMPORAL_ADDRESS=$(node -p "require('./.drover/endpoints.json').temporal") node dist/main.js --kubeconfig .drover/kubeconfig`,
   },
   devDependencies: { '@types/node': '^20.19.0', typescript: '^7.0.2' },
 };
@@ -39,7 +39,7 @@ const FILES: readonly { file: string; purpose: string; content?: string }[] = [
   { file: 'operator.ts', purpose: 'the kind Bundle, its tasks and its flow' },
   { file: 'main.ts', purpose: 'the program that runs the operator' },
   { file: 'bundle.yaml', purpose: 'a Bundle to try' },
-  { file: 'package.json', purpose: 'the scripts "build" and "local"', content: formatJson(PACKAGE) },
+  { file: 'package.json', purpose: 'the scripts "build" and "start"', content: formatJson(PACKAGE) },
   { file: 'tsconfig.json', purpose: 'compiler settings', content: formatJson(TSCONFIG) },
 ];
 
@@ -69,7 +69,7 @@ const listNextCommands = (dir: string): string[] => [
   'npm run build',
   'npx drover up',
   'npx drover kubectl apply -f manifests/crds.yaml',
-  'npm run local          # keeps running; continue in a second terminal',
+  'npm start              # keeps running; continue in a second terminal',
   'npx drover kubectl apply -f bundle.yaml',
   'npx drover flow watch bundle/shop',
 ];
