@@ -72,6 +72,8 @@ export interface Wheel {
   file: string;
   sha256: string;
   pipPlatform: string;
+  /** For a wheel that is built for one version of Python, which need not be the installed one. */
+  pythonVersion?: string;
 }
 
 /** A binary that is repackaged as a Python package. */

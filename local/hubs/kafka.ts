@@ -1,19 +1,14 @@
 /** A single Kafka broker on loopback. This is the only part of Drover that needs Java and Maven. */
-import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { DoctorFinding } from '../finding.js';
-import { cacheDir, type DataPaths } from '../paths.js';
-import { withProgress, type LocalProgress } from '../progress.js';
+import { fetchJavaLibraries, JAVA_REQUIREMENTS, runJavaTool } from '../java.js';
+import type { DataPaths } from '../paths.js';
+import type { LocalProgress } from '../progress.js';
 import type { ProcessRunner } from '../runner.js';
 import { writePrivateFileAtomically } from '../state.js';
 
-const run = promisify(execFile);
-const REQUIREMENTS = 'Java 17 or later and Maven';
 const JVM = ['-Xms96m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dlog4j2.level=WARN'];
 /** Any 16 bytes in base64url. */
 const CLUSTER_ID = 'ZHJvdmVyLWxvY2FsLWthZg';
@@ -26,7 +21,7 @@ export function kafkaFinding(env: NodeJS.ProcessEnv): DoctorFinding {
   return {
     subject: 'kafka',
     level: 'ok',
-    message: `only "up --kafka" needs ${REQUIREMENTS}; ${missing.length === 0 ? 'java and mvn are on the PATH' : `not on the PATH: ${missing.join(', ')}`}`,
+    message: `only "up --kafka" needs ${JAVA_REQUIREMENTS}; ${missing.length === 0 ? 'java and mvn are on the PATH' : `not on the PATH: ${missing.join(', ')}`}`,
   };
 }
 
@@ -76,9 +71,11 @@ export async function prepareKafka(options: {
   });
   const overrides = Object.entries(settings).map(([name, value]) => `${name}=${value}\n`);
   await writePrivateFileAtomically(file, defaults + overrides.join(''));
-  const java = [...JVM, '-cp', join(await fetchLibraries(progress), '*')];
+  const pom = join(packageRoot(), 'local', 'build', 'kafka', 'pom.xml');
+  const java = [...JVM, '-cp', await fetchJavaLibraries('kafka', pom, progress)];
   const format = ['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', file, ...formatArgs];
-  if (!existsSync(join(folder, 'data', 'meta.properties'))) await mustRun('java', [...java, ...format]);
+  if (!existsSync(join(folder, 'data', 'meta.properties')))
+    await runJavaTool('kafka', 'java', [...java, ...format]);
   return { command: 'java', args: [...java, 'kafka.Kafka', file] };
 }
 
@@ -117,49 +114,3 @@ transaction.state.log.min.isr=1
 share.coordinator.state.topic.replication.factor=1
 share.coordinator.state.topic.min.isr=1
 `;
-
-/** @returns the cache directory that holds the JAR files */
-async function fetchLibraries(progress: LocalProgress): Promise<string> {
-  const pom = join(packageRoot(), 'local', 'build', 'kafka', 'pom.xml');
-  const folder = join(
-    cacheDir(),
-    `kafka-${createHash('sha256')
-      .update(await readFile(pom))
-      .digest('hex')
-      .slice(0, 12)}`,
-  );
-  if (existsSync(folder)) return folder;
-  await mkdir(cacheDir(), { recursive: true });
-  const staging = await mkdtemp(`${folder}-`);
-  try {
-    const args = [
-      '-q',
-      '-B',
-      '-f',
-      pom,
-      'dependency:copy-dependencies',
-      '-DincludeScope=runtime',
-      `-DoutputDirectory=${staging}`,
-    ];
-    await withProgress(
-      progress,
-      'kafka',
-      'downloading with Maven',
-      () => mustRun('mvn', args),
-      () => 'fetched',
-    );
-    if (!existsSync(folder)) await rename(staging, folder);
-  } finally {
-    await rm(staging, { recursive: true, force: true });
-  }
-  return folder;
-}
-
-async function mustRun(command: string, args: string[]): Promise<void> {
-  await run(command, args).catch((error: Error & { stdout?: string }) => {
-    throw new Error(
-      `Kafka needs ${REQUIREMENTS}, and ${command} failed: ${(error.stdout || error.message).slice(0, 1000)}`,
-      { cause: error },
-    );
-  });
-}
