@@ -1,8 +1,8 @@
 /** The steps of `verify.js`, and the order in which each suite runs them. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync } from 'node:fs';
 import { availableParallelism, tmpdir, totalmem } from 'node:os';
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 
 export const MINUTE = 60_000;
 /** The memory that one stack and its tests need, in bytes. */
@@ -17,6 +17,9 @@ const STACKS =
 /** Where the steps of this run write their reports. */
 export const results = mkdtempSync(join(tmpdir(), 'drover-verify-'));
 export const hookFailuresOf = (name) => join(results, `${name}.hook-failures.jsonl`);
+/** Where the OceanBase simulator records the statements that it receives, for the step "sql-grammar". */
+const SQL_ENV = { DROVER_TEST_SQL_DIR: resolve(process.env.DROVER_TEST_SQL_DIR || join(results, 'sql')) };
+mkdirSync(SQL_ENV.DROVER_TEST_SQL_DIR, { recursive: true });
 const vitest = (name, config) => [
   'vitest',
   'run',
@@ -52,7 +55,7 @@ const integration = (name, args, limit) => ({
   command: [...vitest(name, 'vitest.integration.config.ts'), ...args.filters, ...args.files],
   limit,
   tests: true,
-  env: { DROVER_TEST_STACKS: STACKS },
+  env: { ...SQL_ENV, DROVER_TEST_STACKS: STACKS },
   again: (files) => [
     ...vitest(`${name}-again`, 'vitest.integration.config.ts'),
     ...args.filters,
@@ -109,6 +112,13 @@ export const allSteps = ({ nightly = false } = {}) => [
     ],
     limit: 20 * MINUTE,
     tests: true,
+    env: SQL_ENV,
+  },
+  {
+    name: 'sql-grammar',
+    command: [process.execPath, 'dist/scripts/sql-grammar.js'],
+    limit: 15 * MINUTE,
+    env: SQL_ENV,
   },
 ];
 
@@ -126,7 +136,13 @@ export const QUICK = [
 ];
 
 /** `npm run test:full`. */
-export const FULL = [...QUICK, [['faults-build', 'faults']], [['integration']], [['smoke']]];
+export const FULL = [
+  ...QUICK,
+  [['faults-build', 'faults']],
+  [['integration']],
+  [['smoke']],
+  [['sql-grammar']],
+];
 
 /** Returns the step sequences for the inner loop: the checks that the changed files can affect, without servers. */
 export function stepsForChanges(commit) {
