@@ -1,22 +1,13 @@
-import type { LogEntry } from './database.js';
 import type { Fault, FaultOptions } from './faults.js';
-import type { Pool, Tenant } from './model.js';
-
-/** A cluster as the simulator reports it. */
-export interface SimulatedClusterView {
-  id: string;
-  zones: Record<string, string>;
-  servers: Record<string, string>;
-  parameters: Record<string, string>;
-  pools: Record<string, Pool>;
-  tenants: Record<string, Omit<Tenant, 'passwords'>>;
-}
+import type { Violation } from './model.js';
+import type { LogEntry } from './records.js';
+import type { ClusterReport } from './report.js';
 
 /** Inspects the simulator and injects faults. A `scope` is a namespace, or the `<namespace>/<name>` of an OBCluster. */
 export interface SimulatorClient {
-  log(scope?: string): Promise<Omit<LogEntry, 'password'>[]>;
-  clusters(scope?: string): Promise<SimulatedClusterView[]>;
-  violations(scope?: string): Promise<{ cluster: string; what: string }[]>;
+  log(scope?: string): Promise<LogEntry[]>;
+  clusters(scope?: string): Promise<ClusterReport[]>;
+  violations(scope?: string): Promise<Violation[]>;
   faults(): Promise<Fault[]>;
   addFault(fault: FaultOptions): Promise<Fault>;
   /**

@@ -1,88 +1,151 @@
-/** Runs statements and keeps a journal. The journal provides the log and restores the state after a restart. */
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { bootstrap, CLUSTER_STATEMENTS } from './cluster-statements.js';
-import { rejectUnless, findOrReject, StatementRejectedError } from './model.js';
-import type { SqlCall, SimulatorState } from './model.js';
-import { TENANT_STATEMENTS } from './tenant-statements.js';
+/**
+ * The simulated clusters, without a network or Kubernetes. Every change is in the journal before a client can observe
+ * it, so the process can be killed at any point.
+ */
+import { authenticate } from './access.js';
+import type { Credentials } from './access.js';
+import type { Session, SimulatorState, World } from './context.js';
+import { catchRejection, reject, SqlError } from './errors.js';
+import type { Faults } from './faults.js';
+import { JobQueue } from './jobs.js';
+import { appendToJournal, recoverJournal } from './journal.js';
+import { identifyLegacyClusters, runLegacyCall } from './legacy.js';
+import type { LegacyCall, LegacyResult } from './legacy.js';
+import type { ObserverPod, Violation } from './model.js';
+import { replayRecord, toLogEntries } from './records.js';
+import type { JournalRecord, LogEntry } from './records.js';
+import { reportCluster } from './report.js';
+import type { ClusterReport } from './report.js';
+import { parseStatement } from './sql/parse.js';
+import type { ParsedStatement } from './sql/parse.js';
+import { isWriteStatement } from './sql/statement.js';
+import type { ResultSet, Statement } from './sql/statement.js';
 
-/** A write statement. */
-export interface LogEntry extends SqlCall {
-  at: string;
-  /** The error code. Absent if the statement took effect. */
-  refused?: string;
+interface DatabaseOptions {
+  journal: string;
+  /** Finds the live Pod at the address of a Pod or a Service. */
+  findPod: World['findPod'];
+  now?: () => number;
+  /** The database applies `lag`, `stuck`, `storage-down` and `job-stuck`. The server applies the faults on calls. */
+  faults?: Faults;
 }
 
-export type StatementResult = { rows: unknown } | { error: { code: string; message: string } };
+export type QueryResult = ResultSet | SqlError;
 
-export interface SimulatedDatabase {
-  run(call: SqlCall): StatementResult;
-  /** Includes passwords; the HTTP server strips them. */
-  log: readonly LogEntry[];
-  violations: readonly { cluster: string; what: string }[];
-  clusters: SimulatorState['clusters'];
+export interface Connection {
+  query(sql: string): QueryResult;
+  /** Parses a statement without running it, so that the caller can match faults and delay it. */
+  prepare(sql: string): (Pick<Statement, 'label' | 'args'> & { run: () => QueryResult }) | SqlError;
 }
 
-const STATEMENTS = new Map(Object.entries({ ...CLUSTER_STATEMENTS, ...TENANT_STATEMENTS }));
-/** All statements that the database supports. */
-export const STATEMENT_NAMES = ['bootstrap', ...STATEMENTS.keys()];
-const ALLOWED_FOR_ANY_TENANT = ['list users', 'create user', 'set password'];
+const execute = (statement: Statement, world: World, session: Session): QueryResult =>
+  catchRejection(() => statement.run(world, session) ?? { columns: [], rows: [] });
 
-/** Whether a statement is read-only. */
-export const isReadStatement = (statement: string): boolean => statement.startsWith('list ');
+export class SimulatedDatabase {
+  readonly log: LogEntry[] = [];
+  readonly findPod: World['findPod'];
+  readonly #options: DatabaseOptions;
+  readonly #state: SimulatorState = {
+    clusters: new Map(),
+    storage: new Map(),
+    jobs: new JobQueue(),
+    violations: [],
+  };
 
-function execute(world: SimulatorState, call: SqlCall): unknown {
-  if (call.statement === 'bootstrap') return bootstrap(world, call);
-  const cluster = world.clusters.get(call.cluster);
-  rejectUnless(cluster !== undefined, 'NotBootstrapped', 'the cluster is not bootstrapped');
-  const session = findOrReject(cluster.tenants, 'tenant', call.tenant);
-  const mayRun =
-    session.passwords.get(call.user) === call.password &&
-    (call.tenant === 'sys' || ALLOWED_FOR_ANY_TENANT.includes(call.statement));
-  rejectUnless(mayRun, 'AccessDenied', `access denied for ${call.user}@${call.tenant}`);
-  return findOrReject(
-    STATEMENTS,
-    'statement',
-    call.statement,
-  )({ world, cluster, session }, call.args as never);
+  constructor(options: DatabaseOptions) {
+    this.#options = options;
+    this.findPod = options.findPod;
+    for (const record of recoverJournal<JournalRecord>(options.journal)) {
+      replayRecord(this.#state, record);
+      this.log.push(...toLogEntries(record));
+    }
+  }
+
+  logIn({ address, ...credentials }: Credentials & { address: string }): Connection | SqlError {
+    identifyLegacyClusters(this.#state, this.findPod);
+    return catchRejection(() => {
+      const pod = this.findPod(address) ?? reject('CannotConnect', `Can't connect to server on '${address}'`);
+      return this.#connect(authenticate(this.advance(), pod, credentials));
+    });
+  }
+
+  runLegacyCall(call: LegacyCall): LegacyResult {
+    const world = this.advance();
+    const result = runLegacyCall(world, call);
+    const refused = 'error' in result ? result.error.code : undefined;
+    if (isWriteStatement(call.statement))
+      this.#record({ ...call, at: new Date(world.now).toISOString(), refused });
+    return result;
+  }
+
+  clusters(): ClusterReport[] {
+    return [...this.advance().clusters.values()].map(reportCluster);
+  }
+
+  violations(): Violation[] {
+    return [...this.#state.violations];
+  }
+
+  /** Finishes the jobs that are due, and returns the world at the current time. */
+  advance(): World {
+    const { faults, now: clock = Date.now } = this.#options;
+    const now = Math.floor(clock());
+    const hasFault: World['hasFault'] = (mode, cluster, name) =>
+      faults?.hit([mode], { cluster, name }) !== undefined;
+    for (const job of this.#state.jobs.due(now)) {
+      if (hasFault('job-stuck', job.cluster, job.tenant)) {
+        job.dueAt = now;
+        continue;
+      }
+      const isStorageDown = job.usesStorage === true && hasFault('storage-down', job.cluster, job.tenant);
+      const outcome = { now: job.dueAt, isStorageDown };
+      this.#state.jobs.finish(job.id, outcome);
+      this.#record({ job: job.id, ...outcome });
+    }
+    return { ...this.#state, now, findPod: this.findPod, hasFault };
+  }
+
+  #connect(session: Session): Connection {
+    const prepare: Connection['prepare'] = (sql) =>
+      catchRejection(() => {
+        const statement = parseStatement(sql, session);
+        return { label: statement.label, args: statement.args, run: () => this.#run(statement, session) };
+      });
+    function query(sql: string): QueryResult {
+      const prepared = prepare(sql);
+      return prepared instanceof SqlError ? prepared : prepared.run();
+    }
+    return { prepare, query };
+  }
+
+  #run(statement: ParsedStatement, session: Session): QueryResult {
+    const { label, args, key, text, redacted } = statement;
+    const world = this.advance();
+    if (label === undefined || !isWriteStatement(label)) return execute(statement, world, session);
+    const pods: Record<string, ObserverPod | undefined> = {};
+    const findPod: World['findPod'] = (address) => (pods[address] = this.findPod(address));
+    const result = execute(statement, { ...world, findPod }, session);
+    const entry: LogEntry = {
+      at: new Date(world.now).toISOString(),
+      cluster: session.pod.cluster,
+      tenant: session.tenant,
+      user: session.user,
+      statement: label,
+      args,
+      sql: redacted,
+      key,
+      ...(result instanceof SqlError && { refused: result.code, errno: result.errno }),
+    };
+    this.#record({ entry, text, session, pods });
+    return result;
+  }
+
+  #record(record: JournalRecord): void {
+    appendToJournal(this.#options.journal, record);
+    this.log.push(...toLogEntries(record));
+  }
 }
 
 /** Restores all clusters from a journal. */
-export function openSimulatedDatabase(
-  journal: string,
-  outside: Pick<SimulatorState, 'isAlive' | 'has'>,
-): SimulatedDatabase {
-  const violations: { cluster: string; what: string }[] = [];
-  const world: SimulatorState = {
-    ...outside,
-    clusters: new Map(),
-    violate: (cluster, what) => violations.push({ cluster, what }),
-  };
-  const lines = existsSync(journal) ? readFileSync(journal, 'utf8').split('\n').slice(0, -1) : [];
-  const log = lines.map((line) => JSON.parse(line) as LogEntry);
-  for (const entry of log)
-    if (entry.refused === undefined) execute({ ...world, isAlive: () => true, has: () => false }, entry);
-
-  function record(call: SqlCall, refused?: string): void {
-    if (isReadStatement(call.statement)) return;
-    const entry = { ...call, at: new Date().toISOString(), refused };
-    appendFileSync(journal, `${JSON.stringify(entry)}\n`);
-    log.push(entry);
-  }
-
-  return {
-    log,
-    violations,
-    clusters: world.clusters,
-    run(call) {
-      try {
-        const rows = execute(world, call) ?? [];
-        record(call);
-        return { rows };
-      } catch (error) {
-        if (!(error instanceof StatementRejectedError)) throw error;
-        record(call, error.code);
-        return { error: { code: error.code, message: error.message } };
-      }
-    },
-  };
-}
+export const openSimulatedDatabase = (options: DatabaseOptions): SimulatedDatabase =>
+  new SimulatedDatabase(options);

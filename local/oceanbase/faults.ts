@@ -1,12 +1,12 @@
 /** Fault injection for the simulator. */
 import { z } from 'zod';
-import { STATEMENT_NAMES } from './database.js';
+import { STATEMENT_LABELS } from './sql/statement.js';
 
 /** What each mode does to the calls that it matches. */
 export const FAULT_MODES = {
   dead: 'no response and no effect',
   slow: 'the call takes `ms` longer',
-  error: 'HTTP 500, no effect',
+  error: 'a retryable error, no effect',
   refuse: 'the database rejects the statement',
   lost: 'the call takes effect but the response is lost',
   late: 'no response; the call takes effect when the fault is cleared',
@@ -14,6 +14,8 @@ export const FAULT_MODES = {
   'hold-after': 'the call blocks after taking effect, until the fault is cleared',
   lag: 'the standby lags, so it cannot be promoted by a switchover',
   stuck: 'the tenant is stuck in the middle of a switchover',
+  'storage-down': 'backup destinations are unreachable',
+  'job-stuck': 'asynchronous jobs do not finish until the fault is cleared',
   'never-ready': 'new server Pods do not start',
 } as const;
 
@@ -24,8 +26,8 @@ export const faultSchema = z.strictObject({
   /** A namespace, the name of an OBCluster, or `<namespace>/<name>`. If absent, matches all clusters. */
   cluster: z.string().optional(),
   /** One statement, or `writes` for all write statements. If absent, matches all statements. */
-  statement: z.enum(['writes', ...STATEMENT_NAMES]).optional(),
-  /** The `name` in the arguments: a tenant, pool or parameter. */
+  statement: z.enum<string[]>(['writes', ...STATEMENT_LABELS]).optional(),
+  /** The `name` in the arguments: a tenant, pool, unit or parameter. */
   name: z.string().optional(),
   times: z.int().positive().optional(),
   ms: z.int().positive().optional(),

@@ -8,6 +8,7 @@ import { createInformer } from '../../kube/informer.js';
 import type { Informer } from '../../kube/informer.js';
 import type { KubeMeta, ObjectKey } from '../../kube/object.js';
 import { fakeNodeName } from '../fake-node/node.js';
+import type { World } from './context.js';
 import type { Faults } from './faults.js';
 
 interface Watched {
@@ -15,6 +16,7 @@ interface Watched {
   spec: {
     nodeName?: string;
     clusterIP?: string;
+    containers?: { env?: { name: string; value?: string }[] }[];
     volumes?: { persistentVolumeClaim?: { claimName: string } }[];
   };
   status?: { phase?: string; podIP?: string };
@@ -40,9 +42,9 @@ const keyOf = (kind: string, { metadata: { namespace, name } }: Watched): Object
 
 /**
  * Runs for the lifetime of the process.
- * @returns a function that reports whether a Pod responds at an address
+ * @returns a function that finds the live Pod at an address
  */
-export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(address: string) => boolean> {
+export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<World['findPod']> {
   const watch = async (kind: string): Promise<Informer<Watched>> => {
     const informer = createInformer<Watched>({ kube, apiVersion: 'v1', kind, labelSelector: CLUSTER_LABEL });
     void informer.run(new AbortController().signal);
@@ -92,15 +94,52 @@ export async function startPodFaker(kube: KubeClient, faults: Faults): Promise<(
     }
   });
 
-  return (address) =>
-    pods
-      .list()
-      .some(
-        ({ metadata, status }) =>
-          metadata.deletionTimestamp === undefined &&
-          status?.podIP !== undefined &&
-          [status.podIP, services.get(metadata.namespace, metadata.name)?.spec.clusterIP].includes(address),
-      );
+  return createPodLookup(pods, services, await watchClusterIds(kube));
+}
+
+/** Maps `<namespace>/<name>` to the id of a cluster. Entries are kept, because Pods can outlive their OBCluster. */
+async function watchClusterIds(kube: KubeClient): Promise<Map<string, string>> {
+  const ids = new Map<string, string>();
+  const clusters = createInformer<Watched>({
+    kube,
+    apiVersion: 'oceanbase.oceanbase.com/v1alpha1',
+    kind: 'OBCluster',
+    isOptional: true,
+    backoff: { minMs: RETRY_MS, maxMs: 1000 },
+  });
+  clusters.onChange(({ object }) => {
+    const {
+      namespace = '',
+      name,
+      uid = '',
+    } = clusters.get(object.metadata.namespace, object.metadata.name)?.metadata ?? object.metadata;
+    ids.set(`${namespace}/${name}`, `${namespace}/${name}/${uid}`);
+  });
+  void clusters.run(new AbortController().signal);
+  await clusters.whenSynced();
+  return ids;
+}
+
+function createPodLookup(
+  pods: Informer<Watched>,
+  services: Informer<Watched>,
+  clusterIds: Map<string, string>,
+): World['findPod'] {
+  function liveAddresses({ metadata, status }: Watched): string[] {
+    if (metadata.deletionTimestamp !== undefined || status?.podIP === undefined) return [];
+    const serviceIp = services.get(metadata.namespace, metadata.name)?.spec.clusterIP;
+    return serviceIp === undefined ? [status.podIP] : [status.podIP, serviceIp];
+  }
+  return (address) => {
+    const pod = pods.list().find((candidate) => liveAddresses(candidate).includes(address));
+    if (pod === undefined) return undefined;
+    const { namespace = '', labels = {} } = pod.metadata;
+    const cluster = clusterIds.get(`${namespace}/${labels[CLUSTER_LABEL] ?? ''}`);
+    const env = Object.fromEntries(
+      pod.spec.containers?.[0]?.env?.map(({ name, value }) => [name, value]) ?? [],
+    );
+    return cluster === undefined ? undefined : { cluster, addresses: liveAddresses(pod), env };
+  };
 }
 
 /** Calls the handler for each change to an object, and retries on failure as long as the object is unchanged. */

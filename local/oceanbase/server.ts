@@ -1,70 +1,69 @@
-/** The simulator's HTTP server. docs/operator-kit/oceanbase.md lists the routes. */
+/** The simulator's HTTP server. docs/dev/oceanbase-simulator.md lists the routes. */
 import { createServer } from 'node:http';
-import type { IncomingMessage, Server } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { isReadStatement } from './database.js';
-import type { SimulatedDatabase } from './database.js';
+import { runWithFaults } from './call-faults.js';
+import { SqlError } from './errors.js';
 import { FAULT_MODES, faultSchema, matchesScope } from './faults.js';
-import type { Faults } from './faults.js';
-import type { SqlCall } from './model.js';
+import { legacyCallSchema } from './legacy.js';
+import type { LegacyCall } from './legacy.js';
+import { serveObserver } from './mysql/observer.js';
+import type { SimulatorParts } from './mysql/observer.js';
 import { PAGE } from './page.js';
-
-interface Parts {
-  database: SimulatedDatabase;
-  faults: Faults;
-}
 
 /** Undefined means that the connection is closed without a response. */
 type Response = { code?: number; body: unknown } | undefined;
 
-const CALL_FAULT_MODES = [
-  'dead',
-  'slow',
-  'error',
-  'refuse',
-  'lost',
-  'late',
-  'hold-before',
-  'hold-after',
-] as const;
-
-const withoutSecrets = (key: string, value: unknown): unknown =>
-  key.startsWith('password') ? undefined : value instanceof Map ? Object.fromEntries(value) : value;
-
 /** Creates the server without starting to listen. */
-export const createSimulator = (parts: Parts): Server =>
-  createServer({ keepAliveTimeout: 300_000 }, (request, response) => {
-    if (request.url === '/') return void response.writeHead(200, { 'content-type': 'text/html' }).end(PAGE);
-    void route(parts, request)
-      .catch((error: unknown): Response => ({
-        code: 400,
-        body: { message: error instanceof z.ZodError ? z.prettifyError(error) : String(error) },
-      }))
-      .then((result) => {
-        if (result === undefined) response.destroy();
-        else
-          response
-            .writeHead(result.code ?? 200, { 'content-type': 'application/json' })
-            .end(JSON.stringify(result.body, withoutSecrets));
-      });
-  });
+export const createSimulator = (parts: SimulatorParts): Server =>
+  createServer({ keepAliveTimeout: 300_000 })
+    .on('request', (request, response) => void respond(parts, request, response))
+    .on('connect', (request, socket) => openTunnel(parts, request.url ?? '', socket));
 
-async function route(parts: Parts, request: IncomingMessage): Promise<Response> {
+/** The target only selects a simulated observer. The simulator never opens a connection to it. */
+function openTunnel(parts: SimulatorParts, target: string, socket: Duplex): void {
+  const close = (): void => void socket.end(() => socket.destroy());
+  socket.on('error', () => socket.destroy());
+  const address = /^(.+):2881$/.exec(target)?.[1];
+  const pod = address === undefined ? undefined : parts.database.findPod(address);
+  socket.write(`HTTP/1.1 ${pod ? '200 Connection Established' : '502 Bad Gateway'}\r\n\r\n`);
+  if (address === undefined || pod === undefined) close();
+  else serveObserver({ ...parts, address, cluster: pod.cluster }, socket).then(close, close);
+}
+
+async function respond(
+  parts: SimulatorParts,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  if (request.url === '/') return void response.writeHead(200, { 'content-type': 'text/html' }).end(PAGE);
+  const result = await route(parts, request).catch((error: unknown): Response => ({
+    code: 400,
+    body: { message: error instanceof z.ZodError ? z.prettifyError(error) : String(error) },
+  }));
+  if (result === undefined) return void response.destroy();
+  response.writeHead(result.code ?? 200, { 'content-type': 'application/json' });
+  response.end(JSON.stringify(result.body));
+}
+
+async function route(parts: SimulatorParts, request: IncomingMessage): Promise<Response> {
   const { database, faults } = parts;
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://localhost');
   const isRequested = (cluster: string): boolean =>
     matchesScope(cluster, searchParams.get('cluster') ?? undefined);
+  // A change to the faults must not affect the jobs that were due before it.
+  database.advance();
   switch (`${request.method ?? ''} ${pathname}`) {
     case 'POST /sql':
-      return runWithFaults(parts, (await json(request)) as SqlCall);
+      return serveLegacyCall(parts, legacyCallSchema.parse(await json(request)));
     case 'GET /log':
       return { body: database.log.filter(({ cluster }) => isRequested(cluster)) };
     case 'GET /violations':
-      return { body: database.violations.filter(({ cluster }) => isRequested(cluster)) };
+      return { body: database.violations().filter(({ cluster }) => isRequested(cluster)) };
     case 'GET /clusters':
-      return { body: [...database.clusters.values()].filter(({ id }) => isRequested(id)) };
+      return { body: database.clusters().filter(({ id }) => isRequested(id)) };
     case 'GET /faults':
       return { body: faults.list() };
     case 'POST /faults':
@@ -82,24 +81,9 @@ async function route(parts: Parts, request: IncomingMessage): Promise<Response> 
   }
 }
 
-async function runWithFaults({ database, faults }: Parts, call: SqlCall): Promise<Response> {
-  const { cluster, statement, args } = call;
-  const fault = faults.hit(CALL_FAULT_MODES, {
-    cluster,
-    statements: isReadStatement(statement) ? [statement] : [statement, 'writes'],
-    name: args.name,
-  });
-  if (fault?.mode === 'dead') return undefined;
-  if (fault?.mode === 'error') return { code: 500, body: {} };
-  if (fault?.mode === 'refuse')
-    return { body: { error: { code: 'Refused', message: `refused by fault ${fault.id}` } } };
-  if (fault?.mode === 'late') {
-    fault.cleared.then(() => database.run(call)).catch(() => undefined);
-    return undefined;
-  }
-  if (fault?.mode === 'slow') await sleep(fault.ms ?? 1000);
-  if (fault?.mode === 'hold-before') await fault.cleared;
-  const body = database.run(call);
-  if (fault?.mode === 'hold-after') await fault.cleared;
-  return fault?.mode === 'lost' ? undefined : { body };
+async function serveLegacyCall({ database, faults }: SimulatorParts, call: LegacyCall): Promise<Response> {
+  const result = await runWithFaults(faults, call, () => database.runLegacyCall(call));
+  if (!(result instanceof SqlError)) return result && { body: result };
+  if (result.code === 'NotMaster') return { code: 500, body: {} };
+  return { body: { error: { code: 'Refused', message: result.message } } };
 }

@@ -7,7 +7,7 @@ import type { Attempt } from 'drover/operator';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { openSimulatedDatabase } from '../../../local/oceanbase/database.js';
-import type { SqlCall } from '../../../local/oceanbase/model.js';
+import type { LegacyCall as SqlCall } from '../../../local/oceanbase/legacy.js';
 import { InterpreterDriver } from './interpreter-driver.js';
 import { operation } from '../../../components/task-flow/oceanbase/operation/definition.js';
 import { initialFlowState } from '../../../workflows/task-flow/state.js';
@@ -19,10 +19,13 @@ const login = (side: string) => ({ cluster: `n/${side}/u`, tenant: 'sys', user: 
 
 /** Tenant `p` in cluster `p`, and its standby `s` in cluster `s`. */
 function openPair() {
-  const database = openSimulatedDatabase(devNull, { isAlive: () => true, has: () => false });
+  const database = openSimulatedDatabase({
+    journal: devNull,
+    findPod: (side) => ({ cluster: login(side).cluster, addresses: [side], env: {} }),
+  });
   for (const side of ['p', 's']) {
     const run = (statement: string, args: SqlCall['args'], tenant = 'sys') =>
-      database.run({ ...login(side), tenant, statement, args });
+      database.runLegacyCall({ ...login(side), tenant, statement, args });
     const source = side === 's' ? { ...login('p'), tenant: 'p', user: 'standbyro' } : undefined;
     run('bootstrap', { servers: [{ address: side, zone: 'z' }] });
     run('create pool', { name: 'pool', zone: 'z', unitNum: 1, unit: { maxCpu: 1, memory: 1 } });
@@ -38,8 +41,7 @@ function openPair() {
   }
   return {
     database,
-    roles: () =>
-      ['p', 's'].map((side) => database.clusters.get(login(side).cluster)?.tenants.get(side)?.role).join(),
+    roles: () => ['p', 's'].map((side, index) => database.clusters()[index]?.tenants[side]?.role).join(),
   };
 }
 
@@ -49,7 +51,7 @@ function openWorld() {
   const world = { silent: '', write: 'done' as string | number, late: [] as { at: number; call: SqlCall }[] };
   function applyDelayed(): void {
     for (const { call } of world.late.filter(({ at }) => at <= driver.now).toSorted((a, b) => a.at - b.at))
-      database.run(call);
+      database.runLegacyCall(call);
     world.late = world.late.filter(({ at }) => at > driver.now);
   }
   function send(call: SqlCall): unknown {
@@ -58,7 +60,7 @@ function openWorld() {
     if (call.cluster === login(world.silent).cluster) throw unreachable('silent');
     if (fate === 'refused') throw failed('Refused', 'refused');
     if (typeof fate === 'number') world.late.push({ at: driver.now + fate, call });
-    const answer = typeof fate === 'number' ? undefined : database.run(call);
+    const answer = typeof fate === 'number' ? undefined : database.runLegacyCall(call);
     if (answer === undefined || fate === 'lost') throw unreachable('no answer');
     if ('error' in answer) throw failed(answer.error.code, answer.error.message);
     return answer.rows;
@@ -112,7 +114,7 @@ test('[F8.3] [F8.5] [F8.6] a switchover never has two primaries, and ends with t
     await driver.run(4 * STATEMENT_MS);
     applyDelayed();
     ends.add(driver.trace.join());
-    expect(database.violations).toEqual([]);
+    expect(database.violations()).toEqual([]);
     expect(['SUCCESSFUL STANDBY,PRIMARY', 'FAILED PRIMARY,STANDBY']).toContain(
       `${driver.trace.at(-1) ?? ''} ${roles()}`,
     );
@@ -137,10 +139,10 @@ test('[F1.4] an operation that no worker picks up in time does not start', async
 
 test('[F11.2] the simulator rejects and logs a second bootstrap, and detects two primaries', () => {
   const { database } = openPair();
-  database.run({ ...login('p'), statement: 'bootstrap', args: {}, key: 'again' });
+  database.runLegacyCall({ ...login('p'), statement: 'bootstrap', args: {}, key: 'again' });
   expect(database.log.at(-1)).toMatchObject({ key: 'again', refused: 'AlreadyExists' });
-  database.run({ ...login('s'), statement: 'switchover to primary', args: { name: 's' } });
-  expect(database.violations).toHaveLength(1);
+  database.runLegacyCall({ ...login('s'), statement: 'switchover to primary', args: { name: 's' } });
+  expect(database.violations()).toHaveLength(1);
 });
 
 test('[F8.6] waits for a user decision if the standby becomes unreachable after its promotion was sent', async () => {

@@ -13,11 +13,12 @@ export function addOceanbaseSimCommand(program: Command, perform: CommandRunner)
     .addArgument(
       new Argument(
         '<what>',
-        'log, state, faults, clear, or a fault to inject such as dead, slow, refuse, lost, late, lag',
+        'log, state, faults, clear, or a fault to inject such as dead, slow, refuse, lost, late, lag, storage-down',
       ),
     )
     .option('--cluster <place>', 'only these clusters: a namespace, a name, or namespace/name')
     .option('--statement <statement>', 'only this statement, such as "add zone", or "writes"')
+    .option('--name <name>', 'only this tenant, pool, unit or parameter')
     .option('--times <count>', 'only this many calls', Number)
     .option('--ms <milliseconds>', 'delay added by the slow fault', Number)
     .action((what: string, flags: OceanbaseSimFlags, self: Command) =>
