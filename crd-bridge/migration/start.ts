@@ -18,7 +18,7 @@ import { readMigrationRunRecord, type MigrationRunRecord } from '../../api/migra
 import type { Migration } from '../../api/migration/schema.js';
 import { isMigrationEndPhase } from '../../api/migration/stages.js';
 import { validateMigration } from '../../api/migration/validate.js';
-import { isKindMissing } from '../../components/migration/shared/step-errors.js';
+import { isKindNotFound } from '../../kube/error.js';
 import { findRestoreKey } from '../core/foreign-marks.js';
 import type { StartDecision } from '../core/kind.js';
 import { keyOf, refOf } from '../core/object-ref.js';
@@ -107,7 +107,7 @@ async function loadHubLinks({ kube }: MigrationControllerDeps, migration: Migrat
     );
   } catch (error) {
     // The Validating stage reports that this cluster is not a global hub.
-    if (isKindMissing(error)) return readHubLinks([]);
+    if (isKindNotFound(error)) return readHubLinks([]);
     throw error;
   }
 }

@@ -5,7 +5,7 @@ import type { Migration } from '../../../api/migration/schema.js';
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import { clusterId } from '../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
-import { isKindMissing } from '../../../components/migration/shared/step-errors.js';
+import { isKindNotFound } from '../../../kube/error.js';
 import {
   readMigrationTokenKeys,
   type MigrationTokenKeys,
@@ -46,7 +46,7 @@ export async function openGlobalHub(context: CommandContext): Promise<GlobalHubC
   const { kube } = cluster;
   const namespace = context.options.namespace ?? GLOBAL_HUB_NAMESPACE;
   await kube.resolve(MIGRATION.apiVersion, MIGRATION.kind).catch((error: unknown) => {
-    if (!isKindMissing(error)) throw error;
+    if (!isKindNotFound(error)) throw error;
     throw buildMissingMigrationCrdError(context);
   });
   return {

@@ -9,7 +9,8 @@ import {
 import type { MigrationRun } from '../../../api/migration/signed-token.js';
 import type { KubeClient, ListOptions } from '../../../kube/client.js';
 import { listPages } from '../../../kube/pages.js';
-import { isKindMissing, type StepErrorClassifier } from '../shared/step-errors.js';
+import { isKindNotFound } from '../../../kube/error.js';
+import type { StepErrorClassifier } from '../shared/step-errors.js';
 
 /** The part of a Kubernetes client that steps use. */
 export type HubClient = Pick<KubeClient, 'get' | 'list' | 'create' | 'replace' | 'delete' | 'now' | 'raw'>;
@@ -69,7 +70,7 @@ export const readAddonConfig = ({ kube }: AgentHub, name: string): Promise<HubOb
 /** Resolves to the response, or to undefined if the hub does not have the CRD. */
 export const ifInstalled = <T>(request: Promise<T>): Promise<T | undefined> =>
   request.catch((error: unknown) => {
-    if (isKindMissing(error)) return undefined;
+    if (isKindNotFound(error)) return undefined;
     throw error;
   });
 

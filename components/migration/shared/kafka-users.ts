@@ -4,8 +4,7 @@
  */
 import { hasTrueHubCondition, type HubObject } from '../../../api/migration/hub-kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { KubeError } from '../../../kube/error.js';
-import { isKindMissing } from './step-errors.js';
+import { isKindNotFound, KubeError } from '../../../kube/error.js';
 
 export const KAFKA_USER = { apiVersion: 'kafka.strimzi.io/v1beta2', kind: 'KafkaUser' } as const;
 
@@ -37,7 +36,7 @@ export async function findHubKafkaUser(
     });
     return items.find(({ metadata }) => metadata.name === name);
   } catch (error) {
-    if (isKindMissing(error) || (error instanceof KubeError && error.code === 403)) return undefined;
+    if (isKindNotFound(error) || (error instanceof KubeError && error.code === 403)) return undefined;
     throw error;
   }
 }

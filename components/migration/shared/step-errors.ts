@@ -1,7 +1,7 @@
 /** Decides which API server errors are worth retrying, and describes them without quoting object contents. */
 import { LRUCache } from 'lru-cache';
 import { errorMessage } from '../../../api/core/errors.js';
-import { KubeError } from '../../../kube/error.js';
+import { isKindNotFound, KubeError } from '../../../kube/error.js';
 
 export interface StepErrorClassification {
   isFinal: boolean;
@@ -17,10 +17,6 @@ export type StepErrorClassifier = (error: unknown, key: string) => StepErrorClas
  */
 const DENIED_MS = 20_000;
 const MIN_DENIALS = 3;
-
-/** Whether the API server does not serve the requested kind. */
-export const isKindMissing = (error: unknown): boolean =>
-  error instanceof KubeError && error.reason === 'KindNotFound';
 
 /** @param options.isFinal decides which of the caller's own errors are final */
 export function createStepErrorClassifier(options: {
@@ -40,7 +36,7 @@ export function createStepErrorClassifier(options: {
         message: `the API server rejected ${kind} with ${error.code} ${error.reason}${fields === '' ? '' : ` at ${fields}`}`,
       };
     }
-    if (error.code !== 403) return { isFinal: isKindMissing(error), message };
+    if (error.code !== 403) return { isFinal: isKindNotFound(error), message };
     const { since, count } = denials.get(key) ?? { since: options.now(), count: 1 };
     denials.set(key, { since, count: count + 1 });
     return { isFinal: count >= MIN_DENIALS && options.now() - since >= DENIED_MS, message };
