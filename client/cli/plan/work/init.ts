@@ -5,6 +5,7 @@ import { schemaFileOf } from '../../../../api/core/json-schema.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { type CommandContext, quoteShellWord } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { printWrittenFiles } from '../../core/print-written-files.js';
 import { writeNewFiles } from '../../core/write-new-files.js';
 
 /** Hidden, so that `drover validate DIR` does not read the schemas as manifests. */
@@ -21,12 +22,11 @@ const TEMPLATES = [
 /** Writes the starter files into a directory and prints the commands that run them. */
 export async function initProject(context: CommandContext, dir: string): Promise<number> {
   await writeNewFiles(dir, await readStarterFiles());
-  const { out, outStyle } = context.terminal;
-  out(
-    `${outStyle.sign('Succeeded')} ${outStyle.bold(`wrote to ${dir === '.' ? 'the current directory' : dir}`)}`,
-  );
-  for (const { file, purpose } of TEMPLATES) out(`  ${file.padEnd(18)} ${purpose}`);
-  out(`  ${`${SCHEMA_DIR}/`.padEnd(18)} JSON Schemas for your editor`);
+  printWrittenFiles(context, dir, [
+    ...TEMPLATES,
+    { file: `${SCHEMA_DIR}/`, purpose: 'JSON Schemas for your editor' },
+  ]);
+  const { out } = context.terminal;
   out('Next:');
   for (const command of listNextCommands(context, dir)) out(`  ${command}`);
   return EXIT.ok;

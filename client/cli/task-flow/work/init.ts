@@ -5,6 +5,7 @@ import { packageRoot } from '../../../../runtime/package-root.js';
 import { packageVersion } from '../../../../runtime/package-version.js';
 import { type CommandContext, quoteShellWord } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
+import { printWrittenFiles } from '../../core/print-written-files.js';
 import { writeNewFiles } from '../../core/write-new-files.js';
 
 /** Drover is no dependency yet: it comes from a tarball, and its name in a registry would be another package. */
@@ -44,7 +45,7 @@ const FILES: readonly { file: string; purpose: string; content?: string }[] = [
 ];
 
 /** Writes the project into a directory and prints the commands that run it. */
-export async function initOperator({ terminal }: CommandContext, dir: string): Promise<number> {
+export async function initOperator(context: CommandContext, dir: string): Promise<number> {
   const files = new Map<string, string>();
   for (const { file, content } of FILES)
     files.set(
@@ -52,11 +53,8 @@ export async function initOperator({ terminal }: CommandContext, dir: string): P
       content ?? (await readFile(join(packageRoot(), 'examples', 'bundle-operator', file), 'utf8')),
     );
   await writeNewFiles(dir, files);
-  const { out, outStyle } = terminal;
-  out(
-    `${outStyle.sign('Succeeded')} ${outStyle.bold(`wrote to ${dir === '.' ? 'the current directory' : dir}`)}`,
-  );
-  for (const { file, purpose } of FILES) out(`  ${file.padEnd(14)} ${purpose}`);
+  printWrittenFiles(context, dir, FILES);
+  const { out } = context.terminal;
   out("Next, with the path of Drover's tarball in place of TARBALL:");
   for (const command of listNextCommands(dir)) out(`  ${command}`);
   return EXIT.ok;
