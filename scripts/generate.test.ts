@@ -133,7 +133,8 @@ describe('generated files', () => {
 
 describe('the component reference', () => {
   it('lists the components that the image contains', () => {
-    const [, list = ''] = /: \[('crd-bridge'[^\]]*)\]/.exec(readFileSync('scripts/layout.ts', 'utf8')) ?? [];
+    const [, list = ''] =
+      /= \[\s*('crd-bridge'[^\]]*)\]/.exec(readFileSync('scripts/layout.ts', 'utf8')) ?? [];
     expect(Object.keys(IMAGE_COMPONENTS)).toEqual(list.match(/[\w-]+/g));
   });
 

@@ -5,10 +5,20 @@
  */
 import { parseArgs } from 'node:util';
 import { packageRoot } from '../runtime/package-root.js';
-import { layOutDistribution } from './layout/programs.js';
+import { layOutDistribution, type BundleName } from './layout/programs.js';
 
 /** Maps the architecture names of image builders to those of Node. */
 const ARCHITECTURES: Readonly<Record<string, 'x64' | 'arm64'>> = { amd64: 'x64', arm64: 'arm64' };
+const PROGRAMS: readonly BundleName[] = [
+  'crd-bridge',
+  'worker',
+  'drover-server',
+  'runner',
+  'hub-agent',
+  'gateway',
+  'console',
+  'oceanbase',
+];
 
 const { values } = parseArgs({ options: { arch: { type: 'string' }, to: { type: 'string' } } });
 const arch = ARCHITECTURES[values.arch ?? ''];
@@ -22,9 +32,7 @@ const packages = await layOutDistribution({
   root: packageRoot(),
   to: values.to,
   platform: { os: 'linux', arch },
-  programs: ['crd-bridge', 'worker', 'drover-server', 'runner', 'hub-agent', 'gateway', 'console'],
+  programs: PROGRAMS,
   also: ['deploy/healthcheck.js'],
 });
-console.log(
-  `${values.to}: bridge, worker, drover-server, runner, hub-agent, gateway and console for linux/${values.arch}, ${packages.length} packages`,
-);
+console.log(`${values.to}: ${PROGRAMS.join(', ')} for linux/${values.arch}, ${packages.length} packages`);

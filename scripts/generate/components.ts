@@ -20,6 +20,7 @@ export const IMAGE_COMPONENTS = {
   'hub-agent': HUB_AGENT.summary,
   gateway: GATEWAY.summary,
   console: CONSOLE.summary,
+  oceanbase: 'Runs the bridge and the worker of the OceanBase operator.',
 };
 
 /** The manifests that define roles, keyed by section title. A test checks that none is missing. */

@@ -18,6 +18,7 @@ const RUNTIME_FILES = [
   'LICENSE',
 ];
 const WORKER_FILES = ['dist/workflow-bundle.js', 'dist/workflow-bundle.encrypted.js'];
+const OPERATOR_FILES = ['dist/flow-bundle.js', 'dist/flow-bundle.encrypted.js'];
 /** The console's pages. The CLI serves them too, for `drover console`. */
 const CONSOLE_PAGES = 'dist/console';
 
@@ -41,6 +42,7 @@ export async function layOutDistribution(options: {
   const files = [
     ...RUNTIME_FILES,
     ...(programs.includes('worker') ? WORKER_FILES : []),
+    ...(programs.includes('oceanbase') ? OPERATOR_FILES : []),
     ...(programs.includes('console') ? [CONSOLE_PAGES] : []),
     ...also,
   ];

@@ -41,7 +41,7 @@ const PROGRAMS: readonly BundleName[] = [
 ];
 /** The files that the CLI and the local environment read, and those that hints ask users to apply. */
 const FILES = [
-  ...['bin/drover.js', 'bin/node-version.js', 'dist/flow-bundle.js', 'dist/flow-bundle.encrypted.js'],
+  ...['bin/drover.js', 'bin/node-version.js'],
   ...['crds', 'migration', 'operators', 'placement', 'programs', 'rbac', 'schemas', 'webhook'].map(
     (folder) => `deploy/${folder}`,
   ),
