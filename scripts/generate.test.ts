@@ -16,6 +16,7 @@ const CHART = [
     (plural) => `files/crds/dr.bkbcs.tencent.com_${plural}.yaml`,
   ),
   ...IAC.map((plural) => `files/crds/iac.drover.dev_${plural}.yaml`),
+  'files/oceanbase/crds.yaml',
   ...['overview', 'run', 'capacity'].map((name) => `files/dashboards/drover-${name}.json`),
   'files/alerts.yaml',
   ...[
@@ -24,7 +25,9 @@ const CHART = [
     'rbac-users',
     'rbac-profiles',
     'webhook-rbac',
+    'operators-oceanbase-rbac',
     'webhook-configurations',
+    'operators-oceanbase-webhooks',
   ].map((name) => `templates/generated/${name}.yaml`),
 ];
 

@@ -42,6 +42,10 @@ const INSTALLATION = {
   reach: { kind: 'service', namespace: 'drover-system', name: 'drover-webhook', port: 443 },
   account: 'system:serviceaccount:drover-system:drover-bridge',
 } as const;
+const OCEANBASE_WEBHOOKS = flowWebhooks(oceanbase, {
+  reach: { ...INSTALLATION.reach, name: 'oceanbase-operator' },
+  account: 'system:serviceaccount:drover-system:oceanbase-operator-bridge',
+});
 
 /** Generates the files that do not depend on the manual or on test titles, keyed by path. */
 export function generateFiles(): Map<string, string> {
@@ -62,7 +66,10 @@ export function generateFiles(): Map<string, string> {
   const handWritten = [...HAND_WRITTEN_RBAC, ALERTS_FILE].map(
     (path) => [path, readFileSync(path, 'utf8')] as const,
   );
-  const configurations = webhookConfigurations(INSTALLATION, ALL_KINDS);
+  const configurations = {
+    bridge: webhookConfigurations(INSTALLATION, ALL_KINDS),
+    oceanbase: OCEANBASE_WEBHOOKS,
+  };
   for (const [path, text] of generateChartFiles(new Map([...files, ...handWritten]), configurations))
     files.set(path, text);
   return files;
@@ -123,7 +130,7 @@ async function main(check: boolean): Promise<number> {
     COMPONENTS_PAGE,
     renderComponentsPage({
       bridgeWebhooks: webhookConfigurations(INSTALLATION, ALL_KINDS),
-      operatorWebhooks: flowWebhooks(oceanbase, INSTALLATION),
+      operatorWebhooks: OCEANBASE_WEBHOOKS,
       readManifest: (path) => files.get(path) ?? readFileSync(path, 'utf8'),
     }),
   );

@@ -8,6 +8,8 @@ import type { OptionTable } from '../runtime/options/option.js';
 import { CONSOLE } from '../components/console/server/options.js';
 import { GATEWAY } from '../components/migration/gateway/config.js';
 import { HUB_AGENT } from '../components/migration/hub-agent/config.js';
+import { describeOperatorProgram } from '../components/task-flow/kit/config.js';
+import oceanbase from '../components/task-flow/oceanbase/operator.js';
 import { SERVER } from '../components/terraform/server/config.js';
 import { WORKER } from '../worker/config.js';
 import { anchorsOf } from './rules/citations.js';
@@ -98,7 +100,8 @@ describe('Markdown pages', () => {
   });
 
   it('name DROVER_ variables that exist', () => {
-    const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY, CONSOLE].flatMap(
+    const operator = describeOperatorProgram(oceanbase);
+    const known = [BRIDGE, WORKER, SERVER, HUB_AGENT, GATEWAY, CONSOLE, operator].flatMap(
       ({ options, prefix }: { options: OptionTable; prefix?: string }) =>
         Object.entries(options).flatMap(([name, option]) => environmentVariablesFor(name, option, prefix)),
     );

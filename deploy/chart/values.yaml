@@ -296,6 +296,59 @@ console:
   extraVolumes: []
   extraVolumeMounts: []
 
+# The OceanBase operator (docs/operator-kit/oceanbase-install.md). With crds.install, the chart adds the CRDs that the
+# cluster lacks, and leaves ob-operator's alone. `helm template` cannot read the cluster, and renders none of them.
+oceanbase:
+  enabled: false
+  # How long a switchover waits for a tenant that blocks it.
+  switchSeconds: 81
+  # How long an unanswered statement can still take effect.
+  statementSeconds: 600
+  # Flags of both components without the leading dashes, such as { lease-namespace: ob-system }.
+  settings: {}
+  # Like bridge.hostNetwork. The two bridges use the same ports, so each of their pods then needs a node of its own.
+  bridgeHostNetwork: false
+  # Used if networkPolicy.enabled is true.
+  networkPolicy:
+    # Peers that select the OBServers. If empty, the worker may reach any destination on port 2881.
+    servers: []
+  bridge:
+    replicas: 2
+    resources:
+      requests: { cpu: 100m, memory: 256Mi }
+      limits: { memory: 512Mi }
+    podDisruptionBudget:
+      enabled: true
+      maxUnavailable: 1
+    topologySpreadConstraints: *spread
+    nodeSelector: {}
+    tolerations: []
+    affinity: {}
+    podLabels: {}
+    podAnnotations: {}
+    serviceAccountAnnotations: {}
+    extraEnv: []
+    extraVolumes: []
+    extraVolumeMounts: []
+  worker:
+    replicas: 2
+    resources:
+      requests: { cpu: 250m, memory: 512Mi }
+      limits: { memory: 1Gi }
+    podDisruptionBudget:
+      enabled: true
+      maxUnavailable: 1
+    topologySpreadConstraints: *spread
+    nodeSelector: {}
+    tolerations: []
+    affinity: {}
+    podLabels: {}
+    podAnnotations: {}
+    serviceAccountAnnotations: {}
+    extraEnv: []
+    extraVolumes: []
+    extraVolumeMounts: []
+
 monitoring:
   # Enable at most one of these. Both require the Prometheus Operator.
   podMonitor: { enabled: false, interval: 30s, labels: {} }

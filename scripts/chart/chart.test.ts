@@ -2,6 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { describeOperatorProgram } from '../../components/task-flow/kit/config.js';
+import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { BRIDGE } from '../../crd-bridge/config.js';
 import { versions } from '../../local/versions.js';
 import { listDocumentedOptions, environmentVariablesFor } from '../../runtime/options/option.js';
@@ -33,14 +35,18 @@ const settingsOf = (component: string): Record<string, Schema> => at(component, 
 
 /** Options that are set by other chart values or do not apply in a pod. */
 const EXCLUDED_OPTIONS =
-  /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|alarm-|vcs-webhook-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|deployment-name|console-url)/;
-const components: Record<string, OptionTable> = { bridge: BRIDGE.options, worker: WORKER.options };
+  /^(kubeconfig|namespace|health-|metrics-|profile-|log-level|encryption-keys|seal-ring|accept-unsealed-until|webhook-|codec-|alarm-|vcs-webhook-|egress-(allow|deny|never)$|temporal-ui|shutdown-grace-seconds|site$|only$|deployment-name|console-url)/;
+const components: Record<string, OptionTable> = {
+  bridge: BRIDGE.options,
+  worker: WORKER.options,
+  oceanbase: describeOperatorProgram(oceanbase).options,
+};
 const optionsOf = (component: string): [string, OptionTable[string]][] =>
   listDocumentedOptions(components[component] ?? {}).filter(([name]) => !EXCLUDED_OPTIONS.test(name));
 
 /** Values that may be absent: they have alternatives, are optional, or (from `dev` on) are missing in values reused from an earlier chart. */
 const REPLACEABLE =
-  /^(maxUnavailable|requests|limits|dev|port|hostNetwork|podSecurityContext|dns|dnsPorts|console|logApiTokens)$/;
+  /^(maxUnavailable|requests|limits|dev|port|hostNetwork|podSecurityContext|dns|dnsPorts|console|logApiTokens|oceanbase)$/;
 
 describe.each(Object.keys(components))('settings of the %s', (component) => {
   it('match its options, except those that other values set', () => {

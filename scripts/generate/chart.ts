@@ -4,6 +4,7 @@ import { ALL_KINDS } from '../../api/kinds.js';
 
 const CHART = 'deploy/chart';
 const NAMESPACE = 'drover-system';
+const OCEANBASE_ENABLED = '(include "drover.oceanbase.enabled" .)';
 
 /** Objects that have a Helm condition of their own, in addition to their file's condition. */
 const CONDITIONS: Readonly<Record<string, string>> = {
@@ -15,6 +16,7 @@ const CONDITIONS: Readonly<Record<string, string>> = {
 /** Files that are copied into the chart unchanged: source path prefix, and destination under the chart's `files/`. */
 const COPIED: Readonly<Record<string, string>> = {
   'deploy/crds/': 'crds/',
+  'deploy/operators/oceanbase/crds.yaml': 'oceanbase/',
   'deploy/observability/dashboards/': 'dashboards/',
   'deploy/observability/alerts.yaml': '',
 };
@@ -26,6 +28,7 @@ const RBAC_CONDITIONS: Readonly<Record<string, string>> = {
   'deploy/rbac/users.yaml': '.Values.rbac.userRoles',
   'deploy/rbac/profiles.yaml': 'and .Values.rbac.create .Values.profiles.enabled',
   'deploy/webhook/rbac.yaml': 'and .Values.rbac.create .Values.webhook.enabled',
+  'deploy/operators/oceanbase/rbac.yaml': `and .Values.rbac.create ${OCEANBASE_ENABLED}`,
 };
 
 /**
@@ -43,7 +46,7 @@ const OMITTED = /^kind: (Namespace|ServiceAccount)$|^ {2}name: drover-webhook-re
  */
 export function generateChartFiles(
   sources: ReadonlyMap<string, string>,
-  webhooks: readonly object[],
+  webhooks: Record<'bridge' | 'oceanbase', readonly object[]>,
 ): Map<string, string> {
   const files = new Map<string, string>();
   for (const [path, text] of sources) {
@@ -63,15 +66,21 @@ export function generateChartFiles(
       ),
     );
   }
-  const documents = webhooks.map((object) =>
-    stringify(object, { lineWidth: 0, aliasDuplicateObjects: false }).replaceAll(
-      WEBHOOK,
-      wrapInSystemCondition,
+  files.set(
+    `${CHART}/templates/generated/webhook-configurations.yaml`,
+    renderTemplate(
+      "the bridge's webhook definitions",
+      '.Values.webhook.enabled',
+      webhooks.bridge.map(renderWebhooks),
     ),
   );
   files.set(
-    `${CHART}/templates/generated/webhook-configurations.yaml`,
-    renderTemplate("the bridge's webhook definitions", '.Values.webhook.enabled', documents),
+    `${CHART}/templates/generated/operators-oceanbase-webhooks.yaml`,
+    renderTemplate(
+      "the OceanBase operator's webhook definitions",
+      `and .Values.webhook.enabled ${OCEANBASE_ENABLED}`,
+      webhooks.oceanbase.map(renderWebhooks),
+    ),
   );
   return files;
 }
@@ -79,6 +88,12 @@ export function generateChartFiles(
 const systemCondition = (system: string): string =>
   `(contains "${system}" ($.Values.bridge.settings.systems | default ""))`;
 const WEBHOOK = /^ {2}- (?:.*\n {4})*?name: (.+)\n(?: {4}.*\n)+/gm;
+
+const renderWebhooks = (configuration: object): string =>
+  stringify(configuration, { lineWidth: 0, aliasDuplicateObjects: false }).replaceAll(
+    WEBHOOK,
+    wrapInSystemCondition,
+  );
 
 /** Installs the webhook for another project's kind only if its system is enabled. */
 function wrapInSystemCondition(webhook: string, name: string): string {

@@ -14,6 +14,7 @@ import { freePort } from '../../runtime/free-port.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
 import { startChartComponent } from '../big/chart/components.js';
+import { createExampleTenants, startChartOperator } from '../big/chart/oceanbase-setup.js';
 import { createServerPrerequisites, SERVER_VALUES } from '../big/chart/server-setup.js';
 import { startChartCluster } from '../big/chart/cluster.js';
 import type { ChartCluster } from '../big/chart/cluster.js';
@@ -79,7 +80,7 @@ async function installChart(): Promise<void> {
     metadata: { name: 'drover-console-session', namespace: SYSTEM },
     stringData: { key: randomBytes(32).toString('base64') },
   });
-  const values = `${SERVER_VALUES},console.enabled=true,console.url=${consoleUrl},webhook.enabled=false,planNamespaces[1].name=default,planNamespaces[1].serviceAccounts={drover-hello}`;
+  const values = `${SERVER_VALUES},oceanbase.enabled=true,console.enabled=true,console.url=${consoleUrl},webhook.enabled=false,planNamespaces[1].name=default,planNamespaces[1].serviceAccounts={drover-hello}`;
   await site.helm.output(['install', 'drover', 'deploy/chart', '-n', SYSTEM, '--set', values]);
   await site.shell(
     `kubectl -n ${SYSTEM} rollout status deployment/drover-bridge deployment/drover-worker`,
@@ -178,6 +179,18 @@ it("the console serves its built pages with the chart's settings, and its Servic
       await site.shell(`kubectl get ${resource} -n ${SYSTEM} ${asConsole} 2>&1 || true`, site.release),
     ).toContain('Forbidden');
 });
+
+it(
+  'the OceanBase operator creates clusters and tenants, and its simulator is not in the image',
+  { timeout: 600_000 },
+  async () => {
+    await startChartOperator(site, { namespace: SYSTEM, launch: drover.launch, terminate: terminatePod });
+    expect(await createExampleTenants(site)).toEqual(['PRIMARY', 'STANDBY']);
+    expect(await drover.exec([NODE, '-p', "fs.readdirSync('/app/dist/programs').join()"])).not.toContain(
+      'simulator',
+    );
+  },
+);
 
 it('the worker receives SIGTERM through tini', async () => {
   await terminatePod(running.get('worker')!.record);

@@ -125,8 +125,8 @@ console.ingress.enabled is true, but console.url is "{{ .url }}": an Ingress nee
 
 {{/* Reports conflicting values of one component. */}}
 {{- define "drover.problems.program" -}}
-{{- $name := .name }}
-{{- $values := index .root.Values $name }}
+{{- $name := .name | replace "-" "." }}
+{{- $values := include "drover.valuesOf" . | fromJson }}
 {{- $budget := $values.podDisruptionBudget }}
 {{- if $budget.enabled }}
 {{- if hasKey $budget "minAvailable" }}
@@ -143,9 +143,9 @@ console.ingress.enabled is true, but console.url is "{{ .url }}": an Ingress nee
 {{ $name }}.podDisruptionBudget.maxUnavailable is {{ $budget.maxUnavailable }}: this would block node drains; allow at least 1
 {{- end }}
 {{- end }}
-{{- $own := include (printf "drover.%s.env" $name) .root | trim }}
+{{- $own := include (printf "drover.%s.env" .name) .root | trim }}
 {{- $known := list }}
-{{- range include "drover.env" (dict "root" .root "name" $name "env" $own) | fromYamlArray }}
+{{- range include "drover.env" (dict "root" .root "name" .name "env" $own) | fromYamlArray }}
 {{- if has .name $known }}
 {{ $name }}.settings sets {{ .name }}, which the chart sets from another value: remove it from {{ $name }}.settings
 {{- end }}
@@ -200,6 +200,7 @@ crds.install is false, but the cluster has no CRD {{ $name }}: apply deploy/crds
 {{- end }}
 {{- end }}
 {{- end }}
+{{- include "drover.problems.oceanbaseCrds" . }}
 {{- include "drover.problems.secrets" . }}
 {{- range .Values.planNamespaces }}
 {{- if not (lookup "v1" "Namespace" "" .name) }}
@@ -226,6 +227,24 @@ monitoring.{{ . }}.enabled is true, but its CRD is not installed: install the Pr
 {{- if not (lookup "scheduling.k8s.io/v1" "PriorityClass" "" .) }}
 priorityClassName is "{{ . }}", but that PriorityClass does not exist: create it first, or leave it empty
 {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Reports OceanBase CRDs that are missing, or that this upgrade could delete. */}}
+{{- define "drover.problems.oceanbaseCrds" -}}
+{{- if and (include "drover.oceanbase.enabled" .) (not .Values.crds.install) }}
+{{- range include "drover.oceanbase.crds" . | fromJsonArray }}
+{{- if not (lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" .metadata.name) }}
+crds.install is false, but the cluster has no CRD {{ .metadata.name }}: run "kubectl create -f deploy/operators/oceanbase/crds.yaml" first, or set crds.install to true
+{{- end }}
+{{- end }}
+{{- end }}
+{{- /* When an object leaves the release, Helm reads the keep policy from the live object and not from the manifest. */}}
+{{- range lookup "v1" "ConfigMap" .Release.Namespace "drover-oceanbase-crds" | dig "data" "names" "" | splitList " " | compact }}
+{{- $live := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" . }}
+{{- if and $live (not (dig "metadata" "annotations" "helm.sh/resource-policy" "" $live)) }}
+CRD {{ . }} was replaced after this release installed it, so Helm could delete it with all its objects: run "kubectl annotate crd {{ . }} helm.sh/resource-policy=keep" first
 {{- end }}
 {{- end }}
 {{- end }}

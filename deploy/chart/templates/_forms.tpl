@@ -173,8 +173,9 @@ variable:
 {{- end }}
 {{- end }}
 {{- end }}
-{{- range $name := include "drover.programs" . | fromYamlArray }}
-{{- $program := index $v $name }}
+{{- range include "drover.programs" . | fromYamlArray }}
+{{- $name := replace "-" "." . }}
+{{- $program := include "drover.valuesOf" (dict "root" $ "name" .) | fromJson }}
 {{- range $budget, $limit := pick $program.podDisruptionBudget "minAvailable" "maxUnavailable" }}
 {{- if kindIs "string" $limit }}
 {{- $texts = append $texts (dict "at" (printf "%s.podDisruptionBudget.%s" $name $budget) "text" $limit "form" "share") }}
@@ -183,7 +184,9 @@ variable:
 {{- range $i, $one := $program.extraEnv }}
 {{- $texts = append $texts (dict "at" (printf "%s.extraEnv[%d].name" $name $i) "text" $one.name "form" "variable") }}
 {{- end }}
+{{- end }}
 {{- $settings := include "drover.settings.forms" . | fromYaml }}
+{{- range $name, $program := pick $v "bridge" "worker" "server" "oceanbase" }}
 {{- range $setting, $value := $program.settings }}
 {{- with index $settings $setting }}
 {{- $texts = append $texts (dict "at" (printf "%s.settings.%s" $name $setting) "text" $value "form" .) }}
@@ -200,12 +203,14 @@ variable:
 
 {{/* The formats of component settings that are strings. */}}
 {{- define "drover.settings.forms" -}}
+backoff: duration
 build-id: buildId
 default-service-account: name
 delete-wait: duration
 migration-delete-wait: duration
 iac-host-silence: duration
 iac-kill-after: duration
+lease-namespace: namespace
 mirror-interval: duration
 mirror-interval-large: duration
 orphan-confirm: duration
@@ -225,6 +230,8 @@ settle: duration
 silence: duration
 snapshot-unused: duration
 stop-wait: duration
+sweep: duration
+take-up-wait: duration
 ttl-after-finished: duration
 undo-step: duration
 {{- end }}

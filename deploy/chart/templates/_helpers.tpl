@@ -61,7 +61,15 @@ app.kubernetes.io/component: {{ .component }}
 
 {{/* The installed components, as a YAML list. */}}
 {{- define "drover.programs" -}}
-[bridge, worker{{ if .Values.server.enabled }}, server{{ end }}{{ if include "drover.console.enabled" . }}, console{{ end }}]
+[bridge, worker{{ if .Values.server.enabled }}, server{{ end }}{{ if include "drover.console.enabled" . }}, console{{ end }}
+{{- if include "drover.oceanbase.enabled" . }}, oceanbase-bridge, oceanbase-worker{{ end }}]
+{{- end }}
+
+{{/* A component's values, as JSON. Takes "root" and "name". Those of oceanbase-worker are under oceanbase.worker. */}}
+{{- define "drover.valuesOf" -}}
+{{- $values := .root.Values }}
+{{- range splitList "-" .name }}{{ $values = index $values . }}{{ end }}
+{{- toJson $values }}
 {{- end }}
 
 {{/* "true" if the console is installed. Values reused from an earlier chart have no console. */}}
@@ -90,4 +98,9 @@ drover-temporal-dev.{{ .Release.Namespace }}.svc:7233
 {{- else -}}
 {{ .Values.temporal.address | default "temporal-frontend.temporal:7233" }}
 {{- end -}}
+{{- end }}
+
+{{/* "true" if the OceanBase operator is installed. Values reused from an earlier chart have no oceanbase. */}}
+{{- define "drover.oceanbase.enabled" -}}
+{{- if (.Values.oceanbase | default dict).enabled }}true{{ end -}}
 {{- end }}

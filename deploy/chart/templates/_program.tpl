@@ -2,7 +2,8 @@
 The ServiceAccount, Deployment and PodDisruptionBudget of a component. Each component's template includes this with:
 
   root      the root context
-  name      the component name: drover-<name>, component <name>, values under <name>
+  name      the component name: drover-<name>, component <name>, values as in drover.valuesOf
+  account   the name of its ServiceAccount, if that is not drover-<name>
   main      its entry point in the image
   env       additional environment variables, as YAML
   ports     additional ports, as YAML
@@ -18,16 +19,17 @@ them.
 {{- define "drover.program" -}}
 {{- $root := .root }}
 {{- $name := printf "drover-%s" .name }}
-{{- $values := index $root.Values .name }}
+{{- $values := include "drover.valuesOf" . | fromJson }}
+{{- $account := .account | default $name }}
 {{- $labels := include "drover.labels" (dict "root" $root "component" .name) }}
 {{- $selector := include "drover.selector" (dict "component" .name) }}
 {{- $isExposed := has .name (list "server" "console") }}
-{{- $volumes := concat ($isExposed | ternary "" (include "drover.volumes" $root) | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
-{{- $mounts := concat ($isExposed | ternary "" (include "drover.mounts" $root) | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
+{{- $volumes := concat ($isExposed | ternary "" (include "drover.volumes" .) | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
+{{- $mounts := concat ($isExposed | ternary "" (include "drover.mounts" .) | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
+  name: {{ $account }}
   namespace: {{ $root.Release.Namespace }}
   labels:
     {{- $labels | nindent 4 }}
@@ -69,7 +71,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      serviceAccountName: {{ $name }}
+      serviceAccountName: {{ $account }}
       {{- if .withoutToken }}
       automountServiceAccountToken: false
       {{- end }}
@@ -195,6 +197,7 @@ spec:
 {{- $root := .root }}
 {{- $temporal := $root.Values.temporal }}
 {{- $tls := $temporal.tls }}
+{{- $isOperator := hasPrefix "oceanbase-" .name }}
 {{- if ne .name "server" }}
 - { name: TEMPORAL_ADDRESS, value: {{ include "drover.temporalAddress" $root | quote }} }
 - { name: TEMPORAL_NAMESPACE, value: {{ $temporal.namespace | quote }} }
@@ -217,6 +220,8 @@ spec:
 {{- if $root.Values.encryption.secret }}
 - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
 {{- end }}
+{{- end }}
+{{- if has .name (list "bridge" "worker") }}
 {{- with $root.Values.acceptUnsealedUntil }}
 - { name: DROVER_ACCEPT_UNSEALED_UNTIL, value: {{ . | quote }} }
 {{- end }}
@@ -239,10 +244,10 @@ spec:
 - { name: OTEL_RESOURCE_ATTRIBUTES, value: {{ printf "k8s.namespace.name=%s" $root.Release.Namespace | quote }} }
 {{- end }}
 {{- end }}
-{{- if $root.Values.monitoring.exemplars }}
+{{- if and $root.Values.monitoring.exemplars (not $isOperator) }}
 - { name: DROVER_METRICS_EXEMPLARS, value: 'true' }
 {{- end }}
-{{- if $root.Values.profiles.enabled }}
+{{- if and $root.Values.profiles.enabled (not $isOperator) }}
 - { name: DROVER_PROFILE_PORT, value: '6060' }
 {{- end }}
 - { name: DROVER_LOG_LEVEL, value: {{ $root.Values.logLevel }} }
@@ -251,14 +256,19 @@ spec:
 {{- with .env }}
 {{ . }}
 {{- end }}
-{{- range $flag, $value := (index $root.Values .name).settings }}
+{{- include "drover.settings.env" (include "drover.valuesOf" . | fromJson).settings }}
+{{- end }}
+
+{{/* The environment variables for a map of flags. */}}
+{{- define "drover.settings.env" -}}
+{{- range $flag, $value := . }}
 - { name: DROVER_{{ $flag | replace "-" "_" | upper }}, value: {{ include "drover.text" $value | quote }} }
 {{- end }}
 {{- end }}
 
-{{/* Secret volumes shared by the bridge and the worker. */}}
+{{/* Secret volumes of the components that connect to Temporal. Takes "root" and "name". */}}
 {{- define "drover.volumes" -}}
-{{- $tls := .Values.temporal.tls }}
+{{- $tls := .root.Values.temporal.tls }}
 {{- if and $tls.enabled $tls.caSecret }}
 - name: temporal-ca
   secret: { secretName: {{ $tls.caSecret }}, items: [{ key: {{ $tls.caKey }}, path: ca.crt }] }
@@ -267,38 +277,38 @@ spec:
 - name: temporal-client
   secret: { secretName: {{ $tls.clientSecret }}, defaultMode: 0440 }
 {{- end }}
-{{- with .Values.temporal.apiKey.secret }}
+{{- with .root.Values.temporal.apiKey.secret }}
 - name: temporal-api-key
-  secret: { secretName: {{ . }}, defaultMode: 0440, items: [{ key: {{ $.Values.temporal.apiKey.key }}, path: key }] }
+  secret: { secretName: {{ . }}, defaultMode: 0440, items: [{ key: {{ $.root.Values.temporal.apiKey.key }}, path: key }] }
 {{- end }}
-{{- if .Values.server.enabled }}
+{{- if and .root.Values.server.enabled (has .name (list "bridge" "worker")) }}
 - name: server
   projected:
     sources:
       - serviceAccountToken: { audience: drover-server, path: token, expirationSeconds: 3600 }
-      - secret: { name: {{ .Values.server.tlsSecret }}, items: [{ key: ca.crt, path: ca.crt }] }
+      - secret: { name: {{ .root.Values.server.tlsSecret }}, items: [{ key: ca.crt, path: ca.crt }] }
 {{- end }}
-{{- with .Values.encryption.secret }}
+{{- with .root.Values.encryption.secret }}
 - name: encryption
   secret: { secretName: {{ . }}, defaultMode: 0440 }
 {{- end }}
 {{- end }}
 
 {{- define "drover.mounts" -}}
-{{- $tls := .Values.temporal.tls }}
+{{- $tls := .root.Values.temporal.tls }}
 {{- if and $tls.enabled $tls.caSecret }}
 - { name: temporal-ca, mountPath: /etc/drover/temporal-ca, readOnly: true }
 {{- end }}
 {{- if and $tls.enabled $tls.clientSecret }}
 - { name: temporal-client, mountPath: /etc/drover/temporal-client, readOnly: true }
 {{- end }}
-{{- if .Values.temporal.apiKey.secret }}
+{{- if .root.Values.temporal.apiKey.secret }}
 - { name: temporal-api-key, mountPath: /etc/drover/temporal-api-key, readOnly: true }
 {{- end }}
-{{- if .Values.server.enabled }}
+{{- if and .root.Values.server.enabled (has .name (list "bridge" "worker")) }}
 - { name: server, mountPath: /etc/drover/server, readOnly: true }
 {{- end }}
-{{- if .Values.encryption.secret }}
+{{- if .root.Values.encryption.secret }}
 - { name: encryption, mountPath: /etc/drover/encryption, readOnly: true }
 {{- end }}
 {{- end }}

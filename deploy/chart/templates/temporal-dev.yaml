@@ -125,7 +125,7 @@ spec:
     - { name: grpc, port: 7233, targetPort: grpc }
 {{- if .Values.networkPolicy.enabled }}
 ---
-# Only the bridge and the worker reach the server, and it opens no connections.
+# Only bridges and workers reach the server, and it opens no connections.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -140,7 +140,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - from:
-        {{- range list "bridge" "worker" }}
+        {{- range without (include "drover.programs" . | fromYamlArray) "server" "console" }}
         - podSelector:
             matchLabels:
               {{- include "drover.selector" (dict "component" .) | nindent 14 }}

@@ -5,6 +5,7 @@
 {{- if .Values.webhook.enabled }}{{ $never = prepend $never (printf "drover-webhook.%s:443" .Release.Namespace) }}{{ end }}
 {{- if .Values.bridge.codec.enabled }}{{ $never = prepend $never (printf "drover-codec.%s:80" .Release.Namespace) }}{{ end }}
 {{- if .Values.bridge.alarms.enabled }}{{ $never = prepend $never (printf "drover-alarms.%s:443" .Release.Namespace) }}{{ end }}
+{{- if and .Values.webhook.enabled (include "drover.oceanbase.enabled" .) }}{{ $never = prepend $never (printf "oceanbase-operator.%s:443" .Release.Namespace) }}{{ end }}
 {{- if include "drover.console.enabled" . }}
 {{- /* Not console.url: that would also block every application that shares the address of its Ingress. */}}
 {{- $never = prepend $never (printf "drover-console.%s:80" .Release.Namespace) }}

@@ -13,6 +13,16 @@ import { mountVolumes, type PodSpec } from './volumes.js';
 
 type Deployment = KubeObject & { spec: { template: { spec: PodSpec } } };
 
+/** The chart's components, and their names in a local environment. */
+const PROCESS_NAMES = {
+  bridge: 'bridge',
+  worker: 'worker',
+  server: 'server',
+  console: 'console',
+  'oceanbase-bridge': 'operatorBridge',
+  'oceanbase-worker': 'operatorWorker',
+} as const;
+
 /** Builds the command that runs a container. Its volumes are below `folder`; `overrides` win over its variables. */
 export type Launch = (pod: {
   folder: string;
@@ -59,7 +69,7 @@ export async function readPod(
 
 /** Starts a component and waits until it is ready. */
 export async function startChartComponent(
-  name: 'bridge' | 'worker' | 'server' | 'console',
+  name: keyof typeof PROCESS_NAMES,
   options: {
     kube: KubeClient;
     namespace: string;
@@ -105,7 +115,7 @@ export async function startChartComponent(
     },
   });
   const spec: ProcessSpec = {
-    name,
+    name: PROCESS_NAMES[name],
     command,
     args,
     env,
@@ -118,7 +128,7 @@ export async function startChartComponent(
     readyTimeoutMs: 60_000,
   };
   const record = await startDetached(spec);
-  await recordServer(folder, name, record);
+  await recordServer(folder, spec.name, record);
   await waitReady(spec, record);
   return {
     record,

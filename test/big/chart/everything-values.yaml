@@ -96,3 +96,12 @@ monitoring:
   dashboards: { enabled: true, annotations: { grafana_folder: Drover } }
   exemplars: true
 networkPolicy: { enabled: true, clusterRanges: [10.244.0.0/16, 10.96.0.0/12, 'fd00:10::/32'] }
+oceanbase:
+  enabled: true
+  switchSeconds: 120
+  statementSeconds: 900
+  settings: { lease-namespace: ob-system, concurrency: 16 }
+  bridgeHostNetwork: true
+  networkPolicy:
+    servers: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: databases } } }]
+  worker: { replicas: 3 }

@@ -168,6 +168,59 @@ spec:
       ports: *ports
 
 ---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-oceanbase-bridge
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-bridge
+    team: resilience
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: oceanbase-bridge
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{ port: 9443 }]
+---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: drover-oceanbase-worker
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-worker
+    team: resilience
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: oceanbase-worker
+  policyTypes: [Egress]
+  egress:
+    - ports: [{ port: 2881 }]
+      to:
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: databases
+
+---
 # Source: drover/templates/server.yaml
 # Jobs in any namespace, agents and users connect to the server, each with a token.
 apiVersion: networking.k8s.io/v1
@@ -271,6 +324,54 @@ spec:
       app.kubernetes.io/name: drover
       app.kubernetes.io/component: console
 ---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: drover-oceanbase-bridge
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-bridge
+    team: resilience
+spec:
+  maxUnavailable: 1
+  # Unready pods must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: oceanbase-bridge
+---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: drover-oceanbase-worker
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-worker
+    team: resilience
+spec:
+  maxUnavailable: 1
+  # Unready pods must not block a node drain.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: oceanbase-worker
+---
 # Source: drover/templates/server.yaml
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -355,6 +456,38 @@ metadata:
     team: resilience
 automountServiceAccountToken: false
 ---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: oceanbase-operator-bridge
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-bridge
+    team: resilience
+---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: oceanbase-operator-worker
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-worker
+    team: resilience
+---
 # Source: drover/templates/server.yaml
 apiVersion: v1
 kind: ServiceAccount
@@ -405,6 +538,216 @@ metadata:
     team: resilience
 data:
   url: "https://drover.example.com"
+---
+# Source: drover/templates/generated/operators-oceanbase-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: oceanbase-operator-bridge
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - namespaces
+    resourceNames:
+      - kube-system
+    verbs:
+      - get
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - operator.oceanbase.com
+    verbs:
+      - get
+  - apiGroups:
+      - oceanbase.oceanbase.com
+    resources:
+      - obclusters
+      - obzones
+      - observers
+      - obparameters
+      - obtenants
+      - obtenantoperations
+      - obresourcerescues
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
+      - obclusteroperations
+      - obtenantvariables
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - oceanbase.oceanbase.com
+    resources:
+      - obclusters
+      - obzones
+      - observers
+      - obparameters
+      - obtenants
+      - obtenantoperations
+      - obresourcerescues
+    verbs:
+      - patch
+  - apiGroups:
+      - oceanbase.oceanbase.com
+    resources:
+      - obclusters/status
+      - obzones/status
+      - observers/status
+      - obparameters/status
+      - obtenants/status
+      - obtenantoperations/status
+      - obresourcerescues/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oceanbase.oceanbase.com
+    resources:
+      - obclusters
+      - obzones
+      - observers
+      - obparameters
+      - obtenants
+      - obtenantoperations
+    verbs:
+      - delete
+  - apiGroups:
+      - events.k8s.io
+    resources:
+      - events
+    verbs:
+      - create
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - subjectaccessreviews
+    verbs:
+      - create
+  - apiGroups:
+      - admissionregistration.k8s.io
+    resources:
+      - mutatingwebhookconfigurations
+      - validatingwebhookconfigurations
+    resourceNames:
+      - oceanbase-operator
+    verbs:
+      - get
+      - create
+      - patch
+---
+# Source: drover/templates/generated/operators-oceanbase-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: oceanbase-operator-worker
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - namespaces
+    resourceNames:
+      - kube-system
+    verbs:
+      - get
+  - apiGroups:
+      - coordination.k8s.io
+    resources:
+      - leases
+    resourceNames:
+      - operator.oceanbase.com
+    verbs:
+      - get
+  - apiGroups:
+      - oceanbase.oceanbase.com
+    resources:
+      - obclusters
+      - obzones
+      - observers
+      - obparameters
+      - obtenants
+      - obtenantoperations
+    verbs:
+      - get
+      - list
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - get
+      - list
+  - apiGroups:
+      - oceanbase.oceanbase.com
+    resources:
+      - obzones
+      - observers
+      - obparameters
+      - obtenants
+    verbs:
+      - get
+      - list
+      - create
+      - patch
+      - delete
+  - apiGroups:
+      - batch
+    resources:
+      - jobs
+    verbs:
+      - get
+      - list
+      - create
+      - patch
+      - delete
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+      - secrets
+      - services
+      - persistentvolumeclaims
+    verbs:
+      - get
+      - list
+      - create
+      - patch
+      - delete
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -986,6 +1329,51 @@ subjects:
     namespace: drover-system
 
 ---
+# Source: drover/templates/generated/operators-oceanbase-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: oceanbase-operator-bridge
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: oceanbase-operator-bridge
+subjects:
+  - kind: ServiceAccount
+    name: oceanbase-operator-bridge
+    namespace: drover-system
+---
+# Source: drover/templates/generated/operators-oceanbase-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: oceanbase-operator-worker
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: oceanbase-operator-worker
+subjects:
+  - kind: ServiceAccount
+    name: oceanbase-operator-worker
+    namespace: drover-system
+
+---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -1117,6 +1505,37 @@ metadata:
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-server }
 subjects:
   - { kind: ServiceAccount, name: drover-server, namespace: drover-system }
+---
+# Source: drover/templates/generated/operators-oceanbase-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: oceanbase-operator-bridge
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+  namespace: drover-system
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - create
+  - apiGroups:
+      - ""
+    resources:
+      - secrets
+    resourceNames:
+      - oceanbase-operator-tls
+    verbs:
+      - get
+      - update
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 # The seal keys, which the bridge and the worker use to authenticate payloads that pass through Temporal, and this
@@ -1289,6 +1708,29 @@ metadata:
     team: resilience
 rules:
   - { apiGroups: [''], resources: [configmaps], resourceNames: [drover-server], verbs: [get] }
+---
+# Source: drover/templates/generated/operators-oceanbase-rbac.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: oceanbase-operator-bridge
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+  namespace: drover-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: oceanbase-operator-bridge
+subjects:
+  - kind: ServiceAccount
+    name: oceanbase-operator-bridge
+    namespace: drover-system
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1626,6 +2068,28 @@ spec:
     app.kubernetes.io/component: console
   ports:
     - { name: http, port: 80, targetPort: http, appProtocol: http }
+---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: v1
+kind: Service
+metadata:
+  name: oceanbase-operator
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-bridge
+    team: resilience
+spec:
+  selector:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/component: oceanbase-bridge
+  ports:
+    - { name: https, port: 443, targetPort: webhook }
 ---
 # Source: drover/templates/server.yaml
 apiVersion: v1
@@ -2028,6 +2492,301 @@ spec:
                   path: server-ca.crt
                 name: drover-server-tls
 ---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-oceanbase-bridge
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-bridge
+    team: resilience
+spec:
+  replicas: 2
+  # A new pod cannot bind the node's ports until the old one is gone.
+  strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: oceanbase-bridge
+  template:
+    metadata:
+      labels:
+        helm.sh/chart: drover-0.2.0
+        app.kubernetes.io/name: drover
+        app.kubernetes.io/instance: drover
+        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/part-of: drover
+        app.kubernetes.io/component: oceanbase-bridge
+        team: resilience
+    spec:
+      serviceAccountName: oceanbase-operator-bridge
+      terminationGracePeriodSeconds: 45
+      imagePullSecrets:
+        - name: registry
+      priorityClassName: dr-critical
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: oceanbase-bridge
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: oceanbase-bridge
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: oceanbase-bridge
+          image: "registry.example.com/drover@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+          imagePullPolicy: IfNotPresent
+          args: [dist/programs/oceanbase.js]
+          env:
+            - { name: TEMPORAL_ADDRESS, value: "temporal.example.com:7233" }
+            - { name: TEMPORAL_NAMESPACE, value: "prod.a1b2c" }
+            - { name: TEMPORAL_TLS, value: 'true' }
+            - { name: TEMPORAL_TLS_SERVER_NAME, value: "frontend.example.com" }
+            - { name: TEMPORAL_TLS_SERVER_CA_CERT_PATH, value: /etc/drover/temporal-ca/ca.crt }
+            - { name: TEMPORAL_TLS_CLIENT_CERT_PATH, value: /etc/drover/temporal-client/tls.crt }
+            - { name: TEMPORAL_TLS_CLIENT_KEY_PATH, value: /etc/drover/temporal-client/tls.key }
+            - { name: TEMPORAL_API_KEY_PATH, value: /etc/drover/temporal-api-key/key }
+            - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
+            - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "https://collector.example.com:4318" }
+            - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/protobuf }
+            - name: OTEL_EXPORTER_OTLP_HEADERS
+              valueFrom: { secretKeyRef: { name: collector, key: headers } }
+            - { name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio }
+            - { name: OTEL_TRACES_SAMPLER_ARG, value: "0.1" }
+            - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
+            - { name: DROVER_LOG_LEVEL, value: debug }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
+            - { name: DROVER_HEALTH_PORT, value: '8081' }
+            - { name: DROVER_ONLY, value: bridge }
+            - { name: DROVER_WEBHOOK_HOST, value: '::' }
+            - { name: DROVER_WEBHOOK_PORT, value: "9443" }
+            - { name: DROVER_WEBHOOK_REGISTER, value: 'false' }
+            - { name: DROVER_WEBHOOK_CERTIFICATE_LIFE, value: 720h }
+            - { name: DROVER_CONCURRENCY, value: "16" }
+            - { name: DROVER_LEASE_NAMESPACE, value: "ob-system" }
+          ports:
+            - { name: health, containerPort: 8081 }
+            - { name: webhook, containerPort: 9443 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 5
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 100m
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - mountPath: /etc/drover/temporal-ca
+              name: temporal-ca
+              readOnly: true
+            - mountPath: /etc/drover/temporal-client
+              name: temporal-client
+              readOnly: true
+            - mountPath: /etc/drover/temporal-api-key
+              name: temporal-api-key
+              readOnly: true
+            - mountPath: /etc/drover/encryption
+              name: encryption
+              readOnly: true
+      volumes:
+        - name: temporal-ca
+          secret:
+            items:
+            - key: ca.crt
+              path: ca.crt
+            secretName: temporal-ca
+        - name: temporal-client
+          secret:
+            defaultMode: 288
+            secretName: temporal-client
+        - name: temporal-api-key
+          secret:
+            defaultMode: 288
+            items:
+            - key: api-key
+              path: key
+            secretName: temporal-key
+        - name: encryption
+          secret:
+            defaultMode: 288
+            secretName: drover-encryption
+---
+# Source: drover/templates/oceanbase.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: drover-oceanbase-worker
+  namespace: drover-system
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    app.kubernetes.io/component: oceanbase-worker
+    team: resilience
+spec:
+  replicas: 3
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: drover
+      app.kubernetes.io/component: oceanbase-worker
+  template:
+    metadata:
+      labels:
+        helm.sh/chart: drover-0.2.0
+        app.kubernetes.io/name: drover
+        app.kubernetes.io/instance: drover
+        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/managed-by: Helm
+        app.kubernetes.io/part-of: drover
+        app.kubernetes.io/component: oceanbase-worker
+        team: resilience
+    spec:
+      serviceAccountName: oceanbase-operator-worker
+      terminationGracePeriodSeconds: 45
+      imagePullSecrets:
+        - name: registry
+      priorityClassName: dr-critical
+      securityContext:
+        fsGroup: 1000
+        runAsGroup: 1000
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: oceanbase-worker
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: oceanbase-worker
+              app.kubernetes.io/name: drover
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+      containers:
+        - name: oceanbase-worker
+          image: "registry.example.com/drover@sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+          imagePullPolicy: IfNotPresent
+          args: [dist/programs/oceanbase.js]
+          env:
+            - { name: TEMPORAL_ADDRESS, value: "temporal.example.com:7233" }
+            - { name: TEMPORAL_NAMESPACE, value: "prod.a1b2c" }
+            - { name: TEMPORAL_TLS, value: 'true' }
+            - { name: TEMPORAL_TLS_SERVER_NAME, value: "frontend.example.com" }
+            - { name: TEMPORAL_TLS_SERVER_CA_CERT_PATH, value: /etc/drover/temporal-ca/ca.crt }
+            - { name: TEMPORAL_TLS_CLIENT_CERT_PATH, value: /etc/drover/temporal-client/tls.crt }
+            - { name: TEMPORAL_TLS_CLIENT_KEY_PATH, value: /etc/drover/temporal-client/tls.key }
+            - { name: TEMPORAL_API_KEY_PATH, value: /etc/drover/temporal-api-key/key }
+            - { name: DROVER_ENCRYPTION_KEYS, value: /etc/drover/encryption }
+            - { name: OTEL_EXPORTER_OTLP_ENDPOINT, value: "https://collector.example.com:4318" }
+            - { name: OTEL_EXPORTER_OTLP_PROTOCOL, value: http/protobuf }
+            - name: OTEL_EXPORTER_OTLP_HEADERS
+              valueFrom: { secretKeyRef: { name: collector, key: headers } }
+            - { name: OTEL_TRACES_SAMPLER, value: parentbased_traceidratio }
+            - { name: OTEL_TRACES_SAMPLER_ARG, value: "0.1" }
+            - { name: OTEL_RESOURCE_ATTRIBUTES, value: "k8s.namespace.name=drover-system" }
+            - { name: DROVER_LOG_LEVEL, value: debug }
+            - { name: DROVER_HEALTH_HOST, value: '::' }
+            - { name: DROVER_HEALTH_PORT, value: '8081' }
+            - { name: DROVER_ONLY, value: worker }
+            - { name: OCEANBASE_SWITCH_SECONDS, value: "120" }
+            - { name: OCEANBASE_STATEMENT_SECONDS, value: "900" }
+            - { name: DROVER_CONCURRENCY, value: "16" }
+            - { name: DROVER_LEASE_NAMESPACE, value: "ob-system" }
+          ports:
+            - { name: health, containerPort: 8081 }
+          livenessProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 10
+          readinessProbe:
+            httpGet: { path: /readyz, port: health }
+            periodSeconds: 5
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 512Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - mountPath: /etc/drover/temporal-ca
+              name: temporal-ca
+              readOnly: true
+            - mountPath: /etc/drover/temporal-client
+              name: temporal-client
+              readOnly: true
+            - mountPath: /etc/drover/temporal-api-key
+              name: temporal-api-key
+              readOnly: true
+            - mountPath: /etc/drover/encryption
+              name: encryption
+              readOnly: true
+      volumes:
+        - name: temporal-ca
+          secret:
+            items:
+            - key: ca.crt
+              path: ca.crt
+            secretName: temporal-ca
+        - name: temporal-client
+          secret:
+            defaultMode: 288
+            secretName: temporal-client
+        - name: temporal-api-key
+          secret:
+            defaultMode: 288
+            items:
+            - key: api-key
+              path: key
+            secretName: temporal-key
+        - name: encryption
+          secret:
+            defaultMode: 288
+            secretName: drover-encryption
+---
 # Source: drover/templates/server.yaml
 apiVersion: apps/v1
 kind: Deployment
@@ -2238,7 +2997,7 @@ spec:
             - { name: DROVER_TEMPORAL_UI, value: "temporal.example.com:443" }
             - { name: DROVER_EGRESS_ALLOW, value: "*.example.com,10.20.0.0/16" }
             - { name: DROVER_EGRESS_DENY, value: "db.example.com" }
-            - { name: DROVER_EGRESS_NEVER, value: "drover-console.drover-system:80,drover-alarms.drover-system:443,drover-codec.drover-system:80,drover-webhook.drover-system:443,temporal.example.com:443" }
+            - { name: DROVER_EGRESS_NEVER, value: "drover-console.drover-system:80,oceanbase-operator.drover-system:443,drover-alarms.drover-system:443,drover-codec.drover-system:80,drover-webhook.drover-system:443,temporal.example.com:443" }
             - { name: DROVER_BUILD_ID, value: "0.2.0-blue" }
             - { name: DROVER_MAX_ACTIVITIES, value: "400" }
             - { name: DROVER_PIN_RUNS, value: "true" }
@@ -2353,6 +3112,86 @@ spec:
             pathType: Prefix
             backend:
               service: { name: drover-console, port: { name: http } }
+---
+# Source: drover/templates/generated/operators-oceanbase-webhooks.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: oceanbase-operator
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+webhooks:
+  - name: stamp.oceanbase.oceanbase.com
+    failurePolicy: Ignore
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: oceanbase-operator
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - oceanbase.oceanbase.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - obclusters
+          - obzones
+          - observers
+          - obparameters
+          - obtenants
+          - obtenantoperations
+        scope: Namespaced
+    matchConditions:
+      - name: stamp
+        expression: request.operation != "UPDATE" || object.spec != oldObject.spec
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+  - name: stamp-rescue.oceanbase.oceanbase.com
+    failurePolicy: Fail
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: oceanbase-operator
+        port: 443
+        path: /stamp
+    rules:
+      - apiGroups:
+          - oceanbase.oceanbase.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+        resources:
+          - obresourcerescues
+        scope: Namespaced
+    matchConditions:
+      - name: stamp-rescue
+        expression: "true"
+    namespaceSelector: {}
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml
 apiVersion: admissionregistration.k8s.io/v1
@@ -2591,6 +3430,89 @@ webhooks:
     admissionReviewVersions:
       - v1
     reinvocationPolicy: Never
+
+---
+# Source: drover/templates/generated/operators-oceanbase-webhooks.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: oceanbase-operator
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+webhooks:
+  - name: validate.oceanbase.oceanbase.com
+    failurePolicy: Ignore
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: oceanbase-operator
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - oceanbase.oceanbase.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+          - DELETE
+        resources:
+          - obclusters
+          - obzones
+          - observers
+          - obparameters
+          - obtenants
+          - obtenantoperations
+        scope: Namespaced
+    matchConditions:
+      - name: validate
+        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in object.metadata.annotations ? "=" + object.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : "") != (has(oldObject.metadata.annotations) && "dr.bkbcs.tencent.com/workflow" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["dr.bkbcs.tencent.com/workflow"] : ""))'
+    namespaceSelector:
+      matchExpressions:
+        - key: dr.bkbcs.tencent.com/admission
+          operator: NotIn
+          values:
+            - disabled
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
+  - name: validate-rescue.oceanbase.oceanbase.com
+    failurePolicy: Fail
+    timeoutSeconds: 5
+    clientConfig:
+      service:
+        namespace: drover-system
+        name: oceanbase-operator
+        port: 443
+        path: /validate
+    rules:
+      - apiGroups:
+          - oceanbase.oceanbase.com
+        apiVersions:
+          - v1alpha1
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - obresourcerescues
+        scope: Namespaced
+    matchConditions:
+      - name: validate-rescue
+        expression: 'request.operation != "UPDATE" || object.spec != oldObject.spec || request.userInfo.username != "system:serviceaccount:drover-system:oceanbase-operator-bridge" && ((has(object.metadata.annotations) && "oceanbase.oceanbase.com/requested-by" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/requested-by"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/requested-by" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/requested-by"] : "") || (has(object.metadata.annotations) && "oceanbase.oceanbase.com/target-uid" in object.metadata.annotations ? "=" + object.metadata.annotations["oceanbase.oceanbase.com/target-uid"] : "") != (has(oldObject.metadata.annotations) && "oceanbase.oceanbase.com/target-uid" in oldObject.metadata.annotations ? "=" + oldObject.metadata.annotations["oceanbase.oceanbase.com/target-uid"] : ""))'
+    namespaceSelector: {}
+    matchPolicy: Equivalent
+    sideEffects: None
+    admissionReviewVersions:
+      - v1
 
 ---
 # Source: drover/templates/generated/webhook-configurations.yaml

@@ -209,6 +209,36 @@ planNamespaces:
   });
 });
 
+describe('the OceanBase operator', () => {
+  it('is rejected with malformed or conflicting values', async () => {
+    const stderr = await renderRejected(`
+oceanbase:
+  enabled: true
+  settings: { sweep: often }
+  bridge: { podDisruptionBudget: { minAvailable: 2 }, extraEnv: [{ name: 1A }] }
+  worker: { extraEnv: [{ name: OCEANBASE_SWITCH_SECONDS, value: '5' }] }
+`);
+    for (const message of [
+      '- oceanbase.settings.sweep is "often": use a duration',
+      '- oceanbase.bridge.podDisruptionBudget.minAvailable is 2 of 2 replicas',
+      '- oceanbase.bridge.extraEnv[0].name is "1A"',
+      '- oceanbase.worker.extraEnv sets OCEANBASE_SWITCH_SECONDS a second time',
+    ]) {
+      expect(stderr).toContain(message);
+    }
+  });
+
+  it('may reach the Temporal development server', async () => {
+    const values = ['--values', TEMPORAL_DEV_VALUES, '--set', 'oceanbase.enabled=true'];
+    const server = await renderChart(helm, ...values, '--show-only', 'templates/temporal-dev.yaml');
+    for (const name of ['bridge', 'worker']) expect(server).toContain(`component: oceanbase-${name}`);
+  });
+
+  it('may be missing from the values, as after an upgrade with --reuse-values', async () => {
+    expect(await renderChart(helm, '--set', 'oceanbase=null')).toBe(await renderChart(helm));
+  });
+});
+
 describe('the Temporal development server', () => {
   it('is reachable only from the bridge and the worker', async () => {
     const objects = parseAllDocuments(await renderChart(helm, '--values', TEMPORAL_DEV_VALUES)).map(
