@@ -18,7 +18,7 @@ export function addOceanbaseSimCommand(program: Command, perform: CommandRunner)
     )
     .option('--cluster <place>', 'only these clusters: a namespace, a name, or namespace/name')
     .option('--statement <statement>', 'only this statement, such as "add zone", or "writes"')
-    .option('--name <name>', 'only this tenant, pool, unit or parameter')
+    .option('--tenant <name>', 'only this tenant, by its name in the database')
     .option('--times <count>', 'only this many calls', Number)
     .option('--ms <milliseconds>', 'delay added by the slow fault', Number)
     .action((what: string, flags: OceanbaseSimFlags, self: Command) =>

@@ -9,13 +9,13 @@ import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import { renderTextTable } from '../../core/render/table.js';
 
-export type OceanbaseSimFlags = Omit<FaultOptions, 'mode'>;
+export type OceanbaseSimFlags = Omit<FaultOptions, 'mode' | 'name'> & { tenant?: string };
 
 /** Inspects the simulated database, or adds or clears faults. */
 export async function runOceanbaseSimCommand(
   { dataDir, formatCommand, terminal }: CommandContext,
   action: string,
-  flags: OceanbaseSimFlags,
+  { tenant, ...flags }: OceanbaseSimFlags,
 ): Promise<number> {
   const state = await readState(dataPaths(dataDir).state);
   if (!(await isRecordedProcessAlive(state?.processes.oceanbase)))
@@ -39,7 +39,7 @@ export async function runOceanbaseSimCommand(
   if (action === 'clear') {
     await simulator.clear();
   } else if (action !== 'state' && action !== 'faults') {
-    const { data: fault } = faultSchema.safeParse({ ...flags, mode: action });
+    const { data: fault } = faultSchema.safeParse({ ...flags, name: tenant, mode: action });
     if (fault === undefined)
       throw usageError(
         `"${action}" is not a known fault, or --times or --ms is not a positive integer`,
