@@ -4,7 +4,12 @@ import { join } from 'node:path';
 import { findRejectedStatements } from './sql-grammar/grammar.js';
 
 /** These show that the check can fail, and that the parser reads to the end of its input. */
-const WRONG_STATEMENTS = ['ALTER SYSTEM SWITCHOVER TO NOWHERE', 'DROP TENANT a b', 'SELECT 1; SELECT 2'];
+const WRONG_STATEMENTS = [
+  'ALTER SYSTEM SWITCHOVER TO NOWHERE',
+  'ALTER SYSTEM BACKUP NOTHING',
+  'DROP TENANT a b',
+  'SELECT 1; SELECT 2',
+];
 
 function readRecordedStatements(folder: string): string[] {
   if (!existsSync(folder)) return [];
