@@ -10,6 +10,7 @@ import { readObjects } from '../local/apply.js';
 import { buildNodeCommand } from '../local/node-program.js';
 import { oceanbaseOperator } from '../local/operator.js';
 import type { ChildCommand } from '../local/options.js';
+import { OBTenantBackupPolicy } from '../components/task-flow/oceanbase/kinds/backup.js';
 import { OBCluster, OBServer } from '../components/task-flow/oceanbase/kinds/cluster.js';
 import { API } from '../components/task-flow/oceanbase/kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../components/task-flow/oceanbase/kinds/tenant.js';
@@ -62,32 +63,49 @@ async function runStepWithCrash(
   report([buildCheck(summary, repeats.length === 0, repeats)]);
 }
 
-async function runPlan(
-  { space: testNamespace, report }: Demo,
-  name: string,
-  spec: object,
-  roles: string[],
-): Promise<void> {
-  await testNamespace.create(Execution, name, { spec: { planRef: 'move-database', ...spec } });
+async function runPlan({ space: testNamespace }: Demo, name: string, spec: object): Promise<void> {
+  await testNamespace.create(Execution, name, { spec });
   const { phase, message } = await eventually(name, async () =>
     [(await testNamespace.get(Execution, name))?.status].find((status) =>
       ['Succeeded', 'Failed'].includes(status?.phase ?? ''),
     ),
   );
   deepStrictEqual(phase, 'Succeeded', message);
-  const found = await readTenantRoles(testNamespace, ['shop_east', 'shop_west']);
-  report([
-    buildCheck(`${name}: east and west are ${roles.join(' and ')}`, found.join() === roles.join(), found),
-  ]);
+}
+
+async function checkRoles(
+  { space: testNamespace, report }: Demo,
+  roles: Record<string, string>,
+): Promise<void> {
+  const found = await readTenantRoles(testNamespace, Object.keys(roles));
+  const summary = Object.entries(roles)
+    .map((pair) => pair.join(' is '))
+    .join(' and ');
+  report([buildCheck(summary, found.join() === Object.values(roles).join(), found)]);
+}
+
+/** Creates the objects with these names from a folder of the example. */
+async function applyExample({ space: testNamespace }: Demo, folder: string, names: string[]): Promise<void> {
+  const objects = await readObjects(join(packageRoot(), 'examples', 'oceanbase', folder));
+  for (const object of objects.filter(({ metadata }) => names.includes(metadata.name)))
+    await testNamespace.create(resourceType(object.apiVersion, object.kind), object.metadata.name, object);
+}
+
+async function runBackupSteps(demo: Demo): Promise<void> {
+  const { space: testNamespace } = demo;
+  await runStepWithCrash(demo, '7. Archive the log and make a full backup', 'backup', async () => {
+    await applyExample(demo, 'backup', ['backup-storage', 'shop-backups', 'restore-database']);
+    await testNamespace.ready(OBTenantBackupPolicy, 'shop-backups');
+  });
+  await runStepWithCrash(demo, '8. A DR plan restores a copy of the tenant in the west', 'restore', () =>
+    runPlan(demo, 'restore', { planRef: 'restore-database', operationType: 'Execute' }),
+  );
+  await checkRoles(demo, { shop_restored: 'PRIMARY' });
 }
 
 async function runSteps(demo: Demo): Promise<void> {
   const { space: testNamespace, heading, report } = demo;
-  const objects = await readObjects(join(packageRoot(), 'examples', 'oceanbase'));
-  const apply = async (...names: string[]): Promise<void> => {
-    for (const object of objects.filter(({ metadata }) => names.includes(metadata.name)))
-      await testNamespace.create(resourceType(object.apiVersion, object.kind), object.metadata.name, object);
-  };
+  const apply = (...names: string[]): Promise<void> => applyExample(demo, '.', names);
   await runStepWithCrash(
     demo,
     '2. Bootstrap three zones in the east and one in the west, and create a tenant',
@@ -114,22 +132,23 @@ async function runSteps(demo: Demo): Promise<void> {
     await apply('shop-west');
     await testNamespace.ready(OBTenant, 'shop-west');
   });
-  await runStepWithCrash(demo, '7. Switch over', 'switchover to standby', async () => {
+  await runBackupSteps(demo);
+  await runStepWithCrash(demo, '9. Switch over', 'switchover to standby', async () => {
     await testNamespace.create(OBTenantOperation, 'westward', {
       spec: { type: 'SWITCHOVER', switchover: { primaryTenant: 'shop-east', standbyTenant: 'shop-west' } },
     });
     deepStrictEqual(await waitForOperation(testNamespace, 'westward'), ['STARTING', 'RUNNING', 'SUCCESSFUL']);
   });
-  heading('8. A DR plan drains the shop and switches back; then it is reverted');
+  heading('10. A DR plan drains the shop and switches back; then it is reverted');
   const params = [
     { name: 'from', value: 'shop-west' },
     { name: 'to', value: 'shop-east' },
   ];
-  await runPlan(demo, 'eastward', { operationType: 'Execute', params }, ['PRIMARY', 'STANDBY']);
-  await runPlan(demo, 'revert', { operationType: 'Revert', revertExecutionRef: 'eastward' }, [
-    'STANDBY',
-    'PRIMARY',
-  ]);
+  const planRef = 'move-database';
+  await runPlan(demo, 'eastward', { planRef, operationType: 'Execute', params });
+  await checkRoles(demo, { shop_east: 'PRIMARY', shop_west: 'STANDBY' });
+  await runPlan(demo, 'revert', { planRef, operationType: 'Revert', revertExecutionRef: 'eastward' });
+  await checkRoles(demo, { shop_east: 'STANDBY', shop_west: 'PRIMARY' });
   const violations = await testNamespace.environment.simulator.violations();
   report([buildCheck('there were never two primaries', violations.length === 0, violations)]);
 }
@@ -137,7 +156,7 @@ async function runSteps(demo: Demo): Promise<void> {
 /** Runs the demo in a local environment that has the operator. */
 export async function demoOceanbase(tools: DemoTools): Promise<ObjectAddress> {
   const { paths, signal, out } = tools;
-  out('  Kubernetes and Temporal are real. The database and the kubelet are simulated.');
+  out('  Kubernetes, Temporal and the SQL are real. The database and the kubelet are simulated.');
   const program = (name: 'crd-bridge' | 'worker' | 'drover-server'): ChildCommand =>
     buildNodeCommand(name, join(packageRoot(), 'dist', 'programs', `${name}.js`));
   // Everything is running already. These options are what the killed processes are restarted with.

@@ -72,8 +72,8 @@ export interface ResourceOptions<K extends Kind, Facts> {
   admission?: {
     defaults?: (spec: SpecOf<K>, metadata: Resource['metadata']) => SpecOf<K>;
     validate?: (spec: SpecOf<K>, metadata: Resource['metadata']) => Violation[];
-    /** Only a webhook can check this. `status` is the object's current status, and empty if it has none yet. */
-    validateChange?: (spec: SpecOf<K>, old: SpecOf<K>, status: StatusOf<K> | 'Failed' | '') => Violation[];
+    /** Only a webhook can check this. `status` is the object's current status, if it has one. */
+    validateChange?: (spec: SpecOf<K>, old: SpecOf<K>, status: ObjectOf<K>['status']) => Violation[];
     /**
      * Returns warnings about a new or changed spec that is valid, which kubectl prints. Only a webhook calls it. If it
      * throws or takes longer than 2 s, the request is still allowed.

@@ -145,7 +145,7 @@ function reviewObject(definition: Definition, { object, oldObject }: ReviewReque
       message: 'the spec cannot be changed; create another object',
     });
   const old = parseFlowSpec(definition, oldObject);
-  const status = (oldObject.status as FlowObject['status'])?.status ?? '';
+  const status = oldObject.status as FlowObject['status'];
   return responseForProblems(
     old.problems.length > 0
       ? []

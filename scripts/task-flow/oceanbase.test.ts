@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { flowRules } from '../../crd-bridge/task-flow/review.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
+import { destinationOf, policySpec, restoredTenantSpec } from './oceanbase-backups.js';
 import { clusterSpec, tenantSpec, topologyOf } from './oceanbase.js';
 
 const cluster = clusterSpec('db');
@@ -9,18 +10,22 @@ const metadata = { name: 'it', namespace: 'here' };
 const readNothing = () => ({ get: () => Promise.resolve(undefined), list: () => Promise.resolve([]) });
 
 function review(path: string, kind: string, change: object) {
-  const spec = kind === 'OBCluster' ? cluster : tenantSpec('shop', 'db');
+  const spec =
+    { OBCluster: cluster, OBTenantBackupPolicy: policySpec('shop') }[kind] ?? tenantSpec('shop', 'db');
   const request = {
     uid: '',
     kind,
     operation: 'UPDATE',
     user: 'ann',
     namespace: 'here',
-    oldObject: { metadata, spec },
+    oldObject: { metadata, spec, status: { tenantName: 'shop', tenantRecordInfo: { charset: 'utf8mb4' } } },
     object: { metadata, spec: { ...spec, ...change } },
   };
   return flowRules(oceanbase, () => Promise.resolve(true), readNothing)(path, request);
 }
+
+const backUpTo = (destination: object) => policySpec('shop', { destination });
+const restoreUntil = (until: object) => restoredTenantSpec('shop', 'old', { restore: { until } });
 
 test.each([
   ['OBCluster', 'spec.topology[0].replica: is 0', { topology: topologyOf(0) }],
@@ -41,6 +46,36 @@ test.each([
     { tenantRole: 'STANDBY', source: { tenant: 'there/other' } },
   ],
   ['OBTenant', 'spec.source.tenant: is missing', { tenantRole: 'STANDBY' }],
+  ['OBTenant', 'spec.charset: is "gbk"; OceanBase cannot change it', { charset: 'gbk' }],
+  [
+    'OBTenant',
+    'maxIops: is 500; set at least 1024',
+    { pools: [{ zone: 'z', resource: { maxCPU: 1, memorySize: '2Gi', maxIops: 500 } }] },
+  ],
+  [
+    'OBTenant',
+    'until: is {"timestamp":"2026-02-30 08:00:00"}',
+    restoreUntil({ timestamp: '2026-02-30 08:00:00' }),
+  ],
+  ['OBTenant', 'set exactly one of', restoreUntil({ unlimited: true, scn: '5' })],
+  ['OBTenant', 'an scn in digits', restoreUntil({ scn: '5; DROP' })],
+  ['OBTenantBackupPolicy', 'spec.tenantCRName: is "other"; it cannot be changed', { tenantCRName: 'other' }],
+  ['OBTenantBackupPolicy', 'spec.tenantName: is "sys"', { tenantName: 'sys' }],
+  ['OBTenantBackupPolicy', 'recoveryWindow: is "1w"', { dataClean: { recoveryWindow: '1w' } }],
+  [
+    'OBTenantBackupPolicy',
+    'fullCrontab: is "* * * * * *"',
+    policySpec('shop', { fullCrontab: '* * * * * *' }),
+  ],
+  ['OBTenantBackupPolicy', 'which never occurs', policySpec('shop', { fullCrontab: '0 0 30 2 *' })],
+  ['OBTenantBackupPolicy', 'each needs its own directory', backUpTo(destinationOf('shop', 'log'))],
+  ['OBTenantBackupPolicy', 'path: is "../etc"', backUpTo({ path: '../etc' })],
+  ['OBTenantBackupPolicy', 'type: is "FTP"; allowed: NFS, OSS', backUpTo({ type: 'FTP', path: 'a' })],
+  [
+    'OBTenantBackupPolicy',
+    'path: contains credentials',
+    backUpTo({ type: 'S3', path: 's3://a/b?access_key=k' }),
+  ],
 ])('[F7.2] admission rejects an %s: %s', async (kind, message, change) => {
   expect(await review('/validate', kind, change)).toMatchObject({
     allowed: false,

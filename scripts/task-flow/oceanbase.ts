@@ -7,7 +7,8 @@ import { OBTenant, OBTenantOperation } from '../../components/task-flow/oceanbas
 import { eventually } from './eventually.js';
 import type { OperatorTestNamespace } from './test-namespace.js';
 
-export const PASSWORD = 'a-password-that-is-shown-nowhere';
+/** Has the characters that need quoting. */
+export const PASSWORD = 'a\'"`;\\密码?-that-is-shown-nowhere';
 
 /** Zones `zone1`, `zone2` and so on, with the given number of servers each. */
 export const topologyOf = (...replicas: number[]): { zone: string; replica: number }[] =>

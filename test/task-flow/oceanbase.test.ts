@@ -94,22 +94,22 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
   test('[F7.1] [F7.4] [F7.6] [F11.3] a cluster is bootstrapped, gains and loses a zone and a server, and is deleted (ob-operator 410, 481, 671)', async ({
     expect,
   }) => {
-    const testNamespace = await createRunningCluster();
+    const testNamespace = await createRunningCluster({ replicas: [1, 1] });
     const [first = ''] = await servers(testNamespace);
     expect((await testNamespace.ready(OBServer, first)).status).toMatchObject({
       obStatus: 'ACTIVE',
       podIp: expect.stringMatching(/^\d+\./),
     });
-    await change(testNamespace, { topology: topologyOf(2, 1) });
+    await change(testNamespace, { topology: topologyOf(2, 1, 1) });
     await testNamespace.annotate(OBServer, first, 'deletion-priority', '9');
     await change(testNamespace, {
-      topology: topologyOf(1),
-      parameters: [{ name: 'syslog_level', value: 'INFO' }],
+      topology: topologyOf(1, 1),
+      parameters: [{ name: 'enable_sql_audit', value: '0' }],
     });
-    await testNamespace.ready(OBParameter, 'db-1-syslog-level');
+    await testNamespace.ready(OBParameter, 'db-1-enable-sql-audit');
     await Promise.all([
       testNamespace.gone(OBServer, first),
-      testNamespace.gone(OBZone, 'db-1-zone2'),
+      testNamespace.gone(OBZone, 'db-1-zone3'),
       testNamespace.ready(OBZone, ZONE),
     ]);
     expect(testNamespace.trace(OBCluster, 'db').join()).toBe(
@@ -118,13 +118,13 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect(testNamespace.trace(OBZone, ZONE).join()).toBe(
       'new,bootstrap ready,running,add observer,running,delete observer,running',
     );
-    expect(testNamespace.trace(OBZone, 'db-1-zone2').join()).toBe(
+    expect(testNamespace.trace(OBZone, 'db-1-zone3').join()).toBe(
       'new,running,deleting,finalizer finished,gone',
     );
     expect(testNamespace.trace(OBServer, first).join()).toBe(
       'new,bootstrap ready,running,deleting,finalizer finished,gone',
     );
-    expect(testNamespace.trace(OBParameter, 'db-1-syslog-level').join()).toBe('new,not match,matched');
+    expect(testNamespace.trace(OBParameter, 'db-1-enable-sql-audit').join()).toBe('new,not match,matched');
     const [last = ''] = await servers(testNamespace);
     await testNamespace.remove(OBCluster, 'db');
     await testNamespace.gone(OBServer, last);
@@ -136,7 +136,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
   test('[F7.5] a server that loses its Pod and its address is replaced before it is deleted (ob-operator 5, 8, 84)', async ({
     expect,
   }) => {
-    const testNamespace = await createRunningCluster();
+    const testNamespace = await createRunningCluster({ replicas: [1, 1] });
     const [lost = ''] = await servers(testNamespace);
     await testNamespace.remove(Pod, lost);
     await testNamespace.gone(OBServer, lost);
@@ -144,7 +144,36 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       'observer unrecoverable,deleting,finalizer finished,gone',
     );
     expect(await effects(testNamespace, / server /)).toEqual(['add server', 'delete server']);
-    expect(await servers(testNamespace)).toHaveLength(1);
+    expect(await servers(testNamespace)).toHaveLength(2);
+  });
+
+  test(
+    "[F7.12] the empty replacement of a cluster's only server is not taken for the database",
+    NIGHTLY,
+    async ({ expect }) => {
+      const testNamespace = await createRunningCluster();
+      const [lost = ''] = await servers(testNamespace);
+      await testNamespace.remove(Pod, lost);
+      expect(await testNamespace.waitForReason(OBZone, ZONE, 'PeerUnreachable')).toContain(
+        '"db" is not responding',
+      );
+      expect(await servers(testNamespace)).toContain(lost);
+      expect(await effects(testNamespace, /^bootstrap| server /)).toEqual(['bootstrap']);
+    },
+  );
+
+  test('[F7.12] a standalone cluster is bootstrapped on loopback, and a wrong password names its fix', async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster({ mode: 'standalone' });
+    const [database] = await environment.simulator.clusters(testNamespace.namespace);
+    expect(database?.servers).toEqual({ '127.0.0.1': 'zone1' });
+    await testNamespace.patch(Secret, 'db-1-operator-user', { stringData: { password: 'another' } });
+    expect(await testNamespace.waitForReason(OBZone, ZONE, 'AccessDenied')).toMatch(
+      /error 1045.*Secret "db-1-operator-user".*reset obcluster\/db --to bootstrapped/,
+    );
+    await testNamespace.rescue('reset', OBCluster, 'db', { targetStatus: 'bootstrapped' });
+    await testNamespace.ready(OBZone, ZONE);
   });
 
   test(
@@ -203,8 +232,8 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect(await testNamespace.waitForReason(OBCluster, 'db', 'Invalid')).toContain(
       'spec.topology[1].zone: is "zone1"',
     );
-    expect(await testNamespace.waitForReason(OBTenant, 't', 'UnsupportedField')).toContain(
-      'spec.source.restore',
+    expect(await testNamespace.waitForReason(OBTenant, 't', 'Invalid')).toContain(
+      'spec.source.restore.archiveSource: is missing',
     );
     expect(await testNamespace.waitForReason(OBTenant, 'orphan', 'ClusterNotFound')).toContain(
       'spec.obcluster is "none"',
@@ -246,7 +275,8 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     await shared.gone(OBTenant, 'twin');
     await shared.patch(OBTenant, 'shop', { spec: { pools: poolsOf(99), connectWhiteList: '10.%' } });
     expect(await shared.waitForReason(OBTenant, 'shop', 'BackingOff')).toContain('UnitTooLarge');
-    await shared.patch(OBTenant, 'shop', { spec: { pools: poolsOf(2) } });
+    const resource = { maxCPU: 2, memorySize: '2Gi', maxIops: 2048 };
+    await shared.patch(OBTenant, 'shop', { spec: { pools: [{ zone: 'zone1', resource }] } });
     await shared.ready(OBTenant, 'shop');
     await shared.create(Secret, 'renewed', { stringData: { password: `${PASSWORD}2` } });
     await operate('password', {
@@ -261,14 +291,14 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
         tenant,
         await environment.temporal.workflow.getHandle(workflowIdOf(tenant)).query('state'),
       ]),
-    ).not.toContain(PASSWORD);
+    ).not.toContain('shown-nowhere');
     await shared.remove(OBTenant, 'shop');
     await shared.gone(OBTenant, 'shop');
     expect(shared.trace(OBTenant, 'shop').join()).toBe(
       'creating,running,maintaining whitelist,running,maintaining unit config,running,deleting,finalizer finished,gone',
     );
-    expect((await effects(shared, /shop/)).join()).toBe(
-      'create pool,create tenant,alter tenant,alter pool,drop tenant,drop pool',
+    expect((await effects(shared, /(unit|pool|tenant) .*shop/)).join()).toBe(
+      'create unit,create pool,create tenant,alter tenant,alter pool,drop tenant,drop pool,drop unit',
     );
   });
 
@@ -313,11 +343,11 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect(await tryIn('east')).toEqual({ code: 0, text: expect.not.stringContaining('no such OBCluster') });
   });
 
-  test('[F1.10] a backup policy gets an Event, although its CRD came after the operator', async ({
+  test('[F1.10] a tenant variable gets an Event, although its CRD came after the operator', async ({
     expect,
   }) => {
     const testNamespace = await OperatorTestNamespace.open(environment);
-    const [kind, plural] = ['OBTenantBackupPolicy', 'obtenantbackuppolicies'];
+    const [kind, plural] = ['OBTenantVariable', 'obtenantvariables'];
     const schema = { openAPIV3Schema: { type: 'object' } };
     await applyCrds(environment.kube, [
       {
@@ -339,33 +369,33 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       ),
     );
     expect(await testNamespace.event('KindNotServed')).toBe(
-      'the oceanbase operator does not serve the kind OBTenantBackupPolicy, so nothing acts on this object; the tenant is not backed up',
+      'the oceanbase operator does not serve the kind OBTenantVariable, so nothing acts on this object; run SET GLOBAL in the tenant instead',
     );
   });
 
   test(
-    '[F7.4] a failed creation drops its pools and keeps its error; pools are added and removed with zones',
+    '[F7.4] [F7.15] a failed creation drops its pools and keeps its error; pools are added and removed with zones',
     NIGHTLY,
     async ({ expect }) => {
-      const testNamespace = await createRunningCluster({ replicas: [1, 1] });
+      const testNamespace = await createRunningCluster({ replicas: [1, 1, 1] });
       await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db', { charset: 'runes' }) });
       expect(await testNamespace.waitForReason(OBTenant, 't', 'Failed')).toContain('UnknownCharset');
       expect(await effects(testNamespace, /pool/)).toEqual(['create pool', 'drop pool']);
       await testNamespace.patch(OBTenant, 't', { spec: { charset: 'gbk' } });
       await testNamespace.ready(OBTenant, 't');
-      await testNamespace.patch(OBTenant, 't', { spec: { pools: poolsOf(1, ['zone2']) } });
+      await testNamespace.patch(OBTenant, 't', { spec: { pools: poolsOf(1, ['zone2', 'zone3']) } });
       expect((await testNamespace.ready(OBTenant, 't')).status?.tenantRecordInfo).toMatchObject({
-        locality: 'FULL{1}@zone2',
-        poolList: 'pool_t_zone2',
+        locality: 'FULL{1}@zone2,FULL{1}@zone3',
+        poolList: 'pool_t_zone2,pool_t_zone3',
       });
-      await testNamespace.patch(OBCluster, 'db', { spec: { topology: topologyOf(1) } });
-      expect(await testNamespace.waitForReason(OBCluster, 'db', 'ZoneInUse')).toContain('pool_t_zone2');
+      await testNamespace.patch(OBCluster, 'db', { spec: { topology: topologyOf(1, 1) } });
+      expect(await testNamespace.waitForReason(OBCluster, 'db', 'ZoneInUse')).toContain('pool_t_zone3');
       await testNamespace.rescue('reset', OBCluster, 'db', { targetStatus: 'delete obzone' });
       await eventually(
         'the end of the flow',
         () => testNamespace.trace(OBCluster, 'db').slice(-2).join() === 'delete obzone,running',
       );
-      expect(testNamespace.trace(OBZone, 'db-1-zone2')).not.toContain('deleting');
+      expect(testNamespace.trace(OBZone, 'db-1-zone3')).not.toContain('deleting');
     },
   );
 
@@ -384,7 +414,7 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       await testNamespace.remove(OBCluster, 'db');
       await testNamespace.remove(OBTenant, 't');
       await testNamespace.gone(OBTenant, 't');
-      expect(await effects(testNamespace, /^drop/)).toEqual(['drop tenant', 'drop pool']);
+      expect(await effects(testNamespace, /^drop/)).toEqual(['drop tenant', 'drop pool', 'drop unit']);
     },
   );
 

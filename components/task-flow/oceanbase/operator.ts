@@ -1,10 +1,13 @@
 /** The kinds of OceanBase's ob-operator, implemented with task flows. See docs/operator-kit/oceanbase.md. */
 import { defineOperator, defineRescue, resourceType } from 'drover/operator';
+import { backup } from './backup/definition.js';
+import { backupPolicy } from './backup-policy/definition.js';
 import { cluster } from './cluster/definition.js';
 import { Database } from './database/client.js';
 import { API } from './kinds/shared.js';
 import { operation } from './operation/definition.js';
 import { parameter } from './parameter.js';
+import { restore } from './restore/definition.js';
 import { server } from './server/definition.js';
 import { tenant } from './tenant/definition.js';
 import { zone } from './zone/definition.js';
@@ -14,12 +17,6 @@ const API_VERSION = `${API.group}/${API.version}`;
 /** ob-operator's other kinds. */
 const UNSERVED = [
   {
-    type: resourceType(API_VERSION, 'OBTenantBackupPolicy', 'obtenantbackuppolicies'),
-    advice: 'the tenant is not backed up',
-  },
-  { type: resourceType(API_VERSION, 'OBTenantBackup'), advice: 'the tenant is not backed up' },
-  { type: resourceType(API_VERSION, 'OBTenantRestore'), advice: 'no tenant is restored' },
-  {
     type: resourceType(API_VERSION, 'OBClusterOperation'),
     advice: 'change the spec of the OBCluster instead',
   },
@@ -28,7 +25,7 @@ const UNSERVED = [
 
 export default defineOperator({
   name: 'oceanbase',
-  definitions: [cluster, zone, server, parameter, tenant, operation],
+  definitions: [cluster, zone, server, parameter, tenant, operation, backupPolicy, backup, restore],
   rescue: defineRescue({ ...API, kind: 'OBResourceRescue' }),
   peers: [Database],
   unserved: UNSERVED,

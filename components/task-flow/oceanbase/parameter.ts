@@ -1,6 +1,7 @@
 import { builders, defineResource, pending, Secret } from 'drover/operator';
 import type { Look } from 'drover/operator';
-import { listRows } from './database/session.js';
+import { isSameParameterValue } from './database/parameter-values.js';
+import { ignoreFailures } from './failures.js';
 import {
   clusterNameOf,
   connectToOwnCluster,
@@ -14,14 +15,20 @@ import { OBParameter } from './kinds/cluster.js';
 const { task, flow } = builders(OBParameter);
 
 const allHave = (rows: readonly { value: string }[], wanted: string): boolean =>
-  rows.length > 0 && rows.every(({ value }) => value.toLowerCase() === wanted.toLowerCase());
+  rows.length > 0 && rows.every(({ value }) => isSameParameterValue(value, wanted));
 
 const setParameter = task('set obparameter', {
   async run(c) {
     const { name, value } = c.spec.parameter;
     const db = await connectToOwnCluster(c);
-    const rows = (await db.list('parameters')).filter((row) => row.name === name);
-    if (!allHave(rows, value)) await db.run(c, 'set parameter', { name, value });
+    const isSet = async (): Promise<boolean> => allHave(await db.read('parameters', name), value);
+    if (await isSet()) return undefined;
+    // The servers pick up a new value one by one.
+    const sent = `${c.key} ${value}`;
+    if (c.notes !== sent) await db.run(c, 'set parameter', { name, value });
+    return (await isSet())
+      ? undefined
+      : pending(`not every server reports the new ${name} yet`, { notes: sent });
   },
 });
 
@@ -63,10 +70,11 @@ export const parameter = defineResource(OBParameter, {
           ],
   },
   async observe(c) {
-    const all = await listRows(await connectToOwnCluster(c), 'parameters');
-    const rows = all.filter(({ name }) => name === c.spec.parameter.name);
+    const db = await connectToOwnCluster(c);
+    const found = await ignoreFailures(['NotBootstrapped'], db.read('parameters', c.spec.parameter.name));
+    const rows = found ?? [];
     const rival = allHave(rows, c.spec.parameter.value) ? undefined : await findConflictingParameter(c);
-    return { facts: { isBootstrapped: all.length > 0, rows, rival }, status: { parameter: rows } };
+    return { facts: { isBootstrapped: found !== undefined, rows, rival }, status: { parameter: rows } };
   },
   select({ status, spec, facts: { isBootstrapped, rows, rival } }) {
     if (!isBootstrapped)

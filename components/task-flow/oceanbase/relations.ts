@@ -3,10 +3,11 @@
  * ob-operator's.
  */
 import { failed, isGoing, pending } from 'drover/operator';
-import type { Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
-import { connectAsSysRoot } from './database/session.js';
+import type { Kind, Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
+import { connectToCluster } from './database/session.js';
 import type { Session } from './database/session.js';
-import type { PoolRow } from './database/statements.js';
+import { isNewCluster } from './database/login.js';
+import { SYS_TENANT_ID } from './database/views/view.js';
 import { OBCluster } from './kinds/cluster.js';
 import type { OBServer, ServerTemplate } from './kinds/cluster.js';
 import { API } from './kinds/shared.js';
@@ -17,6 +18,7 @@ export const FINALIZERS = {
   zone: 'finalizers.oceanbase.com.deleteobzone',
   server: 'finalizers.oceanbase.com.deleteobserver',
   tenant: 'finalizers.oceanbase.com.deleteobtenant',
+  backupPolicy: 'obtenantbackuppolicy.finalizers.oceanbase.com',
   operation: 'finalizers.oceanbase.com/operation',
 };
 
@@ -31,6 +33,12 @@ export const getOceanbaseAnnotation = (
     | 'root-secret'
     | 'ignore-deletion',
 ): string | undefined => metadata.annotations?.[`${API.group}/${name}`];
+
+/** The address by which a standalone database knows its only server. */
+export const STANDALONE_ADDRESS = '127.0.0.1';
+
+export const isStandalone = (object: Resource): boolean =>
+  getOceanbaseAnnotation(object, 'mode') === 'standalone';
 
 /** Returns the annotations that a cluster passes on to its zones and servers. */
 export const inheritedAnnotations = ({ metadata }: Resource): Record<string, string> =>
@@ -51,7 +59,7 @@ export async function connectToOwnCluster(c: Look): Promise<Session> {
       'ClusterNotFound',
       'metadata.labels.ref-obcluster is missing; it must name an OBCluster in this namespace',
     );
-  return connectAsSysRoot(c, name);
+  return connectToCluster(c, name);
 }
 
 /** Lists the zones, servers or parameters of the same cluster that are not being deleted. */
@@ -61,8 +69,16 @@ export const listSiblings = async <T extends Resource>(c: Look, type: ResourceTy
 export const oldestFirst = (a: Resource, b: Resource): number =>
   Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
 
+type ZonePool = { zone: string; name: string };
+
+/** Lists each pool once for each of its zones. The pool of `sys` is left out, because the OBCluster moves it. */
+export const listZonePools = async (db: Session): Promise<ZonePool[]> =>
+  (await db.read('pools'))
+    .filter(({ tenantId }) => tenantId !== SYS_TENANT_ID)
+    .flatMap(({ name, zones }) => zones.map((zone) => ({ zone, name })));
+
 /** A zone that has a pool could be stopped but never emptied. */
-export const zoneInUse = ({ zone, name }: PoolRow): Pending =>
+export const zoneInUse = ({ zone, name }: ZonePool): Pending =>
   pending(`zone ${zone} still has the pool ${name}; remove the pool from its OBTenant first`, {
     reason: 'ZoneInUse',
   });
@@ -76,7 +92,7 @@ export const ownClusterWatch = {
 /** Whether a new zone or server is preparing for the bootstrap rather than joining a running database. */
 export async function isBeforeBootstrap(c: Look): Promise<boolean> {
   const cluster = await c.get(OBCluster, clusterNameOf(c.object));
-  return cluster !== undefined && ['', 'new', 'failed'].includes(cluster.status?.status ?? '');
+  return cluster !== undefined && isNewCluster(cluster);
 }
 
 /** Whether the database is gone, so that there is nothing to clean up in it (F7.6). */
@@ -115,6 +131,19 @@ export function allHaveStatus(
       waiting.map(({ metadata, status }) => `${metadata.name} is "${status?.status ?? 'new'}"`).join(', '),
     )
   );
+}
+
+/** What a parent reports while it waits for a child. A problem of the child keeps its reason. */
+export function describeChild({ kind }: ResourceType, { metadata, status }: ObjectOf<Kind>): Pending {
+  const { conditions = [], operationContext } = status ?? {};
+  const problem = conditions.find(({ type, status: holds, reason }) =>
+    operationContext === undefined
+      ? type === 'Ready' && holds !== 'True' && !['Waiting', 'Reconciling'].includes(reason)
+      : type === 'Progressing' && holds === 'False',
+  );
+  const detail = problem?.message ?? operationContext?.message;
+  const state = `${kind} "${metadata.name}" is ${status?.status || 'new'}`;
+  return pending(detail ? `${state}: ${detail}` : state, { reason: problem?.reason });
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Helpers that build validation errors for a spec. */
-import { failed, TaskError } from 'drover/operator';
-import type { Violation } from 'drover/operator';
+import type { AdmissionContext, ResourceType, Violation } from 'drover/operator';
 
 /** Returns no violations if the rule holds. */
 export const violationUnless = (holds: boolean, path: string, message: string): Violation[] =>
@@ -32,10 +31,18 @@ export const requireUnchanged = <Spec>(
     ),
   );
 
-/** Prefixes the message of a definite failure with a spec path. */
-export const withSpecPath = <T>(path: string, work: Promise<T>): Promise<T> =>
-  work.catch((error: unknown) => {
-    throw error instanceof TaskError && error.kind === 'failed'
-      ? failed(error.reason, `${path}: ${error.message}`)
-      : error;
-  });
+export const requireRoleName = (role: string, path: string): Violation[] =>
+  violationUnless(/^(primary|standby)$/i.test(role), path, `is "${role}"; allowed: PRIMARY, STANDBY`);
+
+/** A missing object draws only a warning, because a folder of manifests can be applied in any order. */
+export const warnIfMissing = async (
+  { get }: Pick<AdmissionContext, 'get'>,
+  type: ResourceType,
+  path: string,
+  name: string | undefined,
+): Promise<Violation[]> =>
+  violationUnless(
+    !name || (await get(type, name)) !== undefined,
+    path,
+    `is "${name}", but this namespace has no such ${type.kind}; nothing happens until it is created`,
+  );

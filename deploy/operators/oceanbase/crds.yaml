@@ -1775,7 +1775,7 @@ spec:
                   default: false
                   type: boolean
                 charset:
-                  description: The tenant's character set.
+                  description: The tenant's character set, which cannot be changed.
                   default: utf8mb4
                   type: string
                 collate:
@@ -1832,11 +1832,11 @@ spec:
                             description: Minimum CPU.
                             x-kubernetes-preserve-unknown-fields: true
                           maxIops:
-                            description: Maximum IOPS.
+                            description: Maximum IOPS; at least 1024.
                             type: integer
                             format: int64
                           minIops:
-                            description: Minimum IOPS.
+                            description: Minimum IOPS; at least 1024.
                             type: integer
                             format: int64
                           iopsWeight:
@@ -1857,16 +1857,89 @@ spec:
                   default: PRIMARY
                   type: string
                 source:
-                  description: Where a standby gets its data.
+                  description: Where a standby or a restored tenant gets its data; applies only at creation.
                   type: object
                   properties:
                     tenant:
                       description: The OBTenant of the primary.
                       type: string
                     restore:
-                      description: Not supported.
-                      x-kubernetes-preserve-unknown-fields: true
+                      description: The backups to restore from.
                       type: object
+                      properties:
+                        archiveSource:
+                          description: The log archive.
+                          type: object
+                          properties:
+                            type:
+                              description: NFS, OSS, COS, S3 or S3_COMPATIBLE.
+                              default: NFS
+                              type: string
+                            path:
+                              description: For NFS, a directory in the cluster's `backupVolume`. Otherwise a URI such as `s3://bucket/directory?host=endpoint`.
+                              type: string
+                            ossAccessSecret:
+                              description: Secret with the keys `accessId` and `accessKey`. S3 also needs `s3Region`, and COS needs `appId`.
+                              type: string
+                          required:
+                            - path
+                        bakDataSource:
+                          description: The data backups.
+                          type: object
+                          properties:
+                            type:
+                              description: NFS, OSS, COS, S3 or S3_COMPATIBLE.
+                              default: NFS
+                              type: string
+                            path:
+                              description: For NFS, a directory in the cluster's `backupVolume`. Otherwise a URI such as `s3://bucket/directory?host=endpoint`.
+                              type: string
+                            ossAccessSecret:
+                              description: Secret with the keys `accessId` and `accessKey`. S3 also needs `s3Region`, and COS needs `appId`.
+                              type: string
+                          required:
+                            - path
+                        bakEncryptionSecret:
+                          description: Secret with the `password` of the backups.
+                          type: string
+                        sourceUri:
+                          description: Both locations as `file://` URIs, separated by a comma. Deprecated.
+                          type: string
+                        until:
+                          description: The point to restore to. Required, with exactly one of its fields.
+                          type: object
+                          properties:
+                            timestamp:
+                              description: A time such as `2026-03-01T08:30:00Z`. Without `Z` or an offset, it is in the database's time zone.
+                              type: string
+                            scn:
+                              description: A system change number.
+                              type: string
+                            unlimited:
+                              description: The end of the log.
+                              type: boolean
+                        description:
+                          description: A note for the restore history of the database.
+                          type: string
+                        replayEnabled:
+                          description: Whether a standby continues to replay the log.
+                          type: boolean
+                        replayLogUntil:
+                          description: "Where the replay stops. Default: it does not stop."
+                          type: object
+                          properties:
+                            timestamp:
+                              description: A time such as `2026-03-01T08:30:00Z`. Without `Z` or an offset, it is in the database's time zone.
+                              type: string
+                            scn:
+                              description: A system change number.
+                              type: string
+                            unlimited:
+                              description: The end of the log.
+                              type: boolean
+                        cancel:
+                          description: Cancels a restore in progress, and drops what it has restored.
+                          type: boolean
                 credentials:
                   description: Names of Secrets with the key `password`.
                   type: object
@@ -2083,11 +2156,11 @@ spec:
                             description: Minimum CPU.
                             x-kubernetes-preserve-unknown-fields: true
                           maxIops:
-                            description: Maximum IOPS.
+                            description: Maximum IOPS; at least 1024.
                             type: integer
                             format: int64
                           minIops:
-                            description: Minimum IOPS.
+                            description: Minimum IOPS; at least 1024.
                             type: integer
                             format: int64
                           iopsWeight:
@@ -2439,6 +2512,955 @@ spec:
                   type: object
                 secondaryTenant:
                   description: The standby of a switchover, as it was at the start.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: obtenantbackuppolicies.oceanbase.oceanbase.com
+  labels:
+    drover.dev/task-flow: flows
+spec:
+  group: oceanbase.oceanbase.com
+  scope: Namespaced
+  names:
+    kind: OBTenantBackupPolicy
+    listKind: OBTenantBackupPolicyList
+    plural: obtenantbackuppolicies
+    singular: obtenantbackuppolicy
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.status
+          description: The object's current activity or state.
+        - name: Ready
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+          type: string
+          description: status.conditions[?(@.type=="Ready")].status
+        - name: TenantName
+          jsonPath: .status.tenantName
+          type: string
+          description: status.tenantName
+        - name: NextFull
+          jsonPath: .status.nextFull
+          type: string
+          description: status.nextFull
+        - name: NextIncremental
+          jsonPath: .status.nextIncremental
+          type: string
+          description: status.nextIncremental
+        - name: Flow
+          type: string
+          jsonPath: .status.operationContext.name
+          description: The flow in progress.
+        - name: Task
+          type: string
+          jsonPath: .status.operationContext.task
+          description: The current task.
+        - name: Retries
+          type: integer
+          jsonPath: .status.operationContext.failureRule.retryCount
+          description: Number of retries of the flow.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+          description: Time since creation.
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Archives a tenant's log, and backs up its data on a schedule.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+              description: API version of the object.
+            kind:
+              type: string
+              description: Kind of the object.
+            metadata:
+              type: object
+            spec:
+              description: The desired state.
+              type: object
+              properties:
+                obClusterName:
+                  description: The OBCluster, in the same namespace.
+                  type: string
+                tenantCRName:
+                  description: The OBTenant, in the same namespace.
+                  type: string
+                tenantName:
+                  description: The tenant's name in the database, if there is no OBTenant.
+                  type: string
+                tenantSecret:
+                  description: Secret with the `password` of the tenant's root user.
+                  type: string
+                jobKeepWindow:
+                  description: "How long finished OBTenantBackups are kept, such as `7d`. Default: indefinitely."
+                  type: string
+                suspend:
+                  description: Suspends archiving, backups and cleanup.
+                  type: boolean
+                logArchive:
+                  description: Log archiving.
+                  type: object
+                  properties:
+                    destination:
+                      description: Where the log is archived.
+                      type: object
+                      properties:
+                        type:
+                          description: NFS, OSS, COS, S3 or S3_COMPATIBLE.
+                          default: NFS
+                          type: string
+                        path:
+                          description: For NFS, a directory in the cluster's `backupVolume`. Otherwise a URI such as `s3://bucket/directory?host=endpoint`.
+                          type: string
+                        ossAccessSecret:
+                          description: Secret with the keys `accessId` and `accessKey`. S3 also needs `s3Region`, and COS needs `appId`.
+                          type: string
+                      required:
+                        - path
+                    switchPieceInterval:
+                      description: The span of one archive piece, from `1d` to `7d`.
+                      default: 1d
+                      type: string
+                    binding:
+                      description: Optional, or Mandatory to block writes when archiving falls behind.
+                      default: Optional
+                      type: string
+                    destDisabled:
+                      description: Not supported; use `suspend`.
+                      type: boolean
+                    concurrency:
+                      description: Number of archive threads; 0 is automatic.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 100
+                  required:
+                    - destination
+                dataBackup:
+                  description: Data backups.
+                  type: object
+                  properties:
+                    destination:
+                      description: Where the data is backed up.
+                      type: object
+                      properties:
+                        type:
+                          description: NFS, OSS, COS, S3 or S3_COMPATIBLE.
+                          default: NFS
+                          type: string
+                        path:
+                          description: For NFS, a directory in the cluster's `backupVolume`. Otherwise a URI such as `s3://bucket/directory?host=endpoint`.
+                          type: string
+                        ossAccessSecret:
+                          description: Secret with the keys `accessId` and `accessKey`. S3 also needs `s3Region`, and COS needs `appId`.
+                          type: string
+                      required:
+                        - path
+                    fullCrontab:
+                      description: Cron schedule of full backups, in UTC. The first starts at once.
+                      type: string
+                    incrementalCrontab:
+                      description: Cron schedule of incremental backups, in UTC.
+                      type: string
+                    encryptionSecret:
+                      description: Secret with the `password` that a restore must give.
+                      type: string
+                  required:
+                    - destination
+                dataClean:
+                  description: Retention. Without it, all backups are kept.
+                  type: object
+                  properties:
+                    name:
+                      description: Accepted but ignored; OceanBase allows only `default`.
+                      type: string
+                    recoveryWindow:
+                      description: How far back a restore must stay possible, such as `7d`.
+                      type: string
+                    disabled:
+                      description: "`true` keeps all backups."
+                      type: string
+              required:
+                - obClusterName
+                - logArchive
+                - dataBackup
+            status:
+              description: The observed state.
+              type: object
+              properties:
+                status:
+                  description: The object's current activity or state.
+                  type: string
+                operationContext:
+                  description: The flow in progress. Absent when there is none.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the flow.
+                      type: string
+                    tasks:
+                      description: The flow's tasks, in order.
+                      type: array
+                      items:
+                        type: string
+                    task:
+                      description: The current task; empty before the first task starts.
+                      type: string
+                    idx:
+                      description: Number of tasks that have started.
+                      type: integer
+                      format: int64
+                    taskStatus:
+                      description: pending, running, successful or failed.
+                      type: string
+                    taskId:
+                      description: Changes with each series of attempts.
+                      type: string
+                    targetStatus:
+                      description: The status after the flow succeeds.
+                      type: string
+                    failureRule:
+                      description: What happens after a failure.
+                      type: object
+                      properties:
+                        failureStrategy:
+                          description: '"retry over", "retry from current" or "Pause".'
+                          type: string
+                        failureStatus:
+                          description: The status after a failure.
+                          type: string
+                        retryCount:
+                          description: Number of retries in this run of the flow.
+                          type: integer
+                          format: int64
+                        maxRetry:
+                          description: Number of retries after which the flow is archived.
+                          type: integer
+                          format: int64
+                    flowRun:
+                      description: Sequence number of this flow run within the workflow.
+                      type: integer
+                      format: int64
+                    plan:
+                      description: The flow's plan, as JSON of at most 4 KiB.
+                      type: string
+                    items:
+                      description: The items of a fan-out.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the item.
+                            type: string
+                          task:
+                            description: The item's current task.
+                            type: string
+                          taskStatus:
+                            description: Progress of the item.
+                            type: string
+                        required:
+                          - name
+                          - task
+                          - taskStatus
+                    since:
+                      description: When the task started.
+                      type: string
+                      format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
+                    deadline:
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What the task is waiting for, or the last error.
+                      type: string
+                observedGeneration:
+                  description: The last generation that was fully reconciled.
+                  type: integer
+                  format: int64
+                conditions:
+                  description: Conditions of the object.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  type: array
+                  items:
+                    description: A condition, as in the Kubernetes API conventions.
+                    type: object
+                    properties:
+                      type:
+                        description: Type of the condition in CamelCase.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        type: string
+                      observedGeneration:
+                        description: Generation of the spec that the condition is based on.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      reason:
+                        description: Stable CamelCase reason.
+                        type: string
+                      message:
+                        description: Human-readable details.
+                        maxLength: 32768
+                        type: string
+                    required:
+                      - type
+                      - status
+                      - lastTransitionTime
+                      - reason
+                      - message
+                tenantName:
+                  description: The tenant's name in the database.
+                  type: string
+                nextFull:
+                  description: When the next full backup is due.
+                  type: string
+                nextIncremental:
+                  description: When the next incremental backup is due.
+                  type: string
+                latestFullBackupJob:
+                  description: The latest full backup that ended, with the columns of `DBA_OB_BACKUP_JOB_HISTORY`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+                latestIncrementalJob:
+                  description: The latest incremental backup that ended, with the columns of `DBA_OB_BACKUP_JOB_HISTORY`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+                latestArchiveLogJob:
+                  description: The state of archiving, with the columns of `DBA_OB_ARCHIVELOG`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+                latestBackupCleanJob:
+                  description: The latest cleanup, with the columns of `DBA_OB_BACKUP_DELETE_JOBS`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: obtenantbackups.oceanbase.oceanbase.com
+  labels:
+    drover.dev/task-flow: flows
+spec:
+  group: oceanbase.oceanbase.com
+  scope: Namespaced
+  names:
+    kind: OBTenantBackup
+    listKind: OBTenantBackupList
+    plural: obtenantbackups
+    singular: obtenantbackup
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.status
+          description: The object's current activity or state.
+        - name: Type
+          jsonPath: .spec.type
+          type: string
+          description: spec.type
+        - name: TenantName
+          jsonPath: .spec.tenantName
+          type: string
+          description: spec.tenantName
+        - name: StartedAt
+          jsonPath: .status.startedAt
+          type: string
+          description: status.startedAt
+        - name: EndedAt
+          jsonPath: .status.endedAt
+          type: string
+          description: status.endedAt
+        - name: Flow
+          type: string
+          jsonPath: .status.operationContext.name
+          description: The flow in progress.
+        - name: Task
+          type: string
+          jsonPath: .status.operationContext.task
+          description: The current task.
+        - name: Retries
+          type: integer
+          jsonPath: .status.operationContext.failureRule.retryCount
+          description: Number of retries of the flow.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+          description: Time since creation.
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: One backup of a tenant that has an OBTenantBackupPolicy. Created by the policy or by a user.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+              description: API version of the object.
+            kind:
+              type: string
+              description: Kind of the object.
+            metadata:
+              type: object
+            spec:
+              description: The desired state.
+              type: object
+              properties:
+                type:
+                  description: FULL and INC start a backup. ARCHIVE and CLEAN only report archiving and cleanup.
+                  enum:
+                    - FULL
+                    - INC
+                    - ARCHIVE
+                    - CLEAN
+                  type: string
+                obClusterName:
+                  description: The OBCluster, in the same namespace.
+                  type: string
+                tenantName:
+                  description: The tenant's name in the database.
+                  pattern: ^[_a-zA-Z][_a-zA-Z0-9]{0,127}$
+                  type: string
+                tenantSecret:
+                  description: Secret with the `password` of the tenant's root user.
+                  type: string
+                path:
+                  description: If set, it must be the URI of the policy's destination.
+                  type: string
+                encryptionSecret:
+                  description: Secret with the `password` that a restore must give.
+                  type: string
+              required:
+                - type
+                - obClusterName
+                - tenantName
+                - tenantSecret
+            status:
+              description: The observed state.
+              type: object
+              properties:
+                status:
+                  description: The object's current activity or state.
+                  type: string
+                operationContext:
+                  description: The flow in progress. Absent when there is none.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the flow.
+                      type: string
+                    tasks:
+                      description: The flow's tasks, in order.
+                      type: array
+                      items:
+                        type: string
+                    task:
+                      description: The current task; empty before the first task starts.
+                      type: string
+                    idx:
+                      description: Number of tasks that have started.
+                      type: integer
+                      format: int64
+                    taskStatus:
+                      description: pending, running, successful or failed.
+                      type: string
+                    taskId:
+                      description: Changes with each series of attempts.
+                      type: string
+                    targetStatus:
+                      description: The status after the flow succeeds.
+                      type: string
+                    failureRule:
+                      description: What happens after a failure.
+                      type: object
+                      properties:
+                        failureStrategy:
+                          description: '"retry over", "retry from current" or "Pause".'
+                          type: string
+                        failureStatus:
+                          description: The status after a failure.
+                          type: string
+                        retryCount:
+                          description: Number of retries in this run of the flow.
+                          type: integer
+                          format: int64
+                        maxRetry:
+                          description: Number of retries after which the flow is archived.
+                          type: integer
+                          format: int64
+                    flowRun:
+                      description: Sequence number of this flow run within the workflow.
+                      type: integer
+                      format: int64
+                    plan:
+                      description: The flow's plan, as JSON of at most 4 KiB.
+                      type: string
+                    items:
+                      description: The items of a fan-out.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the item.
+                            type: string
+                          task:
+                            description: The item's current task.
+                            type: string
+                          taskStatus:
+                            description: Progress of the item.
+                            type: string
+                        required:
+                          - name
+                          - task
+                          - taskStatus
+                    since:
+                      description: When the task started.
+                      type: string
+                      format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
+                    deadline:
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What the task is waiting for, or the last error.
+                      type: string
+                observedGeneration:
+                  description: The last generation that was fully reconciled.
+                  type: integer
+                  format: int64
+                conditions:
+                  description: Conditions of the object.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  type: array
+                  items:
+                    description: A condition, as in the Kubernetes API conventions.
+                    type: object
+                    properties:
+                      type:
+                        description: Type of the condition in CamelCase.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        type: string
+                      observedGeneration:
+                        description: Generation of the spec that the condition is based on.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      reason:
+                        description: Stable CamelCase reason.
+                        type: string
+                      message:
+                        description: Human-readable details.
+                        maxLength: 32768
+                        type: string
+                    required:
+                      - type
+                      - status
+                      - lastTransitionTime
+                      - reason
+                      - message
+                startedAt:
+                  description: When the job started.
+                  type: string
+                endedAt:
+                  description: When the job ended. For ARCHIVE, the end of the archived log.
+                  type: string
+                backupJob:
+                  description: The backup, with the columns of `DBA_OB_BACKUP_JOBS`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+                archiveLogJob:
+                  description: The state of archiving, with the columns of `DBA_OB_ARCHIVELOG`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+                dataCleanJob:
+                  description: The latest cleanup, with the columns of `DBA_OB_BACKUP_DELETE_JOBS`.
+                  x-kubernetes-preserve-unknown-fields: true
+                  type: object
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: obtenantrestores.oceanbase.oceanbase.com
+  labels:
+    drover.dev/task-flow: flows
+spec:
+  group: oceanbase.oceanbase.com
+  scope: Namespaced
+  names:
+    kind: OBTenantRestore
+    listKind: OBTenantRestoreList
+    plural: obtenantrestores
+    singular: obtenantrestore
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Status
+          type: string
+          jsonPath: .status.status
+          description: The object's current activity or state.
+        - name: TargetTenant
+          jsonPath: .spec.targetTenant
+          type: string
+          description: spec.targetTenant
+        - name: TargetCluster
+          jsonPath: .spec.targetCluster
+          type: string
+          description: spec.targetCluster
+        - name: RestoreRole
+          jsonPath: .spec.restoreRole
+          type: string
+          description: spec.restoreRole
+        - name: StatusInDB
+          jsonPath: .status.restoreProgress.status
+          type: string
+          description: status.restoreProgress.status
+        - name: Flow
+          type: string
+          jsonPath: .status.operationContext.name
+          description: The flow in progress.
+        - name: Task
+          type: string
+          jsonPath: .status.operationContext.task
+          description: The current task.
+        - name: Retries
+          type: integer
+          jsonPath: .status.operationContext.failureRule.retryCount
+          description: Number of retries of the flow.
+          priority: 1
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Progressing")].reason
+          description: Why a flow is, or is not, in progress.
+          priority: 1
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+          description: Time since creation.
+      schema:
+        openAPIV3Schema:
+          type: object
+          description: Restores a tenant into existing resource pools. Created by an OBTenant that has `source.restore`.
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+              description: API version of the object.
+            kind:
+              type: string
+              description: Kind of the object.
+            metadata:
+              type: object
+            spec:
+              description: The desired state.
+              type: object
+              properties:
+                targetCluster:
+                  description: The OBCluster, in the same namespace.
+                  type: string
+                targetTenant:
+                  description: The tenant's name in the database.
+                  pattern: ^[_a-zA-Z][_a-zA-Z0-9]{0,127}$
+                  type: string
+                restoreRole:
+                  description: PRIMARY or STANDBY.
+                  type: string
+                restoreOption:
+                  description: The options of `ALTER SYSTEM RESTORE`, such as `pool_list=pool1`.
+                  type: string
+                primaryTenant:
+                  description: "The OBTenant whose log a standby replays. Default: the archive."
+                  type: string
+                source:
+                  description: The backups to restore from.
+                  type: object
+                  properties:
+                    archiveSource:
+                      description: The log archive.
+                      type: object
+                      properties:
+                        type:
+                          description: NFS, OSS, COS, S3 or S3_COMPATIBLE.
+                          default: NFS
+                          type: string
+                        path:
+                          description: For NFS, a directory in the cluster's `backupVolume`. Otherwise a URI such as `s3://bucket/directory?host=endpoint`.
+                          type: string
+                        ossAccessSecret:
+                          description: Secret with the keys `accessId` and `accessKey`. S3 also needs `s3Region`, and COS needs `appId`.
+                          type: string
+                      required:
+                        - path
+                    bakDataSource:
+                      description: The data backups.
+                      type: object
+                      properties:
+                        type:
+                          description: NFS, OSS, COS, S3 or S3_COMPATIBLE.
+                          default: NFS
+                          type: string
+                        path:
+                          description: For NFS, a directory in the cluster's `backupVolume`. Otherwise a URI such as `s3://bucket/directory?host=endpoint`.
+                          type: string
+                        ossAccessSecret:
+                          description: Secret with the keys `accessId` and `accessKey`. S3 also needs `s3Region`, and COS needs `appId`.
+                          type: string
+                      required:
+                        - path
+                    bakEncryptionSecret:
+                      description: Secret with the `password` of the backups.
+                      type: string
+                    sourceUri:
+                      description: Both locations as `file://` URIs, separated by a comma. Deprecated.
+                      type: string
+                    until:
+                      description: The point to restore to. Required, with exactly one of its fields.
+                      type: object
+                      properties:
+                        timestamp:
+                          description: A time such as `2026-03-01T08:30:00Z`. Without `Z` or an offset, it is in the database's time zone.
+                          type: string
+                        scn:
+                          description: A system change number.
+                          type: string
+                        unlimited:
+                          description: The end of the log.
+                          type: boolean
+                    description:
+                      description: A note for the restore history of the database.
+                      type: string
+                    replayEnabled:
+                      description: Whether a standby continues to replay the log.
+                      type: boolean
+                    replayLogUntil:
+                      description: "Where the replay stops. Default: it does not stop."
+                      type: object
+                      properties:
+                        timestamp:
+                          description: A time such as `2026-03-01T08:30:00Z`. Without `Z` or an offset, it is in the database's time zone.
+                          type: string
+                        scn:
+                          description: A system change number.
+                          type: string
+                        unlimited:
+                          description: The end of the log.
+                          type: boolean
+                    cancel:
+                      description: Cancels a restore in progress, and drops what it has restored.
+                      type: boolean
+              required:
+                - targetCluster
+                - targetTenant
+                - restoreRole
+                - restoreOption
+                - source
+            status:
+              description: The observed state.
+              type: object
+              properties:
+                status:
+                  description: The object's current activity or state.
+                  type: string
+                operationContext:
+                  description: The flow in progress. Absent when there is none.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the flow.
+                      type: string
+                    tasks:
+                      description: The flow's tasks, in order.
+                      type: array
+                      items:
+                        type: string
+                    task:
+                      description: The current task; empty before the first task starts.
+                      type: string
+                    idx:
+                      description: Number of tasks that have started.
+                      type: integer
+                      format: int64
+                    taskStatus:
+                      description: pending, running, successful or failed.
+                      type: string
+                    taskId:
+                      description: Changes with each series of attempts.
+                      type: string
+                    targetStatus:
+                      description: The status after the flow succeeds.
+                      type: string
+                    failureRule:
+                      description: What happens after a failure.
+                      type: object
+                      properties:
+                        failureStrategy:
+                          description: '"retry over", "retry from current" or "Pause".'
+                          type: string
+                        failureStatus:
+                          description: The status after a failure.
+                          type: string
+                        retryCount:
+                          description: Number of retries in this run of the flow.
+                          type: integer
+                          format: int64
+                        maxRetry:
+                          description: Number of retries after which the flow is archived.
+                          type: integer
+                          format: int64
+                    flowRun:
+                      description: Sequence number of this flow run within the workflow.
+                      type: integer
+                      format: int64
+                    plan:
+                      description: The flow's plan, as JSON of at most 4 KiB.
+                      type: string
+                    items:
+                      description: The items of a fan-out.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the item.
+                            type: string
+                          task:
+                            description: The item's current task.
+                            type: string
+                          taskStatus:
+                            description: Progress of the item.
+                            type: string
+                        required:
+                          - name
+                          - task
+                          - taskStatus
+                    since:
+                      description: When the task started.
+                      type: string
+                      format: date-time
+                    taskStartTimes:
+                      description: When each task up to the current one started. Empty for a task that ended between two status updates.
+                      type: array
+                      items:
+                        type: string
+                    deadline:
+                      description: When the task fails if it has not finished. Absent while the deadline clock is stopped.
+                      type: string
+                      format: date-time
+                    message:
+                      description: What the task is waiting for, or the last error.
+                      type: string
+                observedGeneration:
+                  description: The last generation that was fully reconciled.
+                  type: integer
+                  format: int64
+                conditions:
+                  description: Conditions of the object.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  type: array
+                  items:
+                    description: A condition, as in the Kubernetes API conventions.
+                    type: object
+                    properties:
+                      type:
+                        description: Type of the condition in CamelCase.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        type: string
+                      observedGeneration:
+                        description: Generation of the spec that the condition is based on.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                      reason:
+                        description: Stable CamelCase reason.
+                        type: string
+                      message:
+                        description: Human-readable details.
+                        maxLength: 32768
+                        type: string
+                    required:
+                      - type
+                      - status
+                      - lastTransitionTime
+                      - reason
+                      - message
+                restoreProgress:
+                  description: The job, with the columns of `CDB_OB_RESTORE_HISTORY`.
                   x-kubernetes-preserve-unknown-fields: true
                   type: object
 ---

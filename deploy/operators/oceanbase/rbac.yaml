@@ -41,10 +41,10 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
-      - obresourcerescues
       - obtenantbackuppolicies
       - obtenantbackups
       - obtenantrestores
+      - obresourcerescues
       - obclusteroperations
       - obtenantvariables
     verbs:
@@ -76,6 +76,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
       - obresourcerescues
     verbs:
       - patch
@@ -88,6 +91,9 @@ rules:
       - obparameters/status
       - obtenants/status
       - obtenantoperations/status
+      - obtenantbackuppolicies/status
+      - obtenantbackups/status
+      - obtenantrestores/status
       - obresourcerescues/status
     verbs:
       - patch
@@ -100,6 +106,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
     verbs:
       - delete
   - apiGroups:
@@ -205,6 +214,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
     verbs:
       - get
       - list
@@ -220,6 +232,8 @@ rules:
     resources:
       - obzones
       - observers
+      - obtenantrestores
+      - obtenantbackups
       - obparameters
       - obtenants
     verbs:

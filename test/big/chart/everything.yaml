@@ -578,10 +578,10 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
-      - obresourcerescues
       - obtenantbackuppolicies
       - obtenantbackups
       - obtenantrestores
+      - obresourcerescues
       - obclusteroperations
       - obtenantvariables
     verbs:
@@ -613,6 +613,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
       - obresourcerescues
     verbs:
       - patch
@@ -625,6 +628,9 @@ rules:
       - obparameters/status
       - obtenants/status
       - obtenantoperations/status
+      - obtenantbackuppolicies/status
+      - obtenantbackups/status
+      - obtenantrestores/status
       - obresourcerescues/status
     verbs:
       - patch
@@ -637,6 +643,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
     verbs:
       - delete
   - apiGroups:
@@ -702,6 +711,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
     verbs:
       - get
       - list
@@ -717,6 +729,8 @@ rules:
     resources:
       - obzones
       - observers
+      - obtenantrestores
+      - obtenantbackups
       - obparameters
       - obtenants
     verbs:
@@ -3151,6 +3165,9 @@ webhooks:
           - obparameters
           - obtenants
           - obtenantoperations
+          - obtenantbackuppolicies
+          - obtenantbackups
+          - obtenantrestores
         scope: Namespaced
     matchConditions:
       - name: stamp
@@ -3471,6 +3488,9 @@ webhooks:
           - obparameters
           - obtenants
           - obtenantoperations
+          - obtenantbackuppolicies
+          - obtenantbackups
+          - obtenantrestores
         scope: Namespaced
     matchConditions:
       - name: validate

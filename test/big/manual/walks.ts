@@ -177,6 +177,10 @@ drover cancel drill`,
     steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }],
   },
   {
+    page: 'docs/operator-kit/oceanbase-backups.md',
+    steps: [{ ...UP, shows: [/Succeeded/, /shop-restored +running/] }],
+  },
+  {
     page: 'docs/placement/overview.md',
     steps: [
       { begins: 'drover up --ephemeral --placement', shows: [/shop runs on west: Relocated, Completed/] },

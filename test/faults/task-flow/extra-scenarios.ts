@@ -7,11 +7,14 @@ import { eventually } from '../../../scripts/task-flow/eventually.js';
 import {
   createCluster,
   createTenantPair,
+  injectDatabaseFault,
   waitForOperation,
   poolsOf,
   tenantSpec,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
+import { OBTenantBackupPolicy } from '../../../components/task-flow/oceanbase/kinds/backup.js';
+import { createBackupPolicy, restoredTenantSpec } from '../../../scripts/task-flow/oceanbase-backups.js';
 import type { OperatorTestNamespace } from '../../../scripts/task-flow/test-namespace.js';
 import { auditFlowEffects, findMismatch } from './audit.js';
 
@@ -53,19 +56,24 @@ async function replacement(testNamespace: OperatorTestNamespace): Promise<string
 }
 
 async function pools(testNamespace: OperatorTestNamespace): Promise<string[]> {
-  await createCluster(testNamespace, 'db', { replicas: [2, 1] });
-  await testNamespace.create(OBTenant, 'moved', { spec: tenantSpec('moved', 'db') });
+  await createCluster(testNamespace, 'db', { replicas: [2, 1, 1] });
+  await testNamespace.create(OBTenant, 'moved', {
+    spec: tenantSpec('moved', 'db', { pools: poolsOf(1, ['zone1', 'zone2']) }),
+  });
   await testNamespace.create(OBTenant, 'grown', { spec: tenantSpec('grown', 'db') });
-  const both = poolsOf(1, ['zone1', 'zone2']);
-  const ranked = both.map((pool, index) => ({ ...pool, priority: index + 1 }));
+  const all = poolsOf(1, ['zone1', 'zone2', 'zone3']);
+  const ranked = all.map((pool, index) => ({ ...pool, priority: index + 1 }));
   const move = async (): Promise<void> => {
-    for (const desired of [both, ranked, ranked.slice(1)])
+    for (const desired of [all, ranked, ranked.slice(1)])
       await change(testNamespace, OBTenant, 'moved', { pools: desired });
   };
-  await Promise.all([move(), change(testNamespace, OBTenant, 'grown', { charset: 'gbk', unitNum: 2 })]);
+  await Promise.all([move(), change(testNamespace, OBTenant, 'grown', { unitNum: 2 })]);
+  await testNamespace.rescue('reset', OBTenant, 'grown', { targetStatus: 'maintaining charset' });
+  await eventually('the reset', () => testNamespace.trace(OBTenant, 'grown').includes('maintaining charset'));
+  await testNamespace.ready(OBTenant, 'grown');
   return auditFlowEffects(testNamespace, {
-    effects: { 'create tenant': 2, 'create pool': 3, 'alter tenant': 5, 'alter pool': 1, 'drop pool': 1 },
-    servers: 3,
+    effects: { 'create tenant': 2, 'create pool': 4, 'alter tenant': 7, 'alter pool': 1, 'drop pool': 1 },
+    servers: 4,
   });
 }
 
@@ -106,4 +114,29 @@ async function operations(testNamespace: OperatorTestNamespace): Promise<string[
   ];
 }
 
-export const EXTRA_SCENARIOS = [recovery, replacement, pools, operations];
+async function backups(testNamespace: OperatorTestNamespace): Promise<string[]> {
+  for (const name of ['east', 'west']) await createCluster(testNamespace, name);
+  await testNamespace.create(OBTenant, 'shop', { spec: tenantSpec('shop', 'east') });
+  await createBackupPolicy(testNamespace, 'shop');
+  await change(testNamespace, OBTenantBackupPolicy, 'shop', { suspend: true });
+  // With the same window, the audit would take the second statement for a repeat.
+  await change(testNamespace, OBTenantBackupPolicy, 'shop', {
+    suspend: false,
+    dataClean: { recoveryWindow: '8d' },
+  });
+  const stuck = await injectDatabaseFault(testNamespace, { mode: 'job-stuck', name: 'canceled' });
+  for (const name of ['standby', 'canceled'])
+    await testNamespace.create(OBTenant, name, {
+      spec: restoredTenantSpec(name, 'shop', { isStandby: true }),
+    });
+  await stuck.hit();
+  await testNamespace.patch(OBTenant, 'canceled', { spec: { source: { restore: { cancel: true } } } });
+  await testNamespace.until(OBTenant, 'canceled', ({ status }) => status?.status === 'restore canceled');
+  await testNamespace.ready(OBTenant, 'standby');
+  return auditFlowEffects(testNamespace, {
+    effects: { backup: 1, 'set archive state': 2, restore: 2, 'cancel restore': 1, 'recover standby': 1 },
+    servers: 2,
+  });
+}
+
+export const EXTRA_SCENARIOS = [recovery, replacement, pools, operations, backups];

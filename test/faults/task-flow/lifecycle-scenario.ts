@@ -1,4 +1,4 @@
-/** The lifecycle of two clusters: zone changes, a lost Pod and a switchover. */
+/** The lifecycle of two clusters: zone changes, a lost Pod, a backup, a restore and a switchover. */
 import { Pod } from '../../../api/task-flow/built-in.js';
 import { OBCluster, OBServer, OBZone } from '../../../components/task-flow/oceanbase/kinds/cluster.js';
 import { OBTenant, OBTenantOperation } from '../../../components/task-flow/oceanbase/kinds/tenant.js';
@@ -10,6 +10,8 @@ import {
   readTenantRoles,
   topologyOf,
 } from '../../../scripts/task-flow/oceanbase.js';
+import { OBTenantBackupPolicy } from '../../../components/task-flow/oceanbase/kinds/backup.js';
+import { createBackupPolicy, restoredTenantSpec } from '../../../scripts/task-flow/oceanbase-backups.js';
 import type { OperatorTestNamespace } from '../../../scripts/task-flow/test-namespace.js';
 import { auditFlowEffects, findMismatch, retrySimulatorCall } from './audit.js';
 
@@ -21,7 +23,14 @@ const EFFECTS = {
   'delete server': 2,
   'delete zone': 1,
   'create tenant': 2,
-  'alter pool': 1,
+  // The tenant's unit, and the pool of `sys` twice.
+  'alter pool': 3,
+  'alter tenant': 2,
+  'start archiving': 1,
+  backup: 1,
+  restore: 1,
+  'activate standby': 1,
+  'stop archiving': 1,
   'switchover to standby': 1,
   'switchover to primary': 1,
   'set log source': 1,
@@ -39,11 +48,12 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
       (await retrySimulatorCall(() => environment.simulator.clusters(`${namespace}/${cluster}`)))[0]
         ?.servers ?? {},
     ).length;
-  for (const name of ['east', 'west']) await createCluster(testNamespace, name);
+  await createCluster(testNamespace, 'east', { replicas: [1, 1] });
+  await createCluster(testNamespace, 'west');
   const pair = await createTenantPair(testNamespace, 'shop');
 
   async function zones(): Promise<void> {
-    for (const topology of [topologyOf(1, 1), topologyOf(1)]) {
+    for (const topology of [topologyOf(1, 1, 1), topologyOf(1, 1)]) {
       await testNamespace.patch(OBCluster, 'east', { spec: { topology } });
       await testNamespace.ready(OBCluster, 'east');
       check('servers of a cluster whose status is running', await serversOf('east'), topology.length);
@@ -51,12 +61,19 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
   }
   async function lostPod(): Promise<void> {
     const name =
-      (await testNamespace.list(OBServer)).find(({ spec }) => spec.clusterName === 'west')?.metadata.name ??
-      '';
+      (await testNamespace.list(OBServer)).find(({ spec }) => spec.zone === 'zone2')?.metadata.name ?? '';
     await testNamespace.remove(Pod, name);
     await testNamespace.gone(OBServer, name);
-    await testNamespace.ready(OBZone, 'west-1-zone1');
-    check('servers after a replacement', await serversOf('west'), 1);
+    await testNamespace.ready(OBZone, 'east-1-zone2');
+    check('servers after a replacement', await serversOf('east'), 2);
+  }
+  async function backups(): Promise<void> {
+    await createBackupPolicy(testNamespace, pair.primaryTenant);
+    await testNamespace.ready(OBTenantBackupPolicy, pair.primaryTenant);
+    await testNamespace.create(OBTenant, 'copy', { spec: restoredTenantSpec('copy', pair.primaryTenant) });
+    await testNamespace.ready(OBTenant, 'copy');
+    await testNamespace.remove(OBTenantBackupPolicy, pair.primaryTenant);
+    await testNamespace.gone(OBTenantBackupPolicy, pair.primaryTenant);
   }
   async function tenants(): Promise<void> {
     await testNamespace.patch(OBTenant, pair.primaryTenant, { spec: { pools: poolsOf(2) } });
@@ -78,11 +95,13 @@ export async function lifecycleScenario(testNamespace: OperatorTestNamespace): P
     await testNamespace.remove(OBTenant, pair.primaryTenant);
     await testNamespace.gone(OBTenant, pair.primaryTenant);
   }
-  await Promise.all([zones(), lostPod(), tenants()]);
+  await Promise.all([zones().then(lostPod), backups().then(tenants)]);
 
-  violations.push(...(await auditFlowEffects(testNamespace, { effects: EFFECTS, servers: 4 })));
+  violations.push(...(await auditFlowEffects(testNamespace, { effects: EFFECTS, servers: 5 })));
   for (const name of ['east', 'west']) await testNamespace.remove(OBCluster, name);
-  await testNamespace.remove(OBTenant, pair.standbyTenant);
-  await testNamespace.gone(OBTenant, pair.standbyTenant);
+  for (const name of [pair.standbyTenant, 'copy']) {
+    await testNamespace.remove(OBTenant, name);
+    await testNamespace.gone(OBTenant, name);
+  }
   return violations;
 }

@@ -2,12 +2,15 @@
  * The real switchover against the simulator's database, with unreachable sides, delayed statements and cancellations.
  */
 import { devNull } from 'node:os';
-import { failed, unreachable } from 'drover/operator';
 import type { Attempt } from 'drover/operator';
 import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import { openSimulatedDatabase } from '../../../local/oceanbase/database.js';
-import type { LegacyCall as SqlCall } from '../../../local/oceanbase/legacy.js';
+import type { Connection } from '../../../local/oceanbase/database.js';
+import { SqlError } from '../../../local/oceanbase/errors.js';
+import type { Connect, Row } from '../../../components/task-flow/oceanbase/database/connection.js';
+import { createDriver } from '../../../components/task-flow/oceanbase/database/driver.js';
+import { ServerError } from '../../../components/task-flow/oceanbase/database/errors.js';
 import { InterpreterDriver } from './interpreter-driver.js';
 import { operation } from '../../../components/task-flow/oceanbase/operation/definition.js';
 import { initialFlowState } from '../../../workflows/task-flow/state.js';
@@ -15,73 +18,102 @@ import { initialFlowState } from '../../../workflows/task-flow/state.js';
 afterEach(() => void vi.useRealTimers());
 
 const STATEMENT_MS = 600_000;
-const login = (side: string) => ({ cluster: `n/${side}/u`, tenant: 'sys', user: 'root', password: '' });
+const SIDES = ['p', 's'];
+const addressOf = (side: string | undefined) => `192.0.2.${SIDES.indexOf(side ?? '') + 1}`;
 
-/** Tenant `p` in cluster `p`, and its standby `s` in cluster `s`. */
+function unwrap<T>(result: T | SqlError): T {
+  if (result instanceof SqlError) throw new ServerError(result.errno, result.message);
+  return result;
+}
+
+/** Tenant `p` in cluster `p`, and its standby `s` in cluster `s`. Both clusters have the same ID. */
 function openPair() {
   const database = openSimulatedDatabase({
     journal: devNull,
-    findPod: (side) => ({ cluster: login(side).cluster, addresses: [side], env: {} }),
+    findPod: (address) => ({ cluster: `n/${address}/u`, addresses: [address], env: { CLUSTER_ID: '1' } }),
   });
-  for (const side of ['p', 's']) {
-    const run = (statement: string, args: SqlCall['args'], tenant = 'sys') =>
-      database.runLegacyCall({ ...login(side), tenant, statement, args });
-    const source = side === 's' ? { ...login('p'), tenant: 'p', user: 'standbyro' } : undefined;
-    run('bootstrap', { servers: [{ address: side, zone: 'z' }] });
-    run('create pool', { name: 'pool', zone: 'z', unitNum: 1, unit: { maxCpu: 1, memory: 1 } });
-    run('create tenant', {
-      name: side,
-      pools: ['pool'],
-      locality: 'FULL{1}@z',
-      primaryZone: 'z',
-      charset: 'gbk',
-      source,
-    });
-    run('create user', { user: 'standbyro', password: '' }, side);
+  const run = (side: string, sql: string, user = 'root') =>
+    unwrap(unwrap(database.logIn({ address: addressOf(side), user, password: '' })).query(sql));
+  for (const side of SIDES) {
+    run(side, `ALTER SYSTEM BOOTSTRAP ZONE 'z' SERVER '${addressOf(side)}:2882'`);
+    run(side, "CREATE USER operator IDENTIFIED BY 'secret'");
+    run(side, 'GRANT ALL ON *.* TO operator');
+    run(side, "CREATE RESOURCE UNIT u MAX_CPU = 1, MEMORY_SIZE = '5G'");
+    run(side, "CREATE RESOURCE POOL pool UNIT = 'u', UNIT_NUM = 1, ZONE_LIST = ('z')");
   }
+  const options = "RESOURCE_POOL_LIST = ('pool'), COMMENT = 'u'";
+  run('p', `CREATE TENANT p ${options}`);
+  run('p', "CREATE USER standbyro IDENTIFIED BY 'secret'", 'root@p');
+  run('p', 'GRANT SELECT ON oceanbase.* TO standbyro', 'root@p');
+  const source = `SERVICE=${addressOf('p')}:2881 USER=standbyro@p PASSWORD=secret`;
+  run('s', `CREATE STANDBY TENANT s LOG_RESTORE_SOURCE = '${source}' ${options}`);
   return {
     database,
-    roles: () => ['p', 's'].map((side, index) => database.clusters()[index]?.tenants[side]?.role).join(),
+    run,
+    roles: () => SIDES.map((side, index) => database.clusters()[index]?.tenants[side]?.role).join(),
   };
 }
+
+/** Stands for the OBCluster, OBServer and OBTenant of a side, and for any Secret. */
+const objectOf = (name: string) =>
+  ({
+    metadata: { namespace: 'n', name, uid: 'u' },
+    spec: {
+      obcluster: name,
+      tenantName: name,
+      clusterId: 1,
+      userSecrets: {},
+      credentials: { standbyRo: 'ro' },
+    },
+    status: { status: 'running', serviceIp: addressOf(name) },
+    data: { password: btoa('secret') },
+  }) as never;
 
 function openWorld() {
   const { database, roles } = openPair();
   const driver = new InterpreterDriver(operation);
-  const world = { silent: '', write: 'done' as string | number, late: [] as { at: number; call: SqlCall }[] };
+  const world = {
+    silent: '',
+    write: 'done' as string | number,
+    late: [] as { at: number; run: () => unknown }[],
+  };
   function applyDelayed(): void {
-    for (const { call } of world.late.filter(({ at }) => at <= driver.now).toSorted((a, b) => a.at - b.at))
-      database.runLegacyCall(call);
+    for (const { run } of world.late.filter(({ at }) => at <= driver.now).toSorted((a, b) => a.at - b.at))
+      run();
     world.late = world.late.filter(({ at }) => at > driver.now);
   }
-  function send(call: SqlCall): unknown {
-    applyDelayed();
-    const fate = call.key === undefined ? 'done' : world.write;
-    if (call.cluster === login(world.silent).cluster) throw unreachable('silent');
-    if (fate === 'refused') throw failed('Refused', 'refused');
-    if (typeof fate === 'number') world.late.push({ at: driver.now + fate, call });
-    const answer = typeof fate === 'number' ? undefined : database.runLegacyCall(call);
-    if (answer === undefined || fate === 'lost') throw unreachable('no answer');
-    if ('error' in answer) throw failed(answer.error.code, answer.error.message);
-    return answer.rows;
+  function send(connection: Connection, sql: string): Row[] {
+    const fate = sql.startsWith('ALTER') ? world.write : 'done';
+    if (fate === 'refused') throw new ServerError(4179, 'refused');
+    if (typeof fate === 'number')
+      world.late.push({ at: driver.now + fate, run: () => connection.query(sql) });
+    const answer = typeof fate === 'number' ? undefined : connection.query(sql);
+    if (answer === undefined || fate === 'lost') throw new Error('no answer');
+    return unwrap(answer).rows.map((row) =>
+      Object.fromEntries(Object.entries(row).map(([column, value]) => [column, value?.toString()])),
+    );
   }
+  const connect: Connect = (address, credentials) => {
+    applyDelayed();
+    if (address === addressOf(world.silent)) return Promise.reject(new Error('silent'));
+    const connection = unwrap(database.logIn({ address, ...credentials }));
+    return Promise.resolve({ query: ({ text }) => Promise.resolve().then(() => send(connection, text)) });
+  };
+  const client = {
+    ...createDriver(connect, STATEMENT_MS),
+    switchoverTimeoutMs: 81_000,
+    statementMs: STATEMENT_MS,
+  };
   driver.object.spec = { type: 'SWITCHOVER', switchover: { primaryTenant: 'p', standbyTenant: 's' } };
   driver.context = {
-    get: (_type, name) =>
-      Promise.resolve({
-        metadata: { namespace: 'n', name, uid: 'u' },
-        spec: { obcluster: name, tenantName: name, userSecrets: {} },
-      } as never),
-    list: () => Promise.resolve([]),
+    signal: new AbortController().signal,
+    get: (_type, name) => Promise.resolve(objectOf(name)),
+    list: (_type, labels) => Promise.resolve((labels ? Object.values(labels) : SIDES).map(objectOf)),
     shared: (_key, load) => load(),
     beforeEffect: () => Promise.resolve(),
     use() {
       vi.setSystemTime(driver.now);
-      return {
-        switchoverTimeoutMs: 81_000,
-        statementMs: STATEMENT_MS,
-        send: (call: SqlCall) => Promise.resolve(call).then(send),
-      } as never;
+      return client as never;
     },
   } satisfies Partial<Attempt>;
   return { rig: driver, world, database, roles, arrive: applyDelayed };
@@ -138,10 +170,12 @@ test('[F1.4] an operation that no worker picks up in time does not start', async
 });
 
 test('[F11.2] the simulator rejects and logs a second bootstrap, and detects two primaries', () => {
-  const { database } = openPair();
-  database.runLegacyCall({ ...login('p'), statement: 'bootstrap', args: {}, key: 'again' });
-  expect(database.log.at(-1)).toMatchObject({ key: 'again', refused: 'AlreadyExists' });
-  database.runLegacyCall({ ...login('s'), statement: 'switchover to primary', args: { name: 's' } });
+  const { database, run } = openPair();
+  expect(() =>
+    run('p', `ALTER SYSTEM BOOTSTRAP ZONE 'z' SERVER '${addressOf('p')}:2882' /* key=again */`),
+  ).toThrow('4015');
+  expect(database.log.at(-1)).toMatchObject({ key: 'again', errno: 4015 });
+  run('s', 'ALTER SYSTEM SWITCHOVER TO PRIMARY TENANT = s');
   expect(database.violations()).toHaveLength(1);
 });
 

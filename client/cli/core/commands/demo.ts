@@ -10,7 +10,7 @@ const SYSTEMS: Record<DemoSystem, string> = {
   terraform: 'Terraform runs with a gate, an approval, drift and a killed worker',
   placement: 'an application fails over with its volume between two simulated clusters',
   migration: 'six clusters move to another hub; one fails to register and is rolled back',
-  oceanbase: 'an operator for a simulated database is killed in the middle of six changes',
+  oceanbase: 'an operator for a simulated database is killed in the middle of eight changes',
 };
 
 export function addDemo(program: Command, perform: CommandRunner): void {

@@ -1,47 +1,18 @@
-/** Defaulting and validation for OBCluster (F7.2). */
+/** Validation for OBCluster (F7.2). */
 import type { Resource, SpecOf, Violation } from 'drover/operator';
 import { getOceanbaseAnnotation } from '../relations.js';
 import type { OBCluster } from '../kinds/cluster.js';
-import { quantityToNumber } from '../kinds/shared.js';
+import { GIB, quantityToNumber } from '../kinds/shared.js';
 import { requireDistinct, violationUnless, requireUnchanged, rejectUnsupported } from '../rules.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Metadata = Resource['metadata'];
 
-const MIB = 2 ** 20;
-const GIB = 2 ** 30;
 const VOLUMES = ['dataStorage', 'redoLogStorage', 'logStorage'] as const;
 /** A Pod's volume is named `<zone name>-<6 characters>-data-file`, which must fit in 63 characters. */
 const MAX_ZONE_NAME = 46;
 /** Leaves space for the `-standalone-svc` suffix and for the names of the check Jobs. */
 const MAX_NAME = 48;
-
-export function defaults(spec: Spec): Spec {
-  const { resource, storage } = spec.observer;
-  const data = quantityToNumber(storage.dataStorage.size) / GIB;
-  const values = {
-    memory_limit: `${Math.floor((quantityToNumber(resource.memory) * 0.9) / MIB)}M`,
-    datafile_maxsize: `${Math.floor(data * 0.95)}G`,
-    datafile_next: `${Math.floor(data * 0.1)}G`,
-    enable_syslog_recycle: 'true',
-    max_syslog_file_count: String(Math.floor((quantityToNumber(storage.logStorage.size) * 0.4) / GIB)),
-    ...Object.fromEntries(spec.parameters?.map(({ name, value }) => [name, value]) ?? []),
-  };
-  const secret = (user: 'proxyro' | 'monitor' | 'operator'): string =>
-    spec.userSecrets[user] || `${spec.clusterName}-${spec.clusterId}-${user}-user`;
-  return {
-    ...spec,
-    parameters: Object.entries(values)
-      .map(([name, value]) => ({ name, value }))
-      .toSorted((a, b) => (a.name < b.name ? -1 : 1)),
-    userSecrets: {
-      root: spec.userSecrets.root,
-      proxyro: secret('proxyro'),
-      monitor: secret('monitor'),
-      operator: secret('operator'),
-    },
-  };
-}
 
 export function validate(spec: Spec, metadata: Metadata): Violation[] {
   const { topology, observer, parameters = [] } = spec;
@@ -133,3 +104,10 @@ function checkSizes({ observer: { resource, storage }, parameters }: Spec): Viol
 
 export const validateChange = (spec: Spec, old: Spec): Violation[] =>
   requireUnchanged(spec, old, ['clusterName', 'clusterId']);
+
+export const warn = ({ spec }: { spec: Spec }): Violation[] =>
+  violationUnless(
+    spec.clusterId > 0,
+    'spec.clusterId',
+    'is 0; OceanBase needs an ID of at least 1, which should differ between a primary and its standby',
+  );

@@ -11,16 +11,22 @@ import {
   Service,
 } from 'drover/operator';
 import type { Attempt, Pending } from 'drover/operator';
+import { readPassword } from '../database/login.js';
+import { connectToCluster, isBootstrapped } from '../database/session.js';
+import { ensurePassword, ensureUser } from '../database/users.js';
+import { ignoreFailures } from '../failures.js';
 import {
-  connectAsSysRoot,
-  ensureUser,
-  isBootstrapped,
-  readPassword,
-  ignoreFailures,
-} from '../database/session.js';
-import { allHaveStatus, getOceanbaseAnnotation, isViableServer, serverAddress } from '../relations.js';
+  allHaveStatus,
+  getOceanbaseAnnotation,
+  isStandalone,
+  isViableServer,
+  serverAddress,
+  STANDALONE_ADDRESS,
+} from '../relations.js';
 import { OBCluster, OBServer, OBZone } from '../kinds/cluster.js';
-import { claimSpec, PORTS } from '../server/manifests.js';
+import { PORTS } from '../server/containers.js';
+import { claimSpec } from '../server/manifests.js';
+import { userSecretsOf } from './defaults.js';
 
 const { task, wait } = builders(OBCluster);
 const USERS = ['operator', 'monitor', 'proxyro'] as const;
@@ -123,8 +129,9 @@ export const waitZonesBootstrapReady = wait('wait obzone bootstrap ready', {
 
 export const bootstrap = task('bootstrap', {
   deadline: '35m',
+  timeout: '32m',
   async run(c) {
-    const db = await connectAsSysRoot(c, c.name);
+    const db = await connectToCluster(c, c.name);
     if (await isBootstrapped(db)) return undefined;
     const servers = [];
     for (const { metadata, spec } of await c.children(OBZone)) {
@@ -134,20 +141,31 @@ export const bootstrap = task('bootstrap', {
       if (first === undefined) return pending(`${metadata.name} has no ready server`);
       servers.push({ zone: spec.topology.zone, address: serverAddress(first) });
     }
-    return db.run(c, 'bootstrap', { servers });
+    // The server that receives the statement must be among those that it names.
+    return db.at(servers[0]?.address ?? '').run(c, 'bootstrap', {
+      servers: isStandalone(c.object)
+        ? servers.map(({ zone }) => ({ zone, address: STANDALONE_ADDRESS }))
+        : servers,
+    });
   },
 });
 
 export const createUsers = task('create users', {
   async run(c) {
-    const db = await connectAsSysRoot(c, c.name);
-    for (const user of USERS) await ensureUser(c, db, user, c.spec.userSecrets[user]);
+    const db = await connectToCluster(c, c.name);
+    const secrets = userSecretsOf(c.spec);
+    await ensurePassword(c, db, { user: 'root', tenant: 'sys', secret: secrets.root });
+    for (const user of USERS) {
+      const account = { user, tenant: 'sys', secret: secrets[user] };
+      await ensureUser(c, db, { ...account, grant: user === 'operator' ? 'all' : 'select' });
+      await ensurePassword(c, db, account);
+    }
   },
 });
 
 export const createService = task('create obcluster service', {
   async run(c) {
-    if (getOceanbaseAnnotation(c.object, 'mode') !== 'standalone') return;
+    if (!isStandalone(c.object)) return;
     await c.ensure(Service, {
       metadata: { name: `${c.name}-standalone-svc` },
       spec: { selector: { 'ref-obcluster': c.name }, ports: PORTS },

@@ -7,11 +7,12 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import { connectAsSysRoot } from '../database/session.js';
-import { MAX_RETRY, NO_OP_TASK, zoneInUse } from '../relations.js';
+import { connectToCluster } from '../database/session.js';
+import { isStandalone, listZonePools, MAX_RETRY, NO_OP_TASK, zoneInUse } from '../relations.js';
 import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
-import * as admission from './admission.js';
+import { validate, validateChange, warn } from './admission.js';
 import * as b from './bootstrap-tasks.js';
+import { applyClusterDefaults } from './defaults.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';
 import * as t from './tasks.js';
 
@@ -28,11 +29,14 @@ export const cluster = defineResource(OBCluster, {
   writes: [OBParameter, Secret, Service, PersistentVolumeClaim],
   lane: ({ metadata }) => metadata.name,
   maxRetry: MAX_RETRY,
-  admission,
+  admission: { defaults: applyClusterDefaults, validate, validateChange, warn },
   async observe(c) {
     const [children, parameters] = await Promise.all([c.children(OBZone), c.children(OBParameter)]);
     const zones = zoneDifferences(c.spec, children);
-    const pools = zones.surplus.length === 0 ? [] : await (await connectAsSysRoot(c, c.name)).list('pools');
+    // No second server can join a standalone database to take over its data.
+    if (isStandalone(c.object) && zones.moved.length > 0)
+      zones.unsupported.push('a storage class in standalone mode');
+    const pools = zones.surplus.length === 0 ? [] : await listZonePools(await connectToCluster(c, c.name));
     return {
       facts: {
         zones,

@@ -1,12 +1,14 @@
 /** Tasks that reconcile a cluster's zones and parameters with its spec. */
 import { builders, isGoing, pending, refOf } from 'drover/operator';
 import type { Look, Pending, Ref } from 'drover/operator';
-import { connectAsSysRoot } from '../database/session.js';
-import { allHaveStatus, FINALIZERS, inheritedAnnotations } from '../relations.js';
+import { connectToCluster } from '../database/session.js';
+import { allHaveStatus, FINALIZERS, inheritedAnnotations, listZonePools } from '../relations.js';
 import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
+import { MOVES_DATA } from '../tenant/replicas.js';
 import { isOutdated } from '../zone/plans.js';
 import { parameterDifferences, zoneDifferences } from './differences.js';
 import type { ZoneDifferences } from './differences.js';
+import { placeSysReplicas } from './sys-replicas.js';
 
 type Context = Look<typeof OBCluster>;
 const { task, wait, each } = builders(OBCluster);
@@ -20,7 +22,7 @@ const remainingZones = async (c: Context) => (await c.children(OBZone)).filter((
  * changed since then.
  */
 export async function planDeletion(c: Context): Promise<{ delete: Ref[] }> {
-  const inUse = (await (await connectAsSysRoot(c, c.name)).list('pools')).map(({ zone }) => zone);
+  const inUse = (await listZonePools(await connectToCluster(c, c.name))).map(({ zone }) => zone);
   return {
     delete: (await differences(c)).surplus
       .filter(({ spec }) => !inUse.includes(spec.topology.zone))
@@ -68,15 +70,16 @@ export const waitZonesRunning = wait('wait obzone running', {
 });
 
 export const modifySysReplicas = task<{ delete: Ref[] }>('modify sys tenant replica', {
-  deadline: '24h',
+  ...MOVES_DATA,
   async run(c) {
     const zones = (await remainingZones(c)).filter(
       ({ metadata }) => !c.plan.delete.some(({ uid }) => uid === metadata.uid),
     );
-    const locality = zones.map(({ spec }) => `FULL{1}@${spec.topology.zone}`).join();
-    const db = await connectAsSysRoot(c, c.name);
-    if ((await db.list('tenants')).find(({ name }) => name === 'sys')?.locality !== locality)
-      await db.run(c, 'alter tenant', { name: 'sys', locality });
+    return placeSysReplicas(
+      c,
+      await connectToCluster(c, c.name),
+      zones.map(({ spec }) => spec.topology.zone),
+    );
   },
 });
 

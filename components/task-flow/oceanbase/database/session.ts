@@ -1,90 +1,81 @@
 /**
- * Sessions with the database of an OBCluster. Passwords are read here, inside the task, and are never passed anywhere
- * else (F7.9).
+ * Sessions with the database of an OBCluster. Passwords are read inside the task, and are never passed anywhere else
+ * (F7.9).
  */
-import { failed, Secret, TaskError } from 'drover/operator';
-import type { Attempt, Look, ObjectOf } from 'drover/operator';
-import { OBCluster } from '../kinds/cluster.js';
+import type { Attempt, Look } from 'drover/operator';
+import { ignoreFailures } from '../failures.js';
 import { Database } from './client.js';
-import type { Login } from './client.js';
-import type { Statements, Tables } from './statements.js';
+import type { Statement } from './driver.js';
+import { buildSysLogin, buildUserLogin, requireCluster } from './login.js';
+import type { Login } from './login.js';
+import { BACKUP_STATEMENTS } from './statements/backup.js';
+import { CLUSTER_STATEMENTS } from './statements/cluster.js';
+import { TENANT_STATEMENTS } from './statements/tenant.js';
+import { BACKUP_VIEWS } from './views/backup.js';
+import { CLUSTER_VIEWS } from './views/cluster.js';
+import { TENANT_VIEWS } from './views/tenant.js';
+import type { View } from './views/view.js';
+
+const VIEWS = { ...CLUSTER_VIEWS, ...TENANT_VIEWS, ...BACKUP_VIEWS };
+const STATEMENTS = { ...CLUSTER_STATEMENTS, ...TENANT_STATEMENTS, ...BACKUP_STATEMENTS };
+type Views = typeof VIEWS;
+type Statements = typeof STATEMENTS;
+
+/** For a task that sends a statement with the timeout `tenant` or `role`, which outlasts the kit's default. */
+export const SLOW_STATEMENT = { timeout: '12m' } as const;
 
 export interface Session {
   login: Login;
-  list: <T extends keyof Tables>(table: T) => Promise<Tables[T][]>;
+  read: <V extends keyof Views>(
+    view: V,
+    ...args: Parameters<Views[V]>
+  ) => Promise<ReturnType<ReturnType<Views[V]>['parse']>>;
   /** Requires an attempt, so that read-only functions cannot change a database. */
-  run: <S extends keyof Statements>(attempt: Attempt, statement: S, args: Statements[S]) => Promise<void>;
+  run: <S extends keyof Statements>(
+    attempt: Attempt,
+    statement: S,
+    ...args: Parameters<Statements[S]>
+  ) => Promise<void>;
+  /** Creates a session that uses only one server, and selects no database, which a new server would not have. */
+  at: (address: string) => Session;
+  /** Creates a session of another user with the same cluster. */
+  as: (user: string, tenant: string, secret: string | undefined) => Promise<Session>;
 }
 
-/** Reads the password from a Secret. Returns an empty string if no Secret is named. */
-export async function readPassword(c: Look, secret: string | undefined): Promise<string> {
-  if (!secret) return '';
-  const password = (await c.get(Secret, secret))?.data?.password;
-  if (password === undefined)
-    throw failed('SecretNotFound', `Secret "${secret}" with the key "password" not found; create it`);
-  return Buffer.from(password, 'base64').toString();
-}
-
-/** The identifier of an OBCluster's database. */
-export const databaseId = ({ metadata }: ObjectOf<typeof OBCluster>): string =>
-  [metadata.namespace, metadata.name, metadata.uid].join('/');
-
-/** Creates a session for the given login. */
-export function createSession(c: Look, login: Login): Session {
+function createSession(c: Look, login: Login): Session {
   const database = c.use(Database);
   return {
     login,
-    list: (table) =>
-      c.shared(
-        JSON.stringify([login, table]),
-        () => database.send({ ...login, statement: `list ${table}`, args: {} }, c.signal) as Promise<never>,
+    read: (view, ...args) =>
+      c.shared(JSON.stringify([login, view, args]), async () => {
+        const { queries, parse } = (VIEWS[view] as (...all: unknown[]) => View<never>)(...args);
+        return parse(...(await database.read({ label: `read ${view}`, login, signal: c.signal }, queries)));
+      }),
+    run: ({ key, signal, beforeEffect }, label, ...args) =>
+      database.write(
+        { label, login, key, signal, beforeEffect },
+        (STATEMENTS[label] as (...all: unknown[]) => Statement)(...args),
       ),
-    async run(attempt, statement, args) {
-      await attempt.beforeEffect();
-      await database.send({ ...login, statement, args, key: attempt.key }, attempt.signal);
-    },
+    at: (address) =>
+      createSession(c, {
+        ...login,
+        servers: [{ address, isMember: true }],
+        credentials: login.credentials.map(({ user, password }) => ({ user, password })),
+        mayBeNew: false,
+      }),
+    as: async (user, tenant, secret) =>
+      createSession(c, await buildUserLogin(c, login, { user, tenant, secret })),
   };
 }
 
-/** Creates a session as root of the `sys` tenant. */
-export async function connectAsSysRoot(c: Look, clusterName: string): Promise<Session> {
-  const cluster = await c.get(OBCluster, clusterName);
-  if (cluster === undefined)
-    throw failed('ClusterNotFound', `OBCluster "${clusterName}" not found in this namespace`);
-  return createSession(c, {
-    cluster: databaseId(cluster),
-    tenant: 'sys',
-    user: 'root',
-    password: await readPassword(c, cluster.spec.userSecrets.root),
-  });
-}
+/** Creates a session in the tenant `sys`. */
+export const connectToCluster = async (c: Look, name: string): Promise<Session> =>
+  createSession(c, await buildSysLogin(c, await requireCluster(c, name)));
 
-/** Resolves to the result, or to undefined if it fails with one of the given reasons. */
-export const ignoreFailures = <T>(reasons: readonly string[], result: Promise<T>): Promise<T | undefined> =>
-  result.catch((error: unknown) => {
-    if (error instanceof TaskError && reasons.includes(error.reason)) return undefined;
-    throw error;
-  });
-
-/** Lists the rows of a table. Returns no rows before the cluster is bootstrapped. */
-export const listRows = async <T extends keyof Tables>(db: Session, table: T): Promise<Tables[T][]> =>
-  (await ignoreFailures(['NotBootstrapped'], db.list(table))) ?? [];
+/** Resolves to the rows, or to none if the cluster is not bootstrapped. */
+export const noneBeforeBootstrap = async <T>(rows: Promise<T[]>): Promise<T[]> =>
+  (await ignoreFailures(['NotBootstrapped'], rows)) ?? [];
 
 /** Whether the database itself reports that it is bootstrapped. */
 export const isBootstrapped = async (db: Session): Promise<boolean> =>
-  (await listRows(db, 'zones')).length > 0;
-
-/** Whether a login is accepted. */
-export const canLogIn = async (db: Session): Promise<boolean> =>
-  (await ignoreFailures(['AccessDenied'], db.list('users'))) !== undefined;
-
-/** Creates a user unless it exists. */
-export async function ensureUser(
-  c: Attempt,
-  db: Session,
-  user: string,
-  secret: string | undefined,
-): Promise<void> {
-  if (secret && !(await db.list('users')).includes(user))
-    await db.run(c, 'create user', { user, password: await readPassword(c, secret) });
-}
+  (await noneBeforeBootstrap(db.read('zones'))).length > 0;

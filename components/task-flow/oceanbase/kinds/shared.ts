@@ -4,10 +4,17 @@ import type { Kind } from 'drover/operator';
 
 export const API = { group: 'oceanbase.oceanbase.com', version: 'v1alpha1' };
 
+export const GIB = 2 ** 30;
+
 const OPEN = { 'x-kubernetes-preserve-unknown-fields': true };
 const QUANTITY = /^(\d+(?:\.\d+)?)(m|[kMGTP]|[KMGTP]i)?$/;
 
 export const textField = (description: string): z.ZodString => z.string().describe(description);
+
+export const tenantNameField = textField("The tenant's name in the database.").regex(
+  /^[_a-zA-Z][_a-zA-Z0-9]{0,127}$/,
+  'must consist of letters, digits and "_", and must not start with a digit',
+);
 
 /** An object that is passed through unchanged. */
 export const passthroughObject = (description: string): z.ZodType<Record<string, unknown>> =>

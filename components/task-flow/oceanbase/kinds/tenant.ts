@@ -1,6 +1,15 @@
 /** Tenants and tenant operations. */
 import { defineKind, z } from 'drover/operator';
-import { API, column, passthroughObject, quantity, nameValueSchema, textField } from './shared.js';
+import { restoreSource } from './restore.js';
+import {
+  API,
+  tenantNameField,
+  column,
+  passthroughObject,
+  quantity,
+  nameValueSchema,
+  textField,
+} from './shared.js';
 
 const count = (description: string): z.ZodInt => z.int().describe(description);
 
@@ -9,8 +18,8 @@ const unit = z
     maxCPU: quantity('Maximum CPU.'),
     memorySize: quantity('Memory.'),
     minCPU: quantity('Minimum CPU.').optional(),
-    maxIops: count('Maximum IOPS.').optional(),
-    minIops: count('Minimum IOPS.').optional(),
+    maxIops: count('Maximum IOPS; at least 1024.').optional(),
+    minIops: count('Minimum IOPS; at least 1024.').optional(),
     iopsWeight: count('Relative share of disk I/O.').optional(),
     logDiskSize: quantity('Size of the log disk.').optional(),
   })
@@ -36,13 +45,10 @@ export const OBTenant = defineKind({
   description: 'A tenant of a cluster: a primary, or the standby of another tenant.',
   spec: z.object({
     obcluster: textField('The OBCluster, in the same namespace.'),
-    tenantName: textField("The tenant's name in the database.").regex(
-      /^[_a-zA-Z][_a-zA-Z0-9]{0,127}$/,
-      'must consist of letters, digits and "_", and must not start with a digit',
-    ),
+    tenantName: tenantNameField,
     unitNum: count('Number of units in each zone.').min(1),
     forceDelete: z.boolean().default(false).describe('Drop the tenant without using the recycle bin.'),
-    charset: textField("The tenant's character set.").default('utf8mb4'),
+    charset: textField("The tenant's character set, which cannot be changed.").default('utf8mb4'),
     collate: textField("The tenant's collation; applies only at creation.").optional(),
     connectWhiteList: textField('Client addresses that are allowed to connect.').default('%'),
     pools: z
@@ -62,9 +68,9 @@ export const OBTenant = defineKind({
     source: z
       .object({
         tenant: textField('The OBTenant of the primary.').optional(),
-        restore: passthroughObject('Not supported.').optional(),
+        restore: restoreSource.optional(),
       })
-      .describe('Where a standby gets its data.')
+      .describe('Where a standby or a restored tenant gets its data; applies only at creation.')
       .optional(),
     credentials,
     scenario: textField('Accepted but ignored.').optional(),
@@ -101,6 +107,10 @@ export const OBTenant = defineKind({
   statuses: [
     'creating',
     'creating empty standby',
+    'restoring',
+    'canceling restore',
+    'restore canceled',
+    'restore failed',
     'running',
     'switching role',
     'adding resource pool',

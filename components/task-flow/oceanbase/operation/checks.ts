@@ -1,10 +1,12 @@
 /** Checks that run before an operation has any side effect (F8.1). */
 import { failed } from 'drover/operator';
 import type { Look, SpecOf } from 'drover/operator';
-import { connectAsSysRoot, readPassword, ignoreFailures } from '../database/session.js';
+import { readPassword } from '../database/login.js';
+import { connectToCluster } from '../database/session.js';
+import { ignoreFailures, withSpecPath } from '../failures.js';
 import type { OBTenantOperation } from '../kinds/tenant.js';
-import { withSpecPath } from '../rules.js';
-import { findTenant, isStandbyOf } from '../tenant/lookup.js';
+import { findSourceClusters, isStandbyOf } from '../tenant/log-source.js';
+import { findTenant } from '../tenant/lookup.js';
 import type { FoundTenant } from '../tenant/lookup.js';
 
 type Operation = typeof OBTenantOperation;
@@ -65,13 +67,13 @@ async function checkTenants(c: Look<Operation>, names: readonly string[]): Promi
   if (type === 'FAILOVER') return first && checkPrimaryIsDown(c, first);
   requireRole(first, 'PRIMARY');
   requireRole(second, 'STANDBY');
-  if (first !== undefined && second !== undefined) checkStandbyPair(first, second);
+  if (first !== undefined && second !== undefined) await checkStandbyPair(c, first, second);
   await readPassword(c, changePwd?.secretRef);
 }
 
 /** Promoting the standby of a different tenant would leave that tenant with two primaries. */
-export function checkStandbyPair(primary: FoundTenant, standby: FoundTenant): void {
-  if (!isStandbyOf(standby, primary))
+export async function checkStandbyPair(c: Look, primary: FoundTenant, standby: FoundTenant): Promise<void> {
+  if (!(await isStandbyOf(c, standby, primary)))
     throw failed(
       'WrongRole',
       `OBTenant "${standby.object.metadata.name}" is not a standby of "${primary.object.metadata.name}"`,
@@ -79,19 +81,20 @@ export function checkStandbyPair(primary: FoundTenant, standby: FoundTenant): vo
 }
 
 /** Uses the source that the database reports, because the spec is out of date after a switchover (F8.7). */
-export async function checkPrimaryIsDown(
-  c: Look<Operation>,
-  { row: { source } }: FoundTenant,
-): Promise<void> {
-  if (source === undefined || c.spec.force === true) return;
-  const [, cluster = ''] = source.cluster.split('/');
-  const tenants = await ignoreFailures(
-    ['PeerUnreachable', 'ClusterNotFound', 'NotBootstrapped'],
-    connectAsSysRoot(c, cluster).then((db) => db.list('tenants')),
-  );
-  if (tenants?.some(({ name, role }) => name === source.tenant && role === 'PRIMARY') === true)
-    throw failed(
-      'PrimaryAlive',
-      `tenant ${source.tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force`,
+export async function checkPrimaryIsDown(c: Look<Operation>, { db, row }: FoundTenant): Promise<void> {
+  if (c.spec.force === true || row.role === 'PRIMARY') return;
+  const source = await db.read('log source', row.id);
+  if (source === undefined) return;
+  const checkCluster = async (cluster: string): Promise<void> => {
+    const tenants = await ignoreFailures(
+      ['PeerUnreachable', 'ClusterNotFound', 'NotBootstrapped'],
+      connectToCluster(c, cluster).then((other) => other.read('tenants')),
     );
+    if (tenants?.some(({ id, role }) => id === source.tenantId && role === 'PRIMARY') === true)
+      throw failed(
+        'PrimaryAlive',
+        `tenant ${source.tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force`,
+      );
+  };
+  await Promise.all((await findSourceClusters(c, source)).map(checkCluster));
 }

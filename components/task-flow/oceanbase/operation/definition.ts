@@ -1,5 +1,6 @@
-import { builders, defineResource, goTo, Secret, TaskError } from 'drover/operator';
+import { builders, defineResource, goTo, Secret } from 'drover/operator';
 import type { Look } from 'drover/operator';
+import { isDefiniteFailure } from '../failures.js';
 import { FINALIZERS, MAX_RETRY } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { checkOperation, operationTenants } from './checks.js';
@@ -50,8 +51,7 @@ export const operation = defineResource(OBTenantOperation, {
     const refusal = await checkOperation(c).then(
       () => undefined,
       (error: unknown) => {
-        if (error instanceof TaskError && error.kind === 'failed')
-          return { reason: error.reason, message: error.message };
+        if (isDefiniteFailure(error)) return { reason: error.reason, message: error.message };
         throw error;
       },
     );

@@ -2,9 +2,12 @@
 import { builders, goTo, pending, TaskError } from 'drover/operator';
 import type { Attempt, Look, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
+import { SLOW_STATEMENT } from '../database/session.js';
+import { isDefiniteFailure } from '../failures.js';
 import { isClusterGone } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { findTenant, isStandbyOf, logSourceLogin } from '../tenant/lookup.js';
+import { ensureLogSource } from '../tenant/log-source.js';
+import { findTenant } from '../tenant/lookup.js';
 import { checkStandbyPair, operationTenants } from './checks.js';
 import { nextRevertMove, nextSwitchoverMove } from './switch-table.js';
 import type { ObservedRole } from './switch-table.js';
@@ -55,7 +58,8 @@ export const onSwitchoverCut = (
 async function readRole(c: Look<Operation>, side: Side): Promise<ObservedRole> {
   try {
     const { row } = await findTenant(c, tenantOf(c, side));
-    return row.switchoverStatus === 'NORMAL' ? row.role : 'switching';
+    const { role, switchoverStatus } = row;
+    return switchoverStatus === 'NORMAL' && (role === 'PRIMARY' || role === 'STANDBY') ? role : 'switching';
   } catch (error) {
     if (!(error instanceof TaskError)) throw error;
     c.log.warn(`cannot read the role of ${tenantOf(c, side)}: ${error.message}`);
@@ -73,6 +77,7 @@ async function areClustersGone(c: Look<Operation>): Promise<boolean> {
 }
 
 export const switchRoles = task('switch tenants role', {
+  ...SLOW_STATEMENT,
   skippable: false,
   // The task must not give up while there is no primary.
   deadline: '87600h',
@@ -143,11 +148,11 @@ async function sendStatement(
   try {
     const tenant = await findTenant(c, tenantOf(c, side));
     // A side may have been unreachable when the operation was first checked.
-    if (move === 'demote') checkStandbyPair(tenant, await findTenant(c, tenantOf(c, 'standby')));
-    if (move === 'promote') checkStandbyPair(await findTenant(c, tenantOf(c, 'primary')), tenant);
+    if (move === 'demote') await checkStandbyPair(c, tenant, await findTenant(c, tenantOf(c, 'standby')));
+    if (move === 'promote') await checkStandbyPair(c, await findTenant(c, tenantOf(c, 'primary')), tenant);
     await tenant.db.run(c, statement, { name: tenant.row.name });
   } catch (error) {
-    if (!(error instanceof TaskError) || error.kind !== 'failed') throw error;
+    if (!isDefiniteFailure(error)) throw error;
     return pending(error.message, {
       reason,
       notes: { hinderedSince: Date.now(), ...notes, cause: error.message },
@@ -166,10 +171,6 @@ export const setLogSource = task('set tenant log restore source', {
       findTenant(c, tenantOf(c, 'primary')),
       findTenant(c, tenantOf(c, 'standby')),
     ]);
-    if (!isStandbyOf(demoted, promoted))
-      await demoted.db.run(c, 'set log source', {
-        name: demoted.row.name,
-        source: await logSourceLogin(c, promoted, demoted.object),
-      });
+    await ensureLogSource(c, demoted, promoted);
   },
 });

@@ -1,17 +1,21 @@
 /** Tasks for FAILOVER and CHANGE_PASSWORD. */
-import { builders, goTo, pending, refOf, TaskError } from 'drover/operator';
+import { builders, goTo, pending, refOf } from 'drover/operator';
 import type { Look } from 'drover/operator';
-import { canLogIn, ensureUser } from '../database/session.js';
+import { SLOW_STATEMENT } from '../database/session.js';
+import { canLogIn, ensurePassword, ensureUser, hasGrant } from '../database/users.js';
+import { isDefiniteFailure } from '../failures.js';
 import { getOceanbaseAnnotation } from '../relations.js';
 import { API } from '../kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
-import { connectToTenant, findTenant, rootSecretOf, STANDBY_USER } from '../tenant/lookup.js';
+import { STANDBY_USER } from '../tenant/log-source.js';
+import { findTenant, rootSecretOf } from '../tenant/lookup.js';
 import { checkPrimaryIsDown, requireNewPasswordSecret, operationTenants } from './checks.js';
 
 const { task } = builders(OBTenantOperation);
 const targetOf = (c: Look<typeof OBTenantOperation>) => findTenant(c, operationTenants(c.spec)[0] ?? '');
 
 export const activateStandby = task('activate standby tenant', {
+  ...SLOW_STATEMENT,
   skippable: false,
   async run(c) {
     const tenant = await targetOf(c);
@@ -21,7 +25,7 @@ export const activateStandby = task('activate standby tenant', {
       return await tenant.db.run(c, 'activate standby', { name: tenant.row.name });
     } catch (error) {
       // FAILED implies that nothing has changed, which cannot be known once an attempt has been lost.
-      if (!(error instanceof TaskError) || error.kind !== 'failed' || c.interrupted || c.takenUp) throw error;
+      if (!isDefiniteFailure(error) || c.interrupted || c.takenUp) throw error;
       return goTo('FAILED', { reason: error.reason, message: error.message });
     }
   },
@@ -29,27 +33,24 @@ export const activateStandby = task('activate standby tenant', {
 
 export const createUsers = task('create users for activated standby', {
   async run(c) {
-    const tenant = await targetOf(c);
-    const secret = tenant.object.spec.credentials?.standbyRo;
-    if (!secret || (await canLogIn(await connectToTenant(c, tenant, secret, STANDBY_USER)))) return;
-    await ensureUser(c, await connectToTenant(c, tenant, rootSecretOf(tenant.object)), STANDBY_USER, secret);
+    const { object, db, row } = await targetOf(c);
+    const secret = object.spec.credentials?.standbyRo;
+    if (!secret) return;
+    const own = await db.as(STANDBY_USER, row.name, secret);
+    if ((await canLogIn(own)) && (await hasGrant(own, STANDBY_USER, 'views'))) return;
+    const root = await db.as('root', row.name, rootSecretOf(object));
+    await ensureUser(c, root, { user: STANDBY_USER, secret, grant: 'views' });
   },
 });
 
 export const changePassword = task('change tenant root password', {
   async run(c) {
     const secret = requireNewPasswordSecret(c.spec);
-    const tenant = await targetOf(c);
-    const { object } = tenant;
-    const renewed = await connectToTenant(c, tenant, secret);
-    if (!(await canLogIn(renewed))) {
-      const old = await connectToTenant(c, tenant, rootSecretOf(object));
-      await old
-        .run(c, 'set password', { user: 'root', password: renewed.login.password })
-        .catch(async (error: unknown) => {
-          // A lost attempt's statement may have arrived just before this one.
-          if (!(await canLogIn(renewed))) throw error;
-        });
+    const { object, db, row } = await targetOf(c);
+    // The old Secret may be gone once the password has changed.
+    if (!(await canLogIn(await db.as('root', row.name, secret)))) {
+      const old = await db.as('root', row.name, rootSecretOf(object));
+      await ensurePassword(c, old, { user: 'root', tenant: row.name, secret });
     }
     if (getOceanbaseAnnotation(object, 'root-secret') !== secret)
       await c.patch(OBTenant, refOf(object), {

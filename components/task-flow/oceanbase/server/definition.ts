@@ -9,10 +9,8 @@ import {
   Secret,
   Service,
 } from 'drover/operator';
-import { listRows } from '../database/session.js';
 import {
   clusterNameOf,
-  connectToOwnCluster,
   FINALIZERS,
   isBeforeBootstrap,
   isClusterGone,
@@ -51,10 +49,8 @@ export const server = defineResource(OBServer, {
         facts: { afterLoss, hasPod: false, obStatus: '' },
         status: { ready: false, podPhase: '', obStatus: '' },
       };
-    const rows = ['running', 'annotate'].includes(c.status)
-      ? await listRows(await connectToOwnCluster(c), 'servers')
-      : [];
-    const obStatus = rows.find((row) => row.address === address)?.status ?? '';
+    const hasJoined = address !== undefined && ['running', 'annotate'].includes(c.status);
+    const obStatus = hasJoined ? ((await t.findServerRow(c, address))?.status ?? '') : '';
     const { phase = '', podIP = '', hostIP = '' } = pod.status ?? {};
     return {
       facts: { afterLoss, hasPod: true, obStatus },

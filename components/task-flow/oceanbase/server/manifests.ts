@@ -3,13 +3,12 @@ import type { Look, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } fr
 import { getOceanbaseAnnotation, clusterNameOf } from '../relations.js';
 import type { OBServer } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
+import { buildMonitorContainers, buildObserverContainer, PORTS } from './containers.js';
+import type { PodSurroundings } from './containers.js';
 
 type Context = Look<typeof OBServer>;
 
-export const PORTS = [
-  { name: 'sql', port: 2881 },
-  { name: 'rpc', port: 2882 },
-];
+export const BACKUP_MOUNT_PATH = '/ob-backup';
 
 const labelsOf = ({ name, object }: Context): Record<string, string> => ({
   'ref-obcluster': clusterNameOf(object),
@@ -54,41 +53,23 @@ export const buildServerService = (c: Context): Manifest<ObjectOf<typeof Service
   spec: { selector: { 'ref-observer': c.name }, ports: PORTS, publishNotReadyAddresses: true },
 });
 
-export function buildServerPod(c: Context, serviceIp: string | undefined): Manifest<ObjectOf<typeof Pod>> {
-  const {
-    observerTemplate: template,
-    monitorTemplate: monitor,
-    backupVolume,
-    nodeSelector,
-    affinity,
-    tolerations,
-  } = c.spec;
+export function buildServerPod(c: Context, surroundings: PodSurroundings): Manifest<ObjectOf<typeof Pod>> {
+  const { observerTemplate: template, backupVolume, nodeSelector, affinity, tolerations } = c.spec;
   const { labels, annotations, hostName, ...podFields } = (template.podFields ?? {}) as Record<
     string,
     Record<string, string> | undefined
   >;
   const allowed = Object.entries(podFields).filter(([field]) => POD_FIELDS.includes(field));
-  const variables = {
-    CLUSTER_NAME: c.spec.clusterName,
-    CLUSTER_ID: String(c.spec.clusterId),
-    ZONE_NAME: c.spec.zone,
-    SVC_IP: serviceIp ?? '',
-  };
-  const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
   const observer = {
-    name: 'observer',
-    image: template.image,
-    command: ['/home/admin/oceanbase/bin/oceanbase-helper', 'start'],
-    env,
-    ports: PORTS.map(({ name, port }) => ({ name, containerPort: port })),
-    resources: { limits: template.resource },
-    readinessProbe: { tcpSocket: { port: 'sql' } },
+    ...buildObserverContainer(c, surroundings),
     volumeMounts: [
       ...volumesOf(c).map(([part]) => ({
         mountPath: `/home/admin/${part}`,
         ...(hasOneClaim(c) ? { name: c.name, subPath: part } : { name: `${c.name}-${part}` }),
       })),
-      ...(backupVolume === undefined ? [] : [{ name: backupVolume.volume.name, mountPath: '/ob-backup' }]),
+      ...(backupVolume === undefined
+        ? []
+        : [{ name: backupVolume.volume.name, mountPath: BACKUP_MOUNT_PATH }]),
     ],
   };
   return {
@@ -100,12 +81,7 @@ export function buildServerPod(c: Context, serviceIp: string | undefined): Manif
       nodeSelector,
       affinity,
       tolerations,
-      containers: [
-        observer,
-        ...(monitor === undefined
-          ? []
-          : [{ name: 'obagent', image: monitor.image, env, resources: { limits: monitor.resource } }]),
-      ],
+      containers: [observer, ...buildMonitorContainers(c, surroundings)],
       volumes: [
         ...buildServerClaims(c).map(({ metadata: { name } }) => ({
           name,

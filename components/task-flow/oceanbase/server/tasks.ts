@@ -11,11 +11,14 @@ import {
   Service,
 } from 'drover/operator';
 import type { Look, ObjectOf, Ref, Resource, ResourceType, Step } from 'drover/operator';
-import { isBootstrapped, listRows } from '../database/session.js';
+import { requireCluster } from '../database/login.js';
+import { isBootstrapped, noneBeforeBootstrap } from '../database/session.js';
+import type { ServerRow } from '../database/views/cluster.js';
 import {
   getOceanbaseAnnotation,
   clusterNameOf,
   connectToOwnCluster,
+  isStandalone,
   isViableServer,
   serverAddress,
 } from '../relations.js';
@@ -49,6 +52,15 @@ export async function locateServer(
     : { pod, serviceIp, address: serviceIp ?? pod.status?.podIP };
 }
 
+/** Returns the database's row of the server at an address. */
+export async function findServerRow(c: Context, address: string): Promise<ServerRow | undefined> {
+  const db = await connectToOwnCluster(c);
+  const rows = await noneBeforeBootstrap(db.read('servers'));
+  // Every standalone server has the same address in its database, so only the server itself can report its row.
+  if (rows.length > 0 && isStandalone(c.object)) return (await db.at(address).read('servers'))[0];
+  return rows.find((row) => row.address === address);
+}
+
 const podLost = (c: Context) =>
   goTo(statusAfterPodLoss(c.object), { reason: 'PodLost', message: `Pod ${c.name} is gone` });
 
@@ -67,7 +79,9 @@ export const createClaims = task('create observer pvc', {
 
 export const createPod = task('create observer pod', {
   async run(c) {
-    const pod = await c.ensure(Pod, buildServerPod(c, (await locateServer(c)).serviceIp));
+    const { spec: cluster } = await requireCluster(c, clusterNameOf(c.object));
+    const { serviceIp } = await locateServer(c);
+    const pod = await c.ensure(Pod, buildServerPod(c, { cluster, serviceIp }));
     if (!isPodLost(pod)) return;
     await c.remove(Pod, refOf(pod));
     throw failed('PodLost', `Pod ${c.name} has failed`);
@@ -97,12 +111,11 @@ export const addServer = task('add server', {
   async run(c) {
     const { address } = await locateServer(c);
     if (address === undefined) return podLost(c);
-    const db = await connectToOwnCluster(c);
-    if ((await db.list('servers')).some((row) => row.address === address)) return undefined;
+    if ((await findServerRow(c, address)) !== undefined) return undefined;
     // Record the address first: if the Pod disappears, nothing else identifies the server that must be removed from the
     // database.
     if (c.notes !== address) return pending(`adding ${address}`, { notes: address });
-    return db.run(c, 'add server', { address, zone: c.spec.zone });
+    return (await connectToOwnCluster(c)).run(c, 'add server', { address, zone: c.spec.zone });
   },
 });
 
@@ -110,10 +123,10 @@ export const waitActive = wait('wait observer active in cluster', {
   async until(c) {
     const { address } = await locateServer(c);
     if (address === undefined) return podLost(c);
-    const row = (await (await connectToOwnCluster(c)).list('servers')).find((one) => one.address === address);
-    return (
-      row?.status === 'ACTIVE' || pending(`the database reports ${address} as ${row?.status ?? 'unknown'}`)
-    );
+    const row = await findServerRow(c, address);
+    if (row?.status !== 'ACTIVE')
+      return pending(`the database reports ${address} as ${row?.status ?? 'unknown'}`);
+    return row.isServing || pending(`${address} has not started its service yet`);
   },
 });
 
@@ -134,7 +147,7 @@ async function rowToDelete(c: Step<typeof OBServer>) {
   const others =
     live === undefined ? await c.list(OBServer, { 'ref-obcluster': clusterNameOf(c.object) }) : [];
   if (others.some((other) => isViableServer(other) && serverAddress(other) === address)) return undefined;
-  return (await listRows(await connectToOwnCluster(c), 'servers')).find((row) => row.address === address);
+  return address === '' ? undefined : findServerRow(c, address);
 }
 
 export const deleteInCluster = task('delete observer in cluster', {

@@ -1,22 +1,68 @@
-import { isDeepStrictEqual } from 'node:util';
 import { builders, defineResource, pending, Secret } from 'drover/operator';
+import type { Pending, SpecOf, StatusOf } from 'drover/operator';
 import { FINALIZERS, isClusterGone, MAX_RETRY, NO_OP_TASK } from '../relations.js';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { requireUnchanged, violationUnless } from '../rules.js';
+import { OBTenantRestore } from '../kinds/restore.js';
+import * as admission from './admission.js';
+import * as n from './creation-tasks.js';
+import {
+  creationStatusOf,
+  desiredPlacement,
+  desiredPools,
+  hasDesiredSize,
+  isOtherCharset,
+  sourceTenantName,
+} from './desired.js';
+import { normalizeLocality, normalizePrimaryZone } from './locality.js';
 import { observe } from './observe.js';
+import type { TenantFacts } from './observe.js';
+import * as r from './restore-tasks.js';
 import * as t from './tasks.js';
-import { isStandby, sourceTenantName, validate, desiredPools, desiredSettings } from './desired.js';
+
+type Spec = SpecOf<typeof OBTenant>;
 
 const { task, flow } = builders(OBTenant);
-const prepare = [t.checkTenant, t.checkPools, t.createPools];
-const creation = { plan: t.planCreation, onFailure: { failureStatus: 'failed' } } as const;
+const prepare = [n.checkTenant, n.checkPools, n.createPools];
+const creation = { plan: n.planCreation, onFailure: { failureStatus: 'failed' } } as const;
+
+/** Returns the status whose flow removes the first difference between the spec and the database. */
+function selectChange(
+  spec: Spec,
+  { row, pools, whiteList }: TenantFacts,
+): StatusOf<typeof OBTenant> | undefined {
+  const wanted = desiredPlacement(spec);
+  if (wanted.pools.some((name) => !pools.some((pool) => pool.name === name))) return 'adding resource pool';
+  if (pools.length > wanted.pools.length) return 'deleting resource pool';
+  if (row.isChangingLocality || normalizeLocality(row.locality) !== wanted.locality)
+    return 'maintaining locality';
+  if (normalizePrimaryZone(row) !== wanted.primaryZone) return 'maintaining primary zone';
+  if (row.role === 'PRIMARY' && whiteList !== spec.connectWhiteList) return 'maintaining whitelist';
+  if (pools.some(({ unitNum }) => unitNum !== spec.unitNum)) return 'maintaining unit num';
+  const hasSizes = desiredPools(spec).every((pool) =>
+    pools.some(({ name, unit }) => name === pool.name && hasDesiredSize(unit.size, pool)),
+  );
+  return hasSizes ? undefined : 'maintaining unit config';
+}
+
+function findUnsupported(spec: Spec, { charset }: TenantFacts): Pending | undefined {
+  const options = { reason: 'UnsupportedChange' };
+  // A copy has the character set of its source.
+  if (creationStatusOf(spec) === 'creating' && isOtherCharset(spec, charset))
+    return pending(
+      `spec.charset is "${spec.charset}", which cannot be changed; set it to "${charset}"`,
+      options,
+    );
+  const ignored = (['parameters', 'variables'] as const).find((field) => (spec[field] ?? []).length > 0);
+  return ignored && pending(`spec.${ignored} is not supported; remove it`, options);
+}
 
 export const tenant = defineResource(OBTenant, {
-  initial: (spec) => (isStandby(spec) ? 'creating empty standby' : 'creating'),
+  initial: creationStatusOf,
   idle: ['running', 'switching role'],
-  terminal: ['failed', 'finalizer finished'],
-  startOver: ['failed'],
+  terminal: ['failed', 'restore failed', 'restore canceled', 'finalizer finished'],
+  startOver: ['failed', 'restore failed', 'restore canceled'],
+  owns: [OBTenantRestore],
   reads: [Secret],
   watch: [
     {
@@ -28,17 +74,7 @@ export const tenant = defineResource(OBTenant, {
   ],
   lane: ({ spec }) => spec.obcluster,
   maxRetry: MAX_RETRY,
-  admission: {
-    validate,
-    validateChange: (spec, old) => requireUnchanged(spec, old, ['obcluster', 'tenantName']),
-    // A missing cluster is no error, because a folder of manifests can be applied in any order.
-    warn: async ({ spec, get }) =>
-      violationUnless(
-        (await get(OBCluster, spec.obcluster)) !== undefined,
-        'spec.obcluster',
-        `is "${spec.obcluster}", but this namespace has no such OBCluster; the tenant waits until it is created`,
-      ),
-  },
+  admission,
   observe,
   select({ spec, facts }) {
     // The tenant is not re-created, because an empty replacement would hide the data loss.
@@ -47,43 +83,40 @@ export const tenant = defineResource(OBTenant, {
         `tenant ${spec.tenantName} no longer exists in the database; reset the status to creating to create an empty one`,
         { reason: 'TenantNotFound' },
       );
-    const { row, pools } = facts;
-    const wanted = desiredSettings(spec);
-    if (wanted.pools.some((pool) => !row.pools.includes(pool))) return 'adding resource pool';
-    if (row.pools.length > wanted.pools.length) return 'deleting resource pool';
-    if (row.locality !== wanted.locality) return 'maintaining locality';
-    if (row.primaryZone !== wanted.primaryZone) return 'maintaining primary zone';
-    if (row.whiteList !== wanted.whiteList) return 'maintaining whitelist';
-    if (row.charset !== wanted.charset) return 'maintaining charset';
-    if (pools.some(({ unitNum }) => unitNum !== spec.unitNum)) return 'maintaining unit num';
-    if (!desiredPools(spec).every((pool) => pools.some((present) => isDeepStrictEqual(present, pool))))
-      return 'maintaining unit config';
-    const ignored = (['parameters', 'variables'] as const).find((field) => (spec[field] ?? []).length > 0);
-    return ignored === undefined
-      ? 'running'
-      : pending(`spec.${ignored} is not supported; remove it`, { reason: 'UnsupportedChange' });
+    return selectChange(spec, facts) ?? findUnsupported(spec, facts) ?? 'running';
   },
   flows: [
     flow('create tenant', {
       ...creation,
       on: 'creating',
-      tasks: [...prepare, t.createTenant, t.createUsers, task('optimize tenant by scenario', NO_OP_TASK)],
+      tasks: [...prepare, n.createTenant, n.createUsers, task('optimize tenant by scenario', NO_OP_TASK)],
     }),
     flow('create empty standby tenant', {
       ...creation,
       on: 'creating empty standby',
-      tasks: [t.checkPrimary, ...prepare, t.createStandby, t.applyWhiteList],
+      tasks: [n.checkPrimary, ...prepare, n.createStandby, t.applyWhiteList],
     }),
+    flow('restore tenant', {
+      on: 'restoring',
+      plan: r.planRestore,
+      tasks: [...prepare, r.createRestore, r.watchRestore, t.applyWhiteList, n.createUsers],
+      onFailure: { failureStatus: 'restore failed' },
+    }),
+    flow('cancel restore', { on: 'canceling restore', to: 'restore canceled', tasks: [r.cancelRestore] }),
     flow('add pool', {
       on: 'adding resource pool',
-      tasks: [t.checkPools, t.addPools],
+      tasks: [n.checkPools, t.addPools],
       onFailure: { strategy: 'retry from current' },
     }),
     flow('delete pool', { on: 'deleting resource pool', tasks: [t.deletePools] }),
     flow('maintain locality', { on: 'maintaining locality', tasks: [t.applyLocality] }),
     flow('maintain primary zone', { on: 'maintaining primary zone', tasks: [t.applyPrimaryZone] }),
     flow('maintain white list', { on: 'maintaining whitelist', tasks: [t.applyWhiteList] }),
-    flow('maintain charset', { on: 'maintaining charset', tasks: [t.applyCharset] }),
+    // Nothing selects this status. A stored flow ends, and `select` then reports the difference.
+    flow('maintain charset', {
+      on: 'maintaining charset',
+      tasks: [task('check and apply charset', NO_OP_TASK)],
+    }),
     flow('maintain unit num', { on: 'maintaining unit num', tasks: [t.applyUnitNum] }),
     flow('maintain unit config', { on: 'maintaining unit config', tasks: [t.applyUnitConfig] }),
     flow('delete tenant', { on: 'deleting', to: 'finalizer finished', tasks: [t.deleteTenant] }),

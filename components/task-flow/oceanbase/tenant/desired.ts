@@ -1,109 +1,82 @@
-/** Pure functions that translate a tenant's spec into database settings and validate it. */
-import type { Resource, SpecOf, Violation } from 'drover/operator';
-import type { PoolRow, TenantSettings } from '../database/statements.js';
+/** Pure functions that translate a tenant's spec into database settings. */
+import type { SpecOf } from 'drover/operator';
+import type { TenantPlacement } from '../database/statements/tenant.js';
+import type { UnitSize } from '../database/views/tenant.js';
 import { quantityToNumber } from '../kinds/shared.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { requireDistinct, violationUnless, rejectUnsupported } from '../rules.js';
+import { formatLocality, normalizePrimaryZone, normalizeReplicaType } from './locality.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
-export const poolName = ({ tenantName }: Spec, zone: string): string => `pool_${tenantName}_${zone}`;
+export interface DesiredPool {
+  /** The pool's place in the spec. */
+  path: string;
+  name: string;
+  zone: string;
+  /** The name of its unit configuration. */
+  unit: string;
+  /** The database computes what is left out. */
+  size: Partial<UnitSize>;
+}
 
-export const desiredPools = (spec: Spec): PoolRow[] =>
-  spec.pools.map(
-    ({
+/** Whether a pool or a unit configuration has the name that this tenant gives it in some zone. */
+export const isNamedAfter = ({ tenantName }: Spec, name: string): boolean =>
+  /^(?:pool|unitconfig)_(.+)_[^_]+$/.exec(name)?.[1] === tenantName;
+
+export const desiredPools = ({ pools, tenantName }: Spec): DesiredPool[] =>
+  pools.map(({ zone, resource }, index) => ({
+    path: `spec.pools[${index}]`,
+    name: `pool_${tenantName}_${zone}`,
+    zone,
+    unit: `unitconfig_${tenantName}_${zone}`,
+    size: {
+      maxCpu: quantityToNumber(resource.maxCPU),
+      minCpu: quantityToNumber(resource.minCPU) || quantityToNumber(resource.maxCPU),
+      memory: Math.ceil(quantityToNumber(resource.memorySize)),
+      logDisk: Math.ceil(quantityToNumber(resource.logDiskSize)) || undefined,
+      maxIops: resource.maxIops || undefined,
+      minIops: resource.minIops || undefined,
+      iopsWeight: resource.iopsWeight || undefined,
+    },
+  }));
+
+/** Compares only what the spec gives. */
+export const hasDesiredSize = (present: UnitSize, { size }: DesiredPool): boolean =>
+  Object.entries(present).every(([field, value]) => (size[field as keyof UnitSize] ?? value) === value);
+
+export function desiredPlacement(spec: Spec): TenantPlacement {
+  const active = spec.pools.filter(({ type }) => type?.isActive !== false);
+  const locality = formatLocality(
+    active.map(({ zone, type }) => ({
       zone,
-      resource: { maxCPU, minCPU, memorySize, logDiskSize, maxIops = 0, minIops = 0, iopsWeight = 0 },
-    }) => ({
-      name: poolName(spec, zone),
-      zone,
-      unitNum: spec.unitNum,
-      unit: {
-        maxCpu: quantityToNumber(maxCPU),
-        minCpu: quantityToNumber(minCPU) || quantityToNumber(maxCPU),
-        memory: quantityToNumber(memorySize),
-        logDisk: quantityToNumber(logDiskSize),
-        maxIops,
-        minIops,
-        iopsWeight,
-      },
-    }),
+      type: normalizeReplicaType(type?.name ?? 'FULL'),
+      count: type?.replica || 1,
+    })),
   );
-
-export function desiredSettings(spec: Spec): TenantSettings {
-  const active = spec.pools
-    .filter(({ type }) => type?.isActive !== false)
-    .toSorted((a, b) => (a.zone < b.zone ? -1 : 1));
-  const priorities = [...new Set(active.map(({ priority }) => priority))].toSorted((a, b) => b - a);
+  const primaryZone = [...new Set(active.map(({ priority }) => priority))]
+    .toSorted((a, b) => b - a)
+    .map((rank) => active.flatMap(({ zone, priority }) => (priority === rank ? [zone] : [])))
+    .join(';');
   return {
-    pools: spec.pools.map(({ zone }) => poolName(spec, zone)).toSorted(),
-    locality: active
-      .map(({ zone, type }) => `${type?.name.toUpperCase() ?? 'FULL'}{${type?.replica ?? 1}}@${zone}`)
-      .join(),
-    primaryZone: priorities
-      .map((rank) => active.flatMap(({ zone, priority }) => (priority === rank ? [zone] : [])).join())
-      .join(';'),
-    whiteList: spec.connectWhiteList,
-    charset: spec.charset,
+    pools: desiredPools(spec)
+      .map(({ name }) => name)
+      .toSorted(),
+    locality,
+    primaryZone: normalizePrimaryZone({ primaryZone, locality }),
   };
+}
+
+/** Whether the spec asks for another character set than the tenant has. `utf8` is an alias. */
+export const isOtherCharset = ({ charset }: Spec, present: string | undefined): boolean =>
+  Boolean(present) && charset.toLowerCase().replace(/^utf8(mb3)?$/, 'utf8mb4') !== present;
+
+/** The status whose flow creates the tenant. */
+export function creationStatusOf(spec: Spec): 'restoring' | 'creating empty standby' | 'creating' {
+  if (spec.source?.restore !== undefined) return 'restoring';
+  return isStandby(spec) ? 'creating empty standby' : 'creating';
 }
 
 export const isStandby = ({ tenantRole }: Spec): boolean => tenantRole.toUpperCase() === 'STANDBY';
 
 /** The name of the OBTenant that a standby is created from. The spec may prefix it with the namespace. */
 export const sourceTenantName = ({ source }: Spec): string => source?.tenant?.split('/').at(-1) ?? '';
-
-export function validate(spec: Spec, { name, namespace = '' }: Resource['metadata']): Violation[] {
-  const source = spec.source?.tenant ?? '';
-  return [
-    ...rejectUnsupported(spec.source?.restore, 'spec.source.restore'),
-    ...violationUnless(
-      spec.tenantName.toLowerCase() !== 'sys',
-      'spec.tenantName',
-      'is "sys", which is reserved for the cluster; use another name',
-    ),
-    ...violationUnless(
-      /^[a-z0-9][-.a-z0-9]*$/.test(spec.obcluster),
-      'spec.obcluster',
-      `is "${spec.obcluster}"; it must be the name of an OBCluster in the same namespace`,
-    ),
-    ...violationUnless(
-      /^(primary|standby)$/i.test(spec.tenantRole),
-      'spec.tenantRole',
-      `is "${spec.tenantRole}"; allowed: PRIMARY, STANDBY`,
-    ),
-    ...requireDistinct(
-      spec.pools.map(({ zone }) => zone),
-      (index) => `spec.pools[${index}].zone`,
-    ),
-    ...spec.pools.flatMap(({ resource }, index) =>
-      (['maxCPU', 'memorySize'] as const).flatMap((field) =>
-        violationUnless(
-          quantityToNumber(resource[field]) > 0,
-          `spec.pools[${index}].resource.${field}`,
-          `is ${resource[field]}; it must be greater than 0`,
-        ),
-      ),
-    ),
-    ...violationUnless(
-      desiredSettings(spec).locality !== '',
-      'spec.pools',
-      'has no active pool; at least one is required',
-    ),
-    ...violationUnless(
-      !isStandby(spec) || source !== '',
-      'spec.source.tenant',
-      'is missing; a standby must name the OBTenant of its primary',
-    ),
-    ...violationUnless(
-      sourceTenantName(spec) !== name,
-      'spec.source.tenant',
-      `is "${source}"; a tenant cannot be its own standby`,
-    ),
-    ...violationUnless(
-      [sourceTenantName(spec), `${namespace}/${sourceTenantName(spec)}`].includes(source),
-      'spec.source.tenant',
-      `is "${source}"; only tenants in the same namespace are allowed`,
-    ),
-  ];
-}

@@ -1,12 +1,22 @@
 import type { Look, ShownOf } from 'drover/operator';
-import { canLogIn, ignoreFailures } from '../database/session.js';
-import type { PoolRow, TenantRow } from '../database/statements.js';
+import { canLogIn } from '../database/users.js';
+import type { PoolRow, TenantRow } from '../database/views/tenant.js';
+import { ignoreFailures } from '../failures.js';
 import { getOceanbaseAnnotation } from '../relations.js';
 import type { OBTenant } from '../kinds/tenant.js';
-import { connectToTenant, hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf } from './lookup.js';
+import { normalizeLocality, parseLocality } from './locality.js';
+import { hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf } from './lookup.js';
 import type { FoundTenant } from './lookup.js';
+import { listPoolsOf } from './pools.js';
 
 type TenantStatus = ShownOf<typeof OBTenant>;
+
+export interface TenantFacts {
+  row: TenantRow;
+  pools: PoolRow[];
+  whiteList: string;
+  charset?: string;
+}
 
 /**
  * Reads a tenant's state from the database. In status `running`, the object adopts an existing row unless it has had
@@ -14,23 +24,27 @@ type TenantStatus = ShownOf<typeof OBTenant>;
  */
 export async function observe(
   c: Look<typeof OBTenant>,
-): Promise<{ facts: { row: TenantRow; pools: PoolRow[] } | undefined; status?: TenantStatus }> {
+): Promise<{ facts: TenantFacts | undefined; status?: TenantStatus }> {
   const found = await lookUpTenant(c, c.object);
   const { object, db, row, isOwn } = found;
   const adopts = c.status === 'running' && !hasHadRow(object);
-  if (row === undefined || !(adopts || isOwn)) return { facts: undefined };
+  if (row?.status !== 'NORMAL' || !(adopts || isOwn)) return { facts: undefined };
   rejectForeignRow(found);
-  const pools = (await db.list('pools')).filter(({ name }) => row.pools.includes(name));
-  const { id, primaryZone, locality, whiteList, charset } = row;
+  const [pools, { whiteList, charset }] = await Promise.all([
+    listPoolsOf({ db, row }),
+    db.read('variables', row.id),
+  ]);
+  const { id, primaryZone } = row;
+  const locality = normalizeLocality(row.locality);
   return {
-    facts: { row, pools },
+    facts: { row, pools, whiteList, charset },
     status: {
       tenantRole: row.role,
       tenantRecordInfo: {
         tenantID: id,
         primaryZone,
         locality,
-        poolList: row.pools.join(),
+        poolList: pools.map(({ name }) => name).join(),
         connectWhiteList: whiteList,
         charset,
       },
@@ -41,20 +55,16 @@ export async function observe(
 }
 
 function poolStatus(
-  { zone, unitNum, unit }: PoolRow,
+  { zones, unitNum, unit: { size } }: PoolRow,
   locality: string,
 ): TenantStatus['resourcePool'][number] {
-  const [name, replica = '0'] =
-    locality
-      .split(',')
-      .find((part) => part.endsWith(`@${zone}`))
-      ?.split(/[{}]/) ?? [];
+  const replica = parseLocality(locality).find(({ zone }) => zones.includes(zone));
   return {
-    zoneList: zone,
+    zoneList: zones.join(';'),
     unitNum,
     units: [],
-    type: { name: name ?? '', replica: Number(replica), isActive: name !== undefined },
-    unitConfig: { maxCPU: String(unit.maxCpu), minCPU: String(unit.minCpu), memorySize: String(unit.memory) },
+    type: { name: replica?.type ?? '', replica: replica?.count ?? 0, isActive: replica !== undefined },
+    unitConfig: { maxCPU: String(size.maxCpu), minCPU: String(size.minCpu), memorySize: String(size.memory) },
   };
 }
 
@@ -62,11 +72,14 @@ function poolStatus(
  * CHANGE_PASSWORD names its Secret in an annotation, and a user may name one in the spec. Either takes effect once the
  * database accepts its password (F8.8).
  */
-async function currentRootSecret(c: Look<typeof OBTenant>, tenant: FoundTenant): Promise<string | undefined> {
+async function currentRootSecret(
+  c: Look<typeof OBTenant>,
+  { db, row }: FoundTenant,
+): Promise<string | undefined> {
   const current = rootSecretOf(c.object);
   const named = getOceanbaseAnnotation(c.object, 'root-secret') ?? c.spec.credentials?.root;
   if (named === current) return current;
-  return (await ignoreFailures(['SecretNotFound'], connectToTenant(c, tenant, named).then(canLogIn))) === true
+  return (await ignoreFailures(['SecretNotFound'], db.as('root', row.name, named).then(canLogIn))) === true
     ? named
     : current;
 }

@@ -1,230 +1,115 @@
-import { isDeepStrictEqual } from 'node:util';
-import { builders, failed, goTo, pending, TaskError } from 'drover/operator';
-import type { Attempt, Look, Task } from 'drover/operator';
-import type { Login } from '../database/client.js';
-import {
-  canLogIn,
-  connectAsSysRoot,
-  ensureUser,
-  readPassword,
-  listRows,
-  ignoreFailures,
-} from '../database/session.js';
-import type { PoolRow, TenantSettings } from '../database/statements.js';
-import { OBCluster } from '../kinds/cluster.js';
+/** Tasks that change or delete an existing tenant. */
+import { builders, pending } from 'drover/operator';
+import type { Attempt, Pending } from 'drover/operator';
+import { SLOW_STATEMENT } from '../database/session.js';
+import { withSpecPath } from '../failures.js';
 import { OBTenant } from '../kinds/tenant.js';
-import { withSpecPath } from '../rules.js';
-import {
-  connectToTenant,
-  findTenant,
-  logSourceLogin,
-  lookUpTenant,
-  rejectForeignRow,
-  STANDBY_USER,
-} from './lookup.js';
-import { isStandby, poolName, sourceTenantName, desiredPools, desiredSettings } from './desired.js';
+import { desiredPlacement, desiredPools } from './desired.js';
+import { findTenant, lookUpTenant } from './lookup.js';
+import { dropFreePools, ensurePools, listPoolsOf, resizeUnit } from './pools.js';
+import { findTenantJob, moveReplicas, MOVES_DATA } from './replicas.js';
+import { stopRestore } from './restore-tasks.js';
 
 type Context = Attempt<typeof OBTenant>;
-/** Records the pools that already existed, so that a failed creation does not delete them. */
-type Creation = { poolsBefore: string[] };
-const { task, wait } = builders(OBTenant);
+const { task } = builders(OBTenant);
 
-export async function planCreation(c: Look<typeof OBTenant>): Promise<Creation> {
-  const db = await ignoreFailures(
-    ['ClusterNotFound', 'SecretNotFound'],
-    connectAsSysRoot(c, c.spec.obcluster),
-  );
-  const pools = db === undefined ? [] : await listRows(db, 'pools');
-  return { poolsBefore: pools.flatMap(({ name, zone }) => (name === poolName(c.spec, zone) ? [name] : [])) };
-}
-
-const nameIsTaken = ({ spec }: Look<typeof OBTenant>): TaskError =>
-  failed(
-    'TenantExists',
-    `spec.tenantName is "${spec.tenantName}", which already exists in the database; use another name, or reset the status to running to adopt it`,
-  );
-
-export const checkTenant = wait('check tenant', {
-  async until(c) {
-    if (c.status === 'creating' && isStandby(c.spec))
-      return goTo('creating empty standby', { reason: 'Standby', message: 'spec.tenantRole is STANDBY' });
-    const { obcluster, credentials = {} } = c.spec;
-    const cluster = await c.get(OBCluster, obcluster);
-    if (cluster === undefined)
-      return pending(`spec.obcluster is "${obcluster}"; create that OBCluster in this namespace`, {
-        reason: 'ClusterNotFound',
-      });
-    if (cluster.status?.status !== 'running') return pending(`OBCluster ${obcluster} is not running`);
-    for (const [user, secret] of Object.entries(credentials)) {
-      if ((await ignoreFailures(['SecretNotFound'], readPassword(c, secret))) === undefined)
-        return pending(
-          `spec.credentials.${user} is "${secret}"; create that Secret with the key "password"`,
-          { reason: 'SecretNotFound' },
-        );
-    }
-    const { row, isOwn } = await lookUpTenant(c, c.object);
-    if (row !== undefined && !isOwn) throw nameIsTaken(c);
-    return true;
+export const applyWhiteList = task('check and apply white list', {
+  async run(c) {
+    const { db, row } = await findTenant(c, c.name);
+    const whiteList = c.spec.connectWhiteList;
+    // A standby is read-only and has the variables of its primary.
+    if (row.role === 'PRIMARY' && (await db.read('variables', row.id)).whiteList !== whiteList)
+      await db.run(c, 'set white list', { name: row.name, whiteList });
   },
 });
 
-export const checkPools = wait('check pool and config', {
-  async until(c) {
-    const zones = (await (await connectAsSysRoot(c, c.spec.obcluster)).list('zones')).map(({ name }) => name);
-    const index = c.spec.pools.findIndex(({ zone }) => !zones.includes(zone));
-    return (
-      index < 0 ||
-      pending(
-        `spec.pools[${index}].zone is "${c.spec.pools[index]?.zone ?? ''}"; the cluster has ${zones.join(', ')}`,
-        { reason: 'ZoneNotFound' },
-      )
-    );
-  },
-});
-
-export const checkPrimary = wait('check primary tenant ls integrity', {
-  async until(c) {
-    const name = sourceTenantName(c.spec);
-    return (
-      (await c.get(OBTenant, name))?.status?.status === 'running' ||
-      pending(`spec.source.tenant is "${name}"; no OBTenant with that name is running`)
-    );
-  },
-});
-
-const pathOf = ({ spec }: Context, pool: PoolRow): string =>
-  `spec.pools[${spec.pools.findIndex(({ zone }) => zone === pool.zone)}]`;
-
-async function ensurePools(c: Context): Promise<void> {
-  const found = await lookUpTenant(c, c.object);
-  rejectForeignRow(found);
-  const { db } = found;
-  const present = await db.list('pools');
-  for (const pool of desiredPools(c.spec))
-    if (!present.some(({ name }) => name === pool.name))
-      await withSpecPath(pathOf(c, pool), db.run(c, 'create pool', pool));
-}
-
-/** Drops the pools that are named after the tenant and are not in use. */
-async function dropFreePools(c: Context, keep: readonly string[] = []): Promise<void> {
-  const { db, row } = await lookUpTenant(c, c.object);
-  for (const { name, zone } of await listRows(db, 'pools')) {
-    if (name === poolName(c.spec, zone) && !keep.includes(name) && row?.pools.includes(name) !== true)
-      await db.run(c, 'drop pool', { name });
-  }
-}
-
-/** After a definite failure, drops the pools that the flow created. The original error is the one reported. */
-const withCleanup =
-  (work: (c: Context) => Promise<void>) => async (c: Attempt<typeof OBTenant, Creation>) => {
-    try {
-      await work(c);
-    } catch (error) {
-      if (error instanceof TaskError && error.kind === 'failed')
-        await dropFreePools(c, c.plan.poolsBefore).catch((cleanupError: unknown) =>
-          c.log.warn(
-            `cannot drop the pools, so they remain until the tenant is deleted: ${String(cleanupError)}`,
-          ),
-        );
-      throw error;
-    }
-  };
-
-async function ensureTenant(c: Context, source?: Login): Promise<void> {
-  const { db, row, isOwn } = await lookUpTenant(c, c.object);
-  if (row === undefined) {
-    await ensurePools(c);
-    await db.run(c, 'create tenant', {
-      ...desiredSettings(c.spec),
-      name: c.spec.tenantName,
-      collate: c.spec.collate,
-      comment: c.object.metadata.uid ?? '',
-      source,
-    });
-  } else if (!isOwn && !(c.takenUp && row.comment === '')) {
-    // ob-operator sets no comment on the tenants that it creates.
-    throw nameIsTaken(c);
-  }
-}
-
-export const createPools = task('create resource pool and config', { run: withCleanup(ensurePools) });
-export const createTenant = task('create tenant with clear', { run: withCleanup(ensureTenant) });
-export const createStandby = task('create empty standby tenant', {
-  run: withCleanup(async (c) =>
-    ensureTenant(c, await logSourceLogin(c, await findTenant(c, sourceTenantName(c.spec)), c.object)),
-  ),
-});
-
-export const createUsers = task('create user with credential secrets', {
+export const applyUnitNum = task('check and apply unit num', {
+  ...MOVES_DATA,
   async run(c) {
     const tenant = await findTenant(c, c.name);
-    const root = await connectToTenant(c, tenant, c.spec.credentials?.root);
-    if (!(await canLogIn(root)))
-      await (
-        await connectToTenant(c, tenant, undefined)
-      ).run(c, 'set password', { user: 'root', password: root.login.password });
-    await ensureUser(c, root, STANDBY_USER, c.spec.credentials?.standbyRo);
+    const { unitNum } = c.spec;
+    const job = await findTenantJob(tenant);
+    if (job !== undefined || (await listPoolsOf(tenant)).every((pool) => pool.unitNum === unitNum))
+      return job;
+    await withSpecPath(
+      'spec.unitNum',
+      tenant.db.run(c, 'set unit number', { name: tenant.row.name, unitNum }),
+    );
+    return findTenantJob(tenant);
   },
 });
 
-/** Updates the given settings to match the spec, in one statement. */
-async function alter(c: Context, fields: readonly (keyof TenantSettings)[]): Promise<void> {
-  const { db, row } = await findTenant(c, c.name);
-  const wanted = desiredSettings(c.spec);
-  const changes = fields
-    .filter((field) => !isDeepStrictEqual(row[field], wanted[field]))
-    .map((field) => [field, wanted[field]] as const);
-  if (changes.length > 0) await db.run(c, 'alter tenant', { name: row.name, ...Object.fromEntries(changes) });
+export const applyUnitConfig = task('maintain unit config', {
+  async run(c) {
+    const tenant = await findTenant(c, c.name);
+    for (const { name, unit } of await listPoolsOf(tenant)) {
+      const wanted = desiredPools(c.spec).find((one) => one.name === name);
+      if (wanted !== undefined) await resizeUnit(c, tenant.db, unit, wanted);
+    }
+  },
+});
+
+/** The database lets the list of a tenant's pools change by one pool at a time. */
+async function attachPools(c: Context): Promise<Pending | undefined> {
+  await ensurePools(c);
+  const tenant = await findTenant(c, c.name);
+  const job = await findTenantJob(tenant);
+  if (job !== undefined) return job;
+  const pools = (await listPoolsOf(tenant)).map(({ name }) => name);
+  for (const pool of desiredPlacement(c.spec).pools.filter((name) => !pools.includes(name))) {
+    pools.push(pool);
+    await tenant.db.run(c, 'alter tenant', { name: tenant.row.name, pools });
+  }
+  return undefined;
 }
 
-const tenantTask = (name: string, ...fields: (keyof TenantSettings)[]): Task<typeof OBTenant> =>
-  task(name, { run: (c) => alter(c, fields) });
+/** The spec may have gained a zone since the flow was selected, so its pools come first. */
+const placeReplicas = async (c: Context): Promise<Pending | undefined> =>
+  (await attachPools(c)) ??
+  withSpecPath('spec.pools', moveReplicas(c, await findTenant(c, c.name), desiredPlacement(c.spec)));
 
-const poolTask = (name: string, field: 'unit' | 'unitNum'): Task<typeof OBTenant> =>
-  task(name, {
-    async run(c) {
-      const { db } = await findTenant(c, c.name);
-      for (const pool of await db.list('pools')) {
-        const wanted = desiredPools(c.spec).find((one) => one.name === pool.name);
-        if (wanted !== undefined && !isDeepStrictEqual(pool[field], wanted[field]))
-          await withSpecPath(
-            pathOf(c, pool),
-            db.run(c, 'alter pool', { name: pool.name, [field]: wanted[field] }),
-          );
-      }
-    },
-  });
-
-export const applyWhiteList = tenantTask('check and apply white list', 'whiteList');
-export const applyCharset = tenantTask('check and apply charset', 'charset');
-export const applyLocality = tenantTask('check and apply locality', 'locality', 'primaryZone');
-export const applyPrimaryZone = tenantTask('check and apply primary zone', 'primaryZone');
-export const applyUnitNum = poolTask('check and apply unit num', 'unitNum');
-export const applyUnitConfig = poolTask('maintain unit config', 'unit');
-
-export const addPools = task('add pool', {
-  async run(c) {
-    await ensurePools(c);
-    const { db, row } = await findTenant(c, c.name);
-    const pools = [...new Set([...row.pools, ...desiredSettings(c.spec).pools])].toSorted();
-    if (pools.length > row.pools.length) await db.run(c, 'alter tenant', { name: row.name, pools });
-  },
-});
+export const addPools = task('add pool', { ...MOVES_DATA, run: attachPools });
+export const applyLocality = task('check and apply locality', { ...MOVES_DATA, run: placeReplicas });
+export const applyPrimaryZone = task('check and apply primary zone', { ...MOVES_DATA, run: placeReplicas });
 
 export const deletePools = task('delete pool', {
+  ...MOVES_DATA,
   async run(c) {
-    await ensurePools(c);
-    await alter(c, ['primaryZone', 'locality', 'pools']);
-    await dropFreePools(c);
+    const moving = await placeReplicas(c);
+    if (moving !== undefined) return moving;
+    const tenant = await findTenant(c, c.name);
+    let pools = (await listPoolsOf(tenant)).map(({ name }) => name);
+    for (const surplus of pools.filter((name) => !desiredPlacement(c.spec).pools.includes(name))) {
+      pools = pools.filter((name) => name !== surplus);
+      await tenant.db.run(c, 'alter tenant', { name: tenant.row.name, pools });
+    }
+    await dropFreePools(c, tenant.db);
+    return undefined;
   },
 });
 
 export const deleteTenant = task('delete tenant', {
+  ...SLOW_STATEMENT,
   async run(c) {
+    const restoring = await stopRestore(c);
+    if (restoring !== undefined) return restoring;
     const { db, row, isOwn } = await lookUpTenant(c, c.object);
     // An OBTenant that failed because its name was taken must not drop the other tenant.
-    if (row !== undefined && !isOwn) return;
-    if (row !== undefined) await db.run(c, 'drop tenant', { name: row.name, force: c.spec.forceDelete });
-    await dropFreePools(c);
+    if (row !== undefined && !isOwn) return undefined;
+    // A tenant that was never complete can only be dropped by force.
+    if (row !== undefined && row.status !== 'DROPPING')
+      await db.run(c, 'drop tenant', {
+        name: row.name,
+        force: c.spec.forceDelete || row.status !== 'NORMAL',
+      });
+    const [held] = await dropFreePools(c, db);
+    if (held === undefined) return undefined;
+    const holder = (await db.read('tenants')).find(({ id }) => id === held.tenantId);
+    if (holder?.status !== 'NORMAL')
+      return pending(`the database is still dropping tenant ${c.spec.tenantName}`);
+    c.log.warn(
+      `the pools remain, because tenant ${holder.name} has them; purge the recycle bin and drop them`,
+    );
+    return undefined;
   },
 });

@@ -1,6 +1,6 @@
-import { builders, failed, isGoing, refOf } from 'drover/operator';
+import { builders, failed, isGoing, pending, refOf } from 'drover/operator';
 import type { Attempt, Look } from 'drover/operator';
-import { listRows } from '../database/session.js';
+import { noneBeforeBootstrap } from '../database/session.js';
 import {
   allHaveStatus,
   clusterNameOf,
@@ -9,6 +9,7 @@ import {
   inheritedAnnotations,
   isViableServer,
   listSiblings,
+  listZonePools,
   zoneInUse,
 } from '../relations.js';
 import { OBServer, OBZone } from '../kinds/cluster.js';
@@ -18,8 +19,9 @@ const { task, wait, each } = builders(OBZone);
 
 /** Returns the zone's state in the database, or undefined if the database does not have the zone. */
 export const stateInDatabase = async (c: Look<typeof OBZone>): Promise<string | undefined> =>
-  (await listRows(await connectToOwnCluster(c), 'zones')).find(({ name }) => name === c.spec.topology.zone)
-    ?.status;
+  (await noneBeforeBootstrap((await connectToOwnCluster(c)).read('zones'))).find(
+    ({ name }) => name === c.spec.topology.zone,
+  )?.status;
 
 /** Creates a task that sends a zone statement if the zone's state requires it. */
 const zoneTask = (
@@ -35,8 +37,10 @@ const zoneTask = (
       if (c.status === 'deleting') {
         // If another OBZone exists for the same zone, deleting this one removes only its own servers.
         if ((await listSiblings(c, OBZone)).some(({ spec }) => spec.topology.zone === zone)) return undefined;
-        const pool = (await db.list('pools')).find((one) => one.zone === zone);
+        const pool = (await listZonePools(db)).find((one) => one.zone === zone);
         if (pool !== undefined) return zoneInUse(pool);
+        if ((await db.read('pools')).some(({ zones }) => zones.includes(zone)))
+          return pending(`the OBCluster has not moved the tenant sys out of zone ${zone} yet`);
       }
       return db.run(c, statement, { zone });
     },

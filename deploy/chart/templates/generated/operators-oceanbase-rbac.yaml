@@ -33,10 +33,10 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
-      - obresourcerescues
       - obtenantbackuppolicies
       - obtenantbackups
       - obtenantrestores
+      - obresourcerescues
       - obclusteroperations
       - obtenantvariables
     verbs:
@@ -68,6 +68,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
       - obresourcerescues
     verbs:
       - patch
@@ -80,6 +83,9 @@ rules:
       - obparameters/status
       - obtenants/status
       - obtenantoperations/status
+      - obtenantbackuppolicies/status
+      - obtenantbackups/status
+      - obtenantrestores/status
       - obresourcerescues/status
     verbs:
       - patch
@@ -92,6 +98,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
     verbs:
       - delete
   - apiGroups:
@@ -205,6 +214,9 @@ rules:
       - obparameters
       - obtenants
       - obtenantoperations
+      - obtenantbackuppolicies
+      - obtenantbackups
+      - obtenantrestores
     verbs:
       - get
       - list
@@ -220,6 +232,8 @@ rules:
     resources:
       - obzones
       - observers
+      - obtenantrestores
+      - obtenantbackups
       - obparameters
       - obtenants
     verbs:

@@ -32,6 +32,9 @@ webhooks:
           - obparameters
           - obtenants
           - obtenantoperations
+          - obtenantbackuppolicies
+          - obtenantbackups
+          - obtenantrestores
         scope: Namespaced
     matchConditions:
       - name: stamp
@@ -106,6 +109,9 @@ webhooks:
           - obparameters
           - obtenants
           - obtenantoperations
+          - obtenantbackuppolicies
+          - obtenantbackups
+          - obtenantrestores
         scope: Namespaced
     matchConditions:
       - name: validate

@@ -1,0 +1,75 @@
+import { isDeepStrictEqual } from 'node:util';
+import { builders, defineResource, Secret } from 'drover/operator';
+import type { Look } from 'drover/operator';
+import { OBCluster } from '../kinds/cluster.js';
+import { OBTenantRestore } from '../kinds/restore.js';
+import { MAX_RETRY } from '../relations.js';
+import { requireRoleName, requireUnchanged, violationUnless, warnIfMissing } from '../rules.js';
+import { validateRestoreSource, warnAboutRestoreSource } from './source.js';
+import { activate, awaitRestore, readRestore, replayLog, startRestore } from './tasks.js';
+
+type Context = Look<typeof OBTenantRestore>;
+const { flow } = builders(OBTenantRestore);
+
+const running = { on: 'RUNNING', tasks: [awaitRestore] } as const;
+const isPrimary = ({ spec }: Context): boolean => spec.restoreRole.toUpperCase() === 'PRIMARY';
+const replays = ({ spec }: Context): boolean => spec.source.replayEnabled === true;
+
+/** A list has a URI for each day of log, which would soon exceed the size of a status. */
+function abbreviateList(list: string): string {
+  const items = list.split(',');
+  return items.length <= 3 ? list : [items[0], `(${items.length - 2} more)`, items.at(-1)].join();
+}
+
+export const restore = defineResource(OBTenantRestore, {
+  initial: 'STARTING',
+  idle: ['SUCCESSFUL'],
+  terminal: ['FAILED', 'CANCELED'],
+  reads: [Secret],
+  lane: ({ spec }) => spec.targetCluster,
+  maxRetry: MAX_RETRY,
+  admission: {
+    validate: ({ restoreRole, restoreOption, source }) => [
+      ...requireRoleName(restoreRole, 'spec.restoreRole'),
+      ...violationUnless(
+        /(^|&)pool_list=[^&]/.test(restoreOption),
+        'spec.restoreOption',
+        `is "${restoreOption}"; it must have pool_list=POOL`,
+      ),
+      ...validateRestoreSource(source, 'spec.source'),
+    ],
+    validateChange: (spec, old) => [
+      ...requireUnchanged(spec, old, ['targetCluster', 'targetTenant', 'restoreRole', 'restoreOption']),
+      ...(['archiveSource', 'bakDataSource', 'sourceUri', 'until'] as const).flatMap((field) =>
+        violationUnless(
+          isDeepStrictEqual(spec.source[field], old.source[field]),
+          `spec.source.${field}`,
+          'cannot be changed; create another restore',
+        ),
+      ),
+    ],
+    warn: async (c) => [
+      ...(await warnIfMissing(c, OBCluster, 'spec.targetCluster', c.spec.targetCluster)),
+      ...warnAboutRestoreSource(c.spec.source, c.spec.restoreRole, 'spec.source'),
+    ],
+  },
+  async observe(c) {
+    // The record of a finished restore must outlive the database.
+    const job = c.object.status?.restoreProgress?.finish_timestamp ? undefined : (await readRestore(c)).job;
+    if (job === undefined) return { facts: undefined };
+    const lists = {
+      backup_set_list: abbreviateList(job.backup_set_list),
+      backup_piece_list: abbreviateList(job.backup_piece_list),
+    };
+    return { facts: undefined, status: { restoreProgress: { ...job, ...lists } } };
+  },
+  select: () => 'SUCCESSFUL',
+  flows: [
+    flow('start restore', { on: 'STARTING', to: 'RUNNING', tasks: [startRestore] }),
+    flow('wait to activate', { ...running, when: isPrimary, to: 'ACTIVATING' }),
+    flow('wait to replay', { ...running, when: replays, to: 'REPLAYING' }),
+    flow('wait for restore', running),
+    flow('restore as primary', { on: 'ACTIVATING', tasks: [activate] }),
+    flow('restore as standby', { on: 'REPLAYING', tasks: [replayLog] }),
+  ],
+});
