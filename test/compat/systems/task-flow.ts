@@ -24,23 +24,61 @@ const PASSWORD = {
   metadata: { name: 'root' },
   stringData: { password: 'sample' },
 };
+const objectOf = (kind: string, name: string, spec: object) => ({
+  apiVersion: CLUSTER.apiVersion,
+  kind,
+  metadata: { name },
+  spec,
+});
+const tenantOf = (name: string, more: object = {}) =>
+  objectOf('OBTenant', name, {
+    obcluster: 'west',
+    tenantName: name,
+    unitNum: 1,
+    credentials: { root: 'root', standbyRo: 'root' },
+    pools: [{ zone: 'zone1', resource: { maxCPU: 1, memorySize: '2Gi' } }],
+    ...more,
+  });
+const switchoverOf = (primaryTenant: string, standbyTenant: string) =>
+  objectOf('OBTenantOperation', `to-${standbyTenant}`, {
+    type: 'SWITCHOVER',
+    switchover: { primaryTenant, standbyTenant },
+  });
 
-/** An OceanBase cluster whose bootstrap flow waits for an unresponsive database. */
+/** The bootstrap of one OceanBase cluster and a switchover in another wait for an unresponsive database. */
 export const taskFlow: SystemScenario = {
   name: 'task flow',
   upFlags: ['--with', 'oceanbase'],
   waitingWorkflows: ['flowEntity'],
 
   async start(cli) {
-    await cli.run('sim', 'oceanbase', 'dead');
-    await cli.apply(PASSWORD, CLUSTER);
+    await cli.run('sim', 'oceanbase', 'dead', '--statement', 'set log source');
+    await cli.apply(
+      PASSWORD,
+      objectOf('OBCluster', 'west', { ...CLUSTER.spec, clusterName: 'west', clusterId: 2 }),
+      tenantOf('a'),
+      tenantOf('b', { tenantRole: 'STANDBY', source: { tenant: 'a' } }),
+    );
+    await cli.waitFor('.status.status', 'running', 'obtenant/b');
+    await cli.run('sim', 'oceanbase', 'dead', '--cluster', 'east');
+    await cli.apply(CLUSTER, switchoverOf('a', 'b'));
+    await cli.waitFor(
+      '.status.operationContext.task',
+      'set tenant log restore source',
+      'obtenantoperation/to-b',
+    );
     await cli.waitFor('.status.operationContext.task', 'bootstrap', 'obcluster/east');
   },
 
   async finish(cli) {
     await cli.run('sim', 'oceanbase', 'clear');
     await cli.waitFor('.status.status', 'running', 'obcluster/east');
+    await cli.waitFor('.status.status', 'SUCCESSFUL', 'obtenantoperation/to-b');
+    for (const name of ['a', 'b'])
+      await cli.waitFor('.status.conditions[0].status', 'True', `obtenant/${name}`);
+    await cli.apply(switchoverOf('b', 'a'));
+    await cli.waitFor('.status.status', 'SUCCESSFUL', 'obtenantoperation/to-a');
     const statements = await cli.run('sim', 'oceanbase', 'log');
-    expect(statements.split('\n').filter((line) => /\bbootstrap\b/.test(line))).toHaveLength(1);
+    expect(statements.match(/\b(bootstrap|alter \w+)\b/g)).toEqual(['bootstrap', 'bootstrap']);
   },
 };
