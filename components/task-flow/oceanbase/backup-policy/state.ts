@@ -58,14 +58,18 @@ export async function findSettingChanges(
     );
   const [archive, data] = [await resolve('logArchive'), await resolve('dataBackup')];
   const { binding, switchPieceInterval: pieceInterval, concurrency } = c.spec.logArchive;
+  // An access key cannot be read back, so the destinations of an archive that was stopped are always set again.
+  const isStale = !settings.isArchiving && jobs.archive !== undefined;
+  const hasData = !isStale && isSameLocation(settings.dataPath, data.uri);
   const hasArchive =
+    !isStale &&
     isSameLocation(settings.archive.path, archive.uri) &&
     settings.archive.binding?.toUpperCase() === binding.toUpperCase() &&
     settings.archive.pieceInterval === pieceInterval;
   return {
     archive: hasArchive ? undefined : { ...archive, binding, pieceInterval },
     // The destination of a running backup cannot be changed.
-    data: jobs.running !== undefined || isSameLocation(settings.dataPath, data.uri) ? undefined : data,
+    data: jobs.running !== undefined || hasData ? undefined : data,
     concurrency: concurrency === settings.concurrency ? undefined : concurrency,
   };
 }

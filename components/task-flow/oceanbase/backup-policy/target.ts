@@ -1,6 +1,6 @@
 /** Finds the tenant of a backup policy. */
 import { failed, TaskError } from 'drover/operator';
-import type { Look, SpecOf } from 'drover/operator';
+import type { Look, ObjectOf, SpecOf } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import { OBTenantBackupPolicy } from '../kinds/backup.js';
@@ -49,15 +49,23 @@ export const findTenantName = async (
 ): Promise<string | undefined> =>
   tenantCRName ? (await c.get(OBTenant, tenantCRName))?.spec.tenantName : tenantName;
 
-/** A tenant has one set of backup settings, which belongs to its oldest policy. Returns that one if it is another. */
+/** A tenant has one set of backup settings, which belongs to its oldest policy. */
+export async function findPolicyOf(
+  c: Look,
+  cluster: string,
+  tenant: string,
+): Promise<ObjectOf<typeof OBTenantBackupPolicy> | undefined> {
+  for (const policy of (await c.list(OBTenantBackupPolicy)).toSorted(oldestFirst))
+    if (policy.spec.obClusterName === cluster && (await findTenantName(c, policy.spec)) === tenant)
+      return policy;
+  return undefined;
+}
+
+/** Returns the name of the tenant's policy if that is another one. */
 export async function findOlderPolicy(
   c: Look<typeof OBTenantBackupPolicy>,
   tenant: string,
 ): Promise<string | undefined> {
-  for (const { metadata, spec } of (await c.list(OBTenantBackupPolicy)).toSorted(oldestFirst)) {
-    if (metadata.name === c.name) break;
-    if (spec.obClusterName === c.spec.obClusterName && (await findTenantName(c, spec)) === tenant)
-      return metadata.name;
-  }
-  return undefined;
+  const name = (await findPolicyOf(c, c.spec.obClusterName, tenant))?.metadata.name;
+  return name === c.name ? undefined : name;
 }

@@ -117,8 +117,8 @@ export const pause = task('pause backup', {
   run: waitOnFailure(async (c: Context) => {
     const state = await readPolicyState(c);
     const { db, settings, jobs } = state;
-    if (!settings.isArchiving) return undefined;
     await stopJobs(c, state);
+    if (!settings.isArchiving) return undefined;
     if (!settings.archive.isDeferred) await db.run(c, 'set archive state', 'DEFER');
     const isStill = ['SUSPEND', 'INTERRUPTED', 'STOP'].includes(jobs.archive?.status ?? 'STOP');
     return isStill ? undefined : pending('log archiving is not suspended yet');
@@ -127,15 +127,16 @@ export const pause = task('pause backup', {
 
 export const stop = task('stop backup', {
   async run(c) {
-    // Through `sys`, so that a policy with a wrong password or without a tenant can be deleted.
+    // Through `sys`, so that a policy that never started can be deleted without a login to its tenant.
     const name = await findTenantName(c, c.spec);
     const tenants = await noneBeforeBootstrap(
       (await connectToCluster(c, c.spec.obClusterName)).read('tenants'),
     );
     const row = tenants.find((one) => one.name === name);
-    if (row?.isArchiving !== true || (await findOlderPolicy(c, row.name)) !== undefined) return;
+    const hasStarted = row?.isArchiving === true || c.object.status?.latestArchiveLogJob !== undefined;
+    if (row === undefined || !hasStarted || (await findOlderPolicy(c, row.name)) !== undefined) return;
     const state = await readPolicyState(c);
     await stopJobs(c, state);
-    await state.db.run(c, 'stop archiving');
+    if (state.settings.isArchiving) await state.db.run(c, 'stop archiving');
   },
 });

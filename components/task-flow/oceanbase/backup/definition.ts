@@ -1,7 +1,7 @@
 /** OBTenantBackup: starts one backup, and follows its job in the database. */
 import { builders, defineResource, failed, goTo, isGoing, pending, Secret } from 'drover/operator';
 import type { Attempt, Look, ObjectOf, ShownOf, StatusOf } from 'drover/operator';
-import { connectToPolicyTenant } from '../backup-policy/target.js';
+import { connectToPolicyTenant, findPolicyOf } from '../backup-policy/target.js';
 import { connectToCluster } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import { waitOnFailure } from '../failures.js';
@@ -48,11 +48,19 @@ function findJob({ object }: Context, db: Session): Promise<BackupJob | undefine
     : db.read('backup job', 'description', object.metadata.uid ?? '');
 }
 
+/** A single backup without the policy's password would let anyone who can read the storage restore the tenant. */
+async function findEncryptionSecret(c: Context): Promise<string | undefined> {
+  const { obClusterName, tenantName, encryptionSecret } = c.spec;
+  const creator = await findPolicy(c);
+  if (creator === undefined && encryptionSecret) return encryptionSecret;
+  return (creator ?? (await findPolicyOf(c, obClusterName, tenantName)))?.spec.dataBackup.encryptionSecret;
+}
+
 const startBackup = task('create backup job in ob', {
   deadline: '24h',
   run: waitOnFailure(async (c: Attempt<Backup>) => {
     if (!isDataBackup(c.spec)) return undefined;
-    const { type, tenantName, path, encryptionSecret } = c.spec;
+    const { type, tenantName, path } = c.spec;
     const db = await connect(c);
     const { archive, running } = await db.read('latest jobs');
     if ((await findJob(c, db)) !== undefined) return undefined;
@@ -75,10 +83,7 @@ const startBackup = task('create backup job in ob', {
     return db.run(c, 'backup', {
       isIncremental: type === 'INC',
       description: c.object.metadata.uid ?? '',
-      password: await readBackupPassword(
-        c,
-        (policy?.spec.dataBackup ?? { encryptionSecret }).encryptionSecret,
-      ),
+      password: await readBackupPassword(c, await findEncryptionSecret(c)),
     });
   }),
 });

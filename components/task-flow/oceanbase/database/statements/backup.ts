@@ -30,7 +30,7 @@ const UNREACHABLE = final(
 /** I/O errors, errors of each object store, and a destination that is invalid or denies access. */
 const STORAGE_ERRORS: ErrorClasses = {
   ...Object.fromEntries(
-    [4009, 9003, 9026, 9060, 9070, 9071, 9105, 9117].map((errno) => [errno, UNREACHABLE]),
+    [4009, 9003, 9026, 9060, 9070, 9071, 9080, 9105, 9117].map((errno) => [errno, UNREACHABLE]),
   ),
   9081: final('DestinationInUse', 'use an empty directory for each tenant and purpose'),
   9082: final('DestinationFull', 'free some space, or use another destination'),

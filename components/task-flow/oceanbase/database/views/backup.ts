@@ -106,15 +106,21 @@ export const BACKUP_VIEWS = {
     ),
     parse: (running, finished) => parseFirst(backupJob, [...finished, ...running]),
   }),
-  /** Newest first. Each restore also has a row of the new tenant, which ends before the restore does. */
+  /** Newest first. The row of `sys` has the outcome, and until the end only the new tenant's row has the progress. */
   'restore jobs': (tenant: string): View<RestoreJob[]> => ({
     queries: [
-      sql`${select(restoreJob)} FROM oceanbase.CDB_OB_RESTORE_PROGRESS`,
-      sql`${select(finishedRestoreJob)} FROM oceanbase.CDB_OB_RESTORE_HISTORY`,
-    ].map((jobs) => sql`${jobs} WHERE tenant_id = ${SYS_TENANT_ID} AND restore_tenant_name = ${tenant}`),
-    parse: (running, finished) =>
-      [...finished, ...running]
-        .map((row) => parseJob(finishedRestoreJob, row))
-        .toSorted((a, b) => b.job_id - a.job_id),
+      sql`${select(restoreJob)}, tenant_id FROM oceanbase.CDB_OB_RESTORE_PROGRESS`,
+      sql`${select(finishedRestoreJob)}, tenant_id FROM oceanbase.CDB_OB_RESTORE_HISTORY`,
+    ].map((jobs) => sql`${jobs} WHERE restore_tenant_name = ${tenant}`),
+    parse(running, finished) {
+      const progressOf = (job: Row): Row => {
+        const own = running.find((row) => row.tenant_id === job.restore_tenant_id) ?? {};
+        return Object.fromEntries(Object.entries(own).filter(([column]) => column.includes('_bytes')));
+      };
+      return [...finished, ...running]
+        .filter((row) => Number(row.tenant_id) === SYS_TENANT_ID)
+        .map((row) => parseJob(finishedRestoreJob, { ...row, ...progressOf(row) }))
+        .toSorted((a, b) => b.job_id - a.job_id);
+    },
   }),
 };
