@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { flowRules } from '../../crd-bridge/task-flow/review.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { destinationOf, policySpec, restoredTenantSpec } from './oceanbase-backups.js';
-import { clusterSpec, tenantSpec, topologyOf } from './oceanbase.js';
+import { clusterSpec, poolsOf, tenantSpec, topologyOf } from './oceanbase.js';
 
-const cluster = clusterSpec('db');
+const cluster = clusterSpec('db', [1, 1]);
 const metadata = { name: 'it', namespace: 'here' };
 
 const readNothing = () => ({ get: () => Promise.resolve(undefined), list: () => Promise.resolve([]) });
@@ -18,7 +18,16 @@ function review(path: string, kind: string, change: object) {
     operation: 'UPDATE',
     user: 'ann',
     namespace: 'here',
-    oldObject: { metadata, spec, status: { tenantName: 'shop', tenantRecordInfo: { charset: 'utf8mb4' } } },
+    oldObject: {
+      metadata,
+      spec,
+      status: {
+        status: 'running',
+        obzones: [{}, {}],
+        tenantName: 'shop',
+        tenantRecordInfo: { charset: 'utf8mb4', locality: 'FULL{1}@zone1' },
+      },
+    },
     object: { metadata, spec: { ...spec, ...change } },
   };
   return flowRules(oceanbase, () => Promise.resolve(true), readNothing)(path, request);
@@ -46,6 +55,8 @@ test.each([
     { tenantRole: 'STANDBY', source: { tenant: 'there/other' } },
   ],
   ['OBTenant', 'spec.source.tenant: is missing', { tenantRole: 'STANDBY' }],
+  ['OBCluster', 'spec.topology: has one zone', { topology: topologyOf(1) }],
+  ['OBTenant', 'spec.pools: has one full replica', { pools: poolsOf(1, ['zone2']) }],
   ['OBTenant', 'spec.charset: is "gbk"; OceanBase cannot change it', { charset: 'gbk' }],
   [
     'OBTenant',

@@ -94,6 +94,12 @@ describe.concurrent('backups and restores', LONG_TIMEOUT, () => {
     expect((await sent('cron', /archiv|retention/)).join()).toBe(
       'set archive destination,start archiving,add retention,drop retention,set archive state,set archive state,add retention,drop retention,stop archiving',
     );
+    // The access key may have changed.
+    await createBackupPolicy(space, 'cron', dataBackup);
+    await space.ready(OBTenantBackupPolicy, 'cron');
+    expect((await sent('cron', /archiving|destination/)).slice(-3).join()).toBe(
+      'set archive destination,set backup destination,start archiving',
+    );
   });
 
   test('[F7.13] lost responses repeat neither a backup nor a restore, and the restored standby can take over', async ({
@@ -123,6 +129,9 @@ describe.concurrent('backups and restores', LONG_TIMEOUT, () => {
   }) => {
     await protect('timed', { encryptionSecret: 'root' });
     await space.ready(OBTenantBackupPolicy, 'timed');
+    // This backup names no password, and gets that of the policy.
+    await backUpNow('manual', 'timed');
+    await space.ready(OBTenantBackup, 'manual');
     const timestamp = new Date().toISOString();
     await restore('past', 'timed');
     await failsWith('past', 'WrongBackupPassword');
@@ -138,6 +147,23 @@ describe.concurrent('backups and restores', LONG_TIMEOUT, () => {
     await space.remove(OBTenant, 'past');
     await space.gone(OBTenant, 'past');
     expect(await poolsInWest()).not.toContain('pool_past_zone1');
+  });
+
+  test('[F7.19] a standby whose replay has an end does not cost the primary its role', async ({ expect }) => {
+    await protect('kept');
+    await space.ready(OBTenantBackupPolicy, 'kept');
+    await restore('limited', 'kept', {
+      isStandby: true,
+      restore: { replayLogUntil: { timestamp: '2099-01-01 00:00:00' } },
+    });
+    await space.ready(OBTenant, 'limited');
+    const switchover = { primaryTenant: 'kept', standbyTenant: 'limited' };
+    await space.create(OBTenantOperation, 'limited', { spec: { type: 'SWITCHOVER', switchover } });
+    await space.waitForReason(OBTenantOperation, 'limited', 'StandbyLagging');
+    expect([await sent('limited', /recover/), await sent('kept', /switchover/)]).toEqual([
+      ['recover standby'],
+      [],
+    ]);
   });
 
   test('[F7.17] a policy reports storage that is unreachable and a backup that failed, and recovers', async ({
@@ -175,8 +201,9 @@ describe.concurrent('backups and restores', LONG_TIMEOUT, () => {
     await backUpNow('unwanted', 'idle');
     await space.until(OBTenantBackup, 'unwanted', ({ status }) => status?.status === 'RUNNING');
     await space.patch(OBTenantBackupPolicy, 'idle', { spec: { suspend: true } });
-    await space.until(OBTenantBackup, 'unwanted', ({ status }) => status?.status === 'CANCELED');
+    await eventually('the cancellation', async () => (await sent('idle', /cancel/)).length > 0);
     await stuck.clear();
+    await space.until(OBTenantBackup, 'unwanted', ({ status }) => status?.status === 'CANCELED');
     await space.ready(OBTenantBackupPolicy, 'idle');
     expect(await sent('idle', /cancel/)).toEqual(['cancel backup']);
   });

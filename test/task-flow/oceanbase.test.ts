@@ -319,10 +319,10 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
       spec: tenantSpec('mails', 'west', {
         tenantRole: 'STANDBY',
         source: { tenant: 'mailp' },
-        credentials: { root: 'root', standbyRo: 'unrelated' },
+        credentials: { root: 'unrelated', standbyRo: 'unrelated' },
       }),
     });
-    await shared.ready(OBTenant, 'mails');
+    expect((await shared.ready(OBTenant, 'mails')).status?.credentials?.root).toBe('root');
     await operate('mail', { type: 'SWITCHOVER', switchover: tenants });
     expect((await waitForOperation(shared, 'mail')).at(-1)).toBe('SUCCESSFUL');
     expect(await readTenantRoles(shared, tenants)).toEqual(['STANDBY', 'PRIMARY']);
@@ -519,12 +519,19 @@ describe('sequential tests', LONG_TIMEOUT, () => {
     expect,
   }) => {
     const { primaryTenant, standbyTenant } = await createTenantPair(shared, 'fail');
+    await shared.create(OBTenant, 'failt', {
+      spec: tenantSpec('failt', 'west', { tenantRole: 'STANDBY', source: { tenant: primaryTenant } }),
+    });
+    await shared.ready(OBTenant, 'failt');
     await operate('early', { type: 'FAILOVER', failover: { standbyTenant } });
     expect(await reasonOf('early')).toBe('PrimaryAlive');
     const dead = await injectDatabaseFault(shared, { mode: 'dead', cluster: 'east' });
     await operate('late', { type: 'FAILOVER', failover: { standbyTenant } });
     expect(await reasonOf('late')).toBe('Successful');
     expect(await shared.waitForReason(OBTenant, primaryTenant, 'PeerUnreachable')).toContain('"east"');
+    await shared.waitForReason(OBCluster, 'east', 'PeerUnreachable');
+    await operate('second', { type: 'FAILOVER', failover: { standbyTenant: 'failt' } });
+    expect(await shared.waitForReason(OBTenantOperation, 'second', 'PrimaryAlive')).toContain('tenant fails');
     await dead.clear();
     expect(await readTenantRoles(shared, [standbyTenant])).toEqual(['PRIMARY']);
   });

@@ -1829,7 +1829,7 @@ spec:
                             description: Memory.
                             x-kubernetes-preserve-unknown-fields: true
                           minCPU:
-                            description: Minimum CPU.
+                            description: "Minimum CPU. Default: the maximum."
                             x-kubernetes-preserve-unknown-fields: true
                           maxIops:
                             description: Maximum IOPS; at least 1024.
@@ -2153,7 +2153,7 @@ spec:
                             description: Memory.
                             x-kubernetes-preserve-unknown-fields: true
                           minCPU:
-                            description: Minimum CPU.
+                            description: "Minimum CPU. Default: the maximum."
                             x-kubernetes-preserve-unknown-fields: true
                           maxIops:
                             description: Maximum IOPS; at least 1024.

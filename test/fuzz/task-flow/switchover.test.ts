@@ -82,16 +82,27 @@ function openWorld() {
       run();
     world.late = world.late.filter(({ at }) => at > driver.now);
   }
+  /** The status of each tenant whose change of role was interrupted. Only the same statement completes it. */
+  const halfway = new Map<unknown, string>();
+  function execute(connection: Connection, sql: string, isInterrupted = false) {
+    const [, role, tenant] = /SWITCHOVER TO (\w+) TENANT = `(\w)`/.exec(sql) ?? [];
+    const status = `SWITCHING TO ${role}`;
+    if ((halfway.get(tenant) ?? status) !== status) return undefined;
+    if (isInterrupted && tenant !== undefined) return void halfway.set(tenant, status);
+    halfway.delete(tenant);
+    return connection.query(sql);
+  }
   function send(connection: Connection, sql: string): Row[] {
     const fate = sql.startsWith('ALTER') ? world.write : 'done';
     if (fate === 'refused') throw new ServerError(4179, 'refused');
     if (typeof fate === 'number')
-      world.late.push({ at: driver.now + fate, run: () => connection.query(sql) });
-    const answer = typeof fate === 'number' ? undefined : connection.query(sql);
+      world.late.push({ at: driver.now + fate, run: () => execute(connection, sql) });
+    const answer = typeof fate === 'number' ? undefined : execute(connection, sql, fate === 'halfway');
     if (answer === undefined || fate === 'lost') throw new Error('no answer');
-    return unwrap(answer).rows.map((row) =>
-      Object.fromEntries(Object.entries(row).map(([column, value]) => [column, value?.toString()])),
-    );
+    return unwrap(answer).rows.map((row) => ({
+      ...Object.fromEntries(Object.entries(row).map(([column, value]) => [column, value?.toString()])),
+      ...(halfway.has(row.tenant_name) && { switchover_status: halfway.get(row.tenant_name) }),
+    }));
   }
   const connect: Connect = (address, credentials) => {
     applyDelayed();
@@ -121,7 +132,7 @@ function openWorld() {
 
 const steps = fc.record({
   silent: fc.constantFrom('', '', '', '', 'p', 's'),
-  write: fc.constantFrom('done', 'done', 'refused', 'lost', 1000, 200_000, STATEMENT_MS - 1),
+  write: fc.constantFrom('done', 'done', 'refused', 'lost', 'halfway', 1000, 200_000, STATEMENT_MS - 1),
   loss: fc.constantFrom(undefined, undefined, undefined, undefined, undefined, 'call', 'answer'),
   ms: fc.constantFrom(100, 5000, 5000, 90_000),
   event: fc.oneof(

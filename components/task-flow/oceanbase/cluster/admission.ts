@@ -1,9 +1,10 @@
 /** Validation for OBCluster (F7.2). */
-import type { Resource, SpecOf, Violation } from 'drover/operator';
+import type { ObjectOf, Resource, SpecOf, Violation } from 'drover/operator';
 import { getOceanbaseAnnotation } from '../relations.js';
 import type { OBCluster } from '../kinds/cluster.js';
 import { GIB, quantityToNumber } from '../kinds/shared.js';
 import { requireDistinct, violationUnless, requireUnchanged, rejectUnsupported } from '../rules.js';
+import { TWO_TO_ONE } from '../tenant/locality.js';
 
 type Spec = SpecOf<typeof OBCluster>;
 type Metadata = Resource['metadata'];
@@ -102,8 +103,19 @@ function checkSizes({ observer: { resource, storage }, parameters }: Spec): Viol
   ];
 }
 
-export const validateChange = (spec: Spec, old: Spec): Violation[] =>
-  requireUnchanged(spec, old, ['clusterName', 'clusterId']);
+export const validateChange = (
+  spec: Spec,
+  old: Spec,
+  status: ObjectOf<typeof OBCluster>['status'],
+): Violation[] => [
+  ...requireUnchanged(spec, old, ['clusterName', 'clusterId']),
+  // A second zone that is still being added can be withdrawn.
+  ...violationUnless(
+    spec.topology.length > 1 || status?.status !== 'running' || (status.obzones ?? []).length < 2,
+    'spec.topology',
+    `has one zone, but ${TWO_TO_ONE}`,
+  ),
+];
 
 export const warn = ({ spec }: { spec: Spec }): Violation[] =>
   violationUnless(

@@ -6,7 +6,9 @@ import {
   PersistentVolumeClaim,
   Secret,
   Service,
+  TaskError,
 } from 'drover/operator';
+import type { Look, Pending } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import { isStandalone, listZonePools, MAX_RETRY, NO_OP_TASK, zoneInUse } from '../relations.js';
 import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
@@ -20,6 +22,17 @@ const { task, flow } = builders(OBCluster);
 const createNamespace = task('check and create ns', NO_OP_TASK);
 const annotate = task('annotate obcluster', NO_OP_TASK);
 const optimize = task('optimize cluster by scenario', NO_OP_TASK);
+
+/** An outage is a fact and not an error, because it must not hold up the changes that need no database. */
+async function findOutage(c: Look): Promise<Pending | undefined> {
+  try {
+    await (await connectToCluster(c, c.name)).read('zones');
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof TaskError)) throw error;
+    return pending(error.message, { reason: error.reason });
+  }
+}
 
 export const cluster = defineResource(OBCluster, {
   initial: 'new',
@@ -40,6 +53,7 @@ export const cluster = defineResource(OBCluster, {
     return {
       facts: {
         zones,
+        outage: c.status === 'running' ? await findOutage(c) : undefined,
         parameters: parameterDifferences(c.spec, parameters),
         blockingPool: pools.find(({ zone }) => zones.surplus.some(({ spec }) => spec.topology.zone === zone)),
       },
@@ -53,7 +67,7 @@ export const cluster = defineResource(OBCluster, {
       },
     };
   },
-  select({ facts: { zones, parameters, blockingPool } }) {
+  select({ facts: { zones, parameters, blockingPool, outage } }) {
     if (zones.unsupported.length > 0)
       return pending(`changing ${zones.unsupported.join(', ')} is not supported; revert the change`, {
         reason: 'UnsupportedChange',
@@ -63,7 +77,9 @@ export const cluster = defineResource(OBCluster, {
     if (zones.surplus.length > 0) return 'delete obzone';
     if (zones.moved.length > 0) return 'rolling update observers';
     if (zones.resized.length > 0) return 'modify obzone replica';
-    return parameters.unset.length + parameters.surplus.length > 0 ? 'modify parameter' : 'running';
+    return parameters.unset.length + parameters.surplus.length > 0
+      ? 'modify parameter'
+      : (outage ?? 'running');
   },
   flows: [
     flow('bootstrap obcluster', {

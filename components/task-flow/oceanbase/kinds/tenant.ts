@@ -17,7 +17,7 @@ const unit = z
   .object({
     maxCPU: quantity('Maximum CPU.'),
     memorySize: quantity('Memory.'),
-    minCPU: quantity('Minimum CPU.').optional(),
+    minCPU: quantity('Minimum CPU. Default: the maximum.').optional(),
     maxIops: count('Maximum IOPS; at least 1024.').optional(),
     minIops: count('Minimum IOPS; at least 1024.').optional(),
     iopsWeight: count('Relative share of disk I/O.').optional(),

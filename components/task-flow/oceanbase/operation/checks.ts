@@ -2,12 +2,13 @@
 import { failed } from 'drover/operator';
 import type { Look, SpecOf } from 'drover/operator';
 import { readPassword } from '../database/login.js';
-import { connectToCluster } from '../database/session.js';
+import { MAX_SCN } from '../database/views/tenant.js';
 import { ignoreFailures, withSpecPath } from '../failures.js';
 import type { OBTenantOperation } from '../kinds/tenant.js';
-import { findSourceClusters, isStandbyOf } from '../tenant/log-source.js';
+import { describeLag, isStandbyOf } from '../tenant/log-source.js';
 import { findTenant } from '../tenant/lookup.js';
 import type { FoundTenant } from '../tenant/lookup.js';
+import { checkPrimaryIsDown } from './live-primary.js';
 
 type Operation = typeof OBTenantOperation;
 
@@ -71,30 +72,19 @@ async function checkTenants(c: Look<Operation>, names: readonly string[]): Promi
   await readPassword(c, changePwd?.secretRef);
 }
 
-/** Promoting the standby of a different tenant would leave that tenant with two primaries. */
+/**
+ * Promoting the standby of a different tenant would leave that tenant with two primaries. With a standby that cannot
+ * catch up, the demotion would stop writes for nothing.
+ */
 export async function checkStandbyPair(c: Look, primary: FoundTenant, standby: FoundTenant): Promise<void> {
   if (!(await isStandbyOf(c, standby, primary)))
     throw failed(
       'WrongRole',
       `OBTenant "${standby.object.metadata.name}" is not a standby of "${primary.object.metadata.name}"`,
     );
-}
-
-/** Uses the source that the database reports, because the spec is out of date after a switchover (F8.7). */
-export async function checkPrimaryIsDown(c: Look<Operation>, { db, row }: FoundTenant): Promise<void> {
-  if (c.spec.force === true || row.role === 'PRIMARY') return;
-  const source = await db.read('log source', row.id);
-  if (source === undefined) return;
-  const checkCluster = async (cluster: string): Promise<void> => {
-    const tenants = await ignoreFailures(
-      ['PeerUnreachable', 'ClusterNotFound', 'NotBootstrapped'],
-      connectToCluster(c, cluster).then((other) => other.read('tenants')),
-    );
-    if (tenants?.some(({ id, role }) => id === source.tenantId && role === 'PRIMARY') === true)
-      throw failed(
-        'PrimaryAlive',
-        `tenant ${source.tenant} of OBCluster "${cluster}" is still responding as the primary; use SWITCHOVER, or set spec.force`,
-      );
-  };
-  await Promise.all((await findSourceClusters(c, source)).map(checkCluster));
+  const lag =
+    standby.row.replaysUntil < MAX_SCN
+      ? `tenant ${standby.row.name} replays the log only up to a fixed point; run ALTER SYSTEM RECOVER STANDBY UNTIL UNLIMITED in it`
+      : describeLag(standby.row, primary.row.syncedAt);
+  if (lag !== undefined) throw failed('StandbyLagging', lag);
 }

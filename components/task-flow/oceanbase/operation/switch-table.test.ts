@@ -17,8 +17,10 @@ test.each([
   ['PRIMARY', 'PRIMARY', 'none', 'two primaries', 'two primaries', 'two primaries'],
   ['silent', 'STANDBY', 'primary', 'wait', 'wait', 'wait'],
   ['silent', 'silent', 'none', 'wait', 'wait', 'wait'],
-  ['switching', 'STANDBY', 'none', 'wait', 'revert', 'wait'],
-  ['STANDBY', 'switching', 'none', 'wait', 'wait', 'wait'],
+  ['demoting', 'STANDBY', 'primary', 'demote', 'revert', 'demote'],
+  ['promoting', 'STANDBY', 'primary', 'wait', 'revert', 'restore'],
+  ['STANDBY', 'promoting', 'standby', 'promote', 'promote', 'wait'],
+  ['PRIMARY', 'promoting', 'none', 'wait', 'wait', 'wait'],
 ] as const)(
   '[F8.4] picks the next move for primary %s and standby %s, with a statement sent to %s',
   (primary, standby, to, ...expected) => {

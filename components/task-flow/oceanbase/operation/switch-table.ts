@@ -1,7 +1,12 @@
 /** Pure functions that choose the next move of a switchover from the roles just read on both sides (F8.4, F8.5). */
 
-/** `switching`: the tenant responds but is between roles. `silent`: its role cannot be read. */
-export type ObservedRole = 'PRIMARY' | 'STANDBY' | 'switching' | 'silent';
+/**
+ * `silent`: the role cannot be read. `demoting`, `promoting`: the tenant is between roles. If its statement was
+ * interrupted, the database leaves it there until it receives that statement again.
+ */
+export type ObservedRole = 'PRIMARY' | 'STANDBY' | 'demoting' | 'promoting' | 'silent';
+
+export const isSwitching = (role: ObservedRole): boolean => role === 'demoting' || role === 'promoting';
 
 export interface SwitchoverState {
   /** The tenant to demote. */
@@ -36,9 +41,10 @@ export function nextSwitchoverMove({ primary, standby, sent, isOverdue }: Switch
     return isOverdue && !sent.primary && !sent.standby ? 'unchanged' : 'wait';
   // Once the promotion is sent, the switchover cannot be reverted: the standby may have writes that the primary cannot
   // receive.
-  if (isOverdue && !sent.standby && primary !== 'silent' && standby !== 'switching') return 'revert';
-  if (standby !== 'STANDBY') return 'wait';
-  return primary === 'PRIMARY' ? 'demote' : primary === 'STANDBY' ? 'promote' : 'wait';
+  if (isOverdue && !sent.standby && primary !== 'silent' && !isSwitching(standby)) return 'revert';
+  if (standby === 'STANDBY' && (primary === 'PRIMARY' || primary === 'demoting')) return 'demote';
+  if (standby !== 'STANDBY' && standby !== 'promoting') return 'wait';
+  return primary === 'STANDBY' ? 'promote' : 'wait';
 }
 
 /**
@@ -47,10 +53,11 @@ export function nextSwitchoverMove({ primary, standby, sent, isOverdue }: Switch
  */
 export function nextRevertMove({ primary, standby, sent }: SwitchoverState): SwitchoverMove {
   if (standby === 'PRIMARY') return afterPromotion(primary);
-  if (standby === 'switching' || sent.standby) return 'wait';
+  if (isSwitching(standby) || sent.standby) return 'wait';
   if (primary === 'PRIMARY') return sent.primary ? 'wait' : 'unchanged';
-  return primary === 'STANDBY' ? 'restore' : 'wait';
+  if (primary === 'demoting') return 'demote';
+  return primary === 'silent' ? 'wait' : 'restore';
 }
 
 const afterPromotion = (primary: ObservedRole): SwitchoverMove =>
-  primary === 'PRIMARY' ? 'two primaries' : primary === 'switching' ? 'wait' : 'switched';
+  primary === 'PRIMARY' ? 'two primaries' : isSwitching(primary) ? 'wait' : 'switched';

@@ -9,7 +9,7 @@ import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { ensureLogSource } from '../tenant/log-source.js';
 import { findTenant } from '../tenant/lookup.js';
 import { checkStandbyPair, operationTenants } from './checks.js';
-import { nextRevertMove, nextSwitchoverMove } from './switch-table.js';
+import { isSwitching, nextRevertMove, nextSwitchoverMove } from './switch-table.js';
 import type { ObservedRole } from './switch-table.js';
 
 type Operation = typeof OBTenantOperation;
@@ -59,7 +59,9 @@ async function readRole(c: Look<Operation>, side: Side): Promise<ObservedRole> {
   try {
     const { row } = await findTenant(c, tenantOf(c, side));
     const { role, switchoverStatus } = row;
-    return switchoverStatus === 'NORMAL' && (role === 'PRIMARY' || role === 'STANDBY') ? role : 'switching';
+    if (switchoverStatus !== 'NORMAL')
+      return switchoverStatus.endsWith('TO STANDBY') ? 'demoting' : 'promoting';
+    return role === 'PRIMARY' || role === 'STANDBY' ? role : 'silent';
   } catch (error) {
     if (!(error instanceof TaskError)) throw error;
     c.log.warn(`cannot read the role of ${tenantOf(c, side)}: ${error.message}`);
@@ -89,8 +91,7 @@ export const switchRoles = task('switch tenants role', {
     if (primary === 'PRIMARY' && now - (notes.sent.primary ?? now) >= statementMs) delete notes.sent.primary;
     if (standby === 'STANDBY' && now - (notes.sent.standby ?? now) >= statementMs) delete notes.sent.standby;
     const isBlocked =
-      notes.cause !== undefined ||
-      [primary, standby].some((side) => side === 'silent' || side === 'switching');
+      notes.cause !== undefined || [primary, standby].some((side) => side === 'silent' || isSwitching(side));
     const isOverdue = isBlocked && now - (notes.hinderedSince ?? now) >= switchoverTimeoutMs;
     const isReverting = c.status === 'REVERTING';
     const move = (isReverting ? nextRevertMove : nextSwitchoverMove)({
@@ -147,9 +148,11 @@ async function sendStatement(
   const { side, statement } = STATEMENTS[move];
   try {
     const tenant = await findTenant(c, tenantOf(c, side));
-    // A side may have been unreachable when the operation was first checked.
-    if (move === 'demote') await checkStandbyPair(c, tenant, await findTenant(c, tenantOf(c, 'standby')));
-    if (move === 'promote') await checkStandbyPair(c, await findTenant(c, tenantOf(c, 'primary')), tenant);
+    // A side may have been unreachable when the operation was first checked. A change that has begun must finish.
+    if (tenant.row.switchoverStatus === 'NORMAL') {
+      if (move === 'demote') await checkStandbyPair(c, tenant, await findTenant(c, tenantOf(c, 'standby')));
+      if (move === 'promote') await checkStandbyPair(c, await findTenant(c, tenantOf(c, 'primary')), tenant);
+    }
     await tenant.db.run(c, statement, { name: tenant.row.name });
   } catch (error) {
     if (!isDefiniteFailure(error)) throw error;

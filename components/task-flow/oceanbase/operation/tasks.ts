@@ -1,15 +1,16 @@
 /** Tasks for FAILOVER and CHANGE_PASSWORD. */
 import { builders, goTo, pending, refOf } from 'drover/operator';
-import type { Look } from 'drover/operator';
+import type { Attempt, Look } from 'drover/operator';
 import { SLOW_STATEMENT } from '../database/session.js';
 import { canLogIn, ensurePassword, ensureUser, hasGrant } from '../database/users.js';
-import { isDefiniteFailure } from '../failures.js';
+import { isDefiniteFailure, waitOnFailure } from '../failures.js';
 import { getOceanbaseAnnotation } from '../relations.js';
 import { API } from '../kinds/shared.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
 import { STANDBY_USER } from '../tenant/log-source.js';
 import { findTenant, rootSecretOf } from '../tenant/lookup.js';
-import { checkPrimaryIsDown, requireNewPasswordSecret, operationTenants } from './checks.js';
+import { requireNewPasswordSecret, operationTenants } from './checks.js';
+import { checkPrimaryIsDown } from './live-primary.js';
 
 const { task } = builders(OBTenantOperation);
 const targetOf = (c: Look<typeof OBTenantOperation>) => findTenant(c, operationTenants(c.spec)[0] ?? '');
@@ -32,7 +33,7 @@ export const activateStandby = task('activate standby tenant', {
 });
 
 export const createUsers = task('create users for activated standby', {
-  async run(c) {
+  run: waitOnFailure(async (c: Attempt<typeof OBTenantOperation>) => {
     const { object, db, row } = await targetOf(c);
     const secret = object.spec.credentials?.standbyRo;
     if (!secret) return;
@@ -40,7 +41,7 @@ export const createUsers = task('create users for activated standby', {
     if ((await canLogIn(own)) && (await hasGrant(own, STANDBY_USER, 'views'))) return;
     const root = await db.as('root', row.name, rootSecretOf(object));
     await ensureUser(c, root, { user: STANDBY_USER, secret, grant: 'views' });
-  },
+  }),
 });
 
 export const changePassword = task('change tenant root password', {

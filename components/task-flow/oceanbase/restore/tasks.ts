@@ -4,6 +4,7 @@ import { readPassword } from '../database/login.js';
 import { connectToCluster, SLOW_STATEMENT } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { LogPosition } from '../database/statements/backup.js';
+import { MAX_SCN } from '../database/views/tenant.js';
 import type { TenantRow } from '../database/views/tenant.js';
 import { isDefiniteFailure, waitOnFailure } from '../failures.js';
 import { describeJobFailure, isRestoreFor } from '../kinds/jobs.js';
@@ -17,8 +18,6 @@ import { parseRestorePoint, resolveRestoreSource } from './source.js';
 type Context = Attempt<typeof OBTenantRestore>;
 const { task } = builders(OBTenantRestore);
 
-/** What `UNTIL UNLIMITED` reads back as. */
-const MAX_SCN = 2n ** 62n - 1n;
 const CANCELED = goTo('CANCELED', { reason: 'RestoreCanceled', message: 'spec.source.cancel is set' });
 
 interface RestoreState {

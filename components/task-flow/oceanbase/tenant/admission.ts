@@ -12,7 +12,7 @@ import {
   warnIfMissing,
 } from '../rules.js';
 import { desiredPlacement, isOtherCharset, isStandby, sourceTenantName } from './desired.js';
-import { normalizeReplicaType, REPLICA_TYPES } from './locality.js';
+import { endsWithTwoToOne, normalizeReplicaType, REPLICA_TYPES, TWO_TO_ONE } from './locality.js';
 
 type Spec = SpecOf<typeof OBTenant>;
 
@@ -88,9 +88,14 @@ export function validateChange(
   old: Spec,
   status: ObjectOf<typeof OBTenant>['status'],
 ): Violation[] {
-  const charset = status?.tenantRecordInfo?.charset;
+  const { charset, locality = '' } = status?.tenantRecordInfo ?? {};
   return [
     ...requireUnchanged(spec, old, ['obcluster', 'tenantName']),
+    ...violationUnless(
+      !endsWithTwoToOne(locality, desiredPlacement(spec).locality),
+      'spec.pools',
+      `has one full replica in place of ${locality}, but ${TWO_TO_ONE}`,
+    ),
     ...violationUnless(
       spec.charset === old.charset || !isOtherCharset(spec, charset),
       'spec.charset',

@@ -108,7 +108,11 @@ async function ensureTenant(c: Context): Promise<Pending | void> {
   if (row !== undefined) {
     // ob-operator sets no comment on the tenants that it creates.
     if (!isOwn && !(c.takenUp && row.comment === '')) throw nameIsTaken(c);
-    return row.status === 'NORMAL' ? undefined : pending(`the database reports the tenant as ${row.status}`);
+    return row.status === 'NORMAL'
+      ? undefined
+      : pending(
+          `the database reports the tenant as ${row.status}; if it stays so, delete the OBTenant and create it again`,
+        );
   }
   await ensurePools(c);
   const { tenantName: name, charset, collate, connectWhiteList: whiteList } = c.spec;
@@ -131,12 +135,15 @@ export const createUsers = task('create user with credential secrets', {
   run: waitOnFailure(async (c: Context) => {
     const { db, row } = await findTenant(c, c.name);
     const { root: secret, standbyRo } = c.spec.credentials ?? {};
-    if (row.role !== 'PRIMARY' || !(secret || standbyRo)) return;
+    const isPrimary = row.role === 'PRIMARY';
+    // A standby is read-only. Its Secret is verified now rather than in a failover, unless its primary has one.
+    if (!(secret || standbyRo) || (!isPrimary && sourceTenantName(c.spec))) return;
     const withoutPassword = await db.as('root', row.name, undefined);
-    if (await canLogIn(withoutPassword))
+    if (isPrimary && (await canLogIn(withoutPassword)))
       await ensurePassword(c, withoutPassword, { user: 'root', tenant: row.name, secret });
     const root = await db.as('root', row.name, secret);
     await root.read('login');
-    if (standbyRo) await ensureUser(c, root, { user: STANDBY_USER, secret: standbyRo, grant: 'views' });
+    if (isPrimary && standbyRo)
+      await ensureUser(c, root, { user: STANDBY_USER, secret: standbyRo, grant: 'views' });
   }),
 });

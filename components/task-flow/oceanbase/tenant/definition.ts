@@ -45,7 +45,8 @@ function selectChange(
   return hasSizes ? undefined : 'maintaining unit config';
 }
 
-function findUnsupported(spec: Spec, { charset }: TenantFacts): Pending | undefined {
+function findProblem(spec: Spec, { charset, lag }: TenantFacts): Pending | undefined {
+  if (lag !== undefined) return pending(lag, { reason: 'StandbyLagging' });
   const options = { reason: 'UnsupportedChange' };
   // A copy has the character set of its source.
   if (creationStatusOf(spec) === 'creating' && isOtherCharset(spec, charset))
@@ -83,7 +84,7 @@ export const tenant = defineResource(OBTenant, {
         `tenant ${spec.tenantName} no longer exists in the database; reset the status to creating to create an empty one`,
         { reason: 'TenantNotFound' },
       );
-    return selectChange(spec, facts) ?? findUnsupported(spec, facts) ?? 'running';
+    return selectChange(spec, facts) ?? findProblem(spec, facts) ?? 'running';
   },
   flows: [
     flow('create tenant', {

@@ -30,9 +30,20 @@ export const formatLocality = (replicas: readonly Replica[]): string =>
 
 export const normalizeLocality = (locality: string): string => formatLocality(parseLocality(locality));
 
+const listFullZones = (locality: string): string[] =>
+  parseLocality(locality).flatMap(({ zone, type }) => (type === 'FULL' ? [zone] : []));
+
+export const TWO_TO_ONE = 'OceanBase cannot go from two full replicas to one; keep at least two zones';
+
+/** Whether the last step of a change would be refused, after its earlier steps have already removed replicas. */
+export function endsWithTwoToOne(current: string, wanted: string): boolean {
+  const [only, ...others] = listFullZones(wanted);
+  return others.length === 0 && listFullZones(current).some((zone) => zone !== only);
+}
+
 /** Keeps the zones that can have a leader, in a fixed order within each priority. */
 export function normalizePrimaryZone({ primaryZone, locality }: Replicas): string {
-  const candidates = parseLocality(locality).flatMap(({ zone, type }) => (type === 'FULL' ? [zone] : []));
+  const candidates = listFullZones(locality);
   const tiers = primaryZone.split(';').map((tier) => tier.split(',').map((zone) => zone.trim()));
   // The zones that are not named come last. For RANDOM, that is all of them.
   return [...tiers, candidates.filter((zone) => !tiers.flat().includes(zone))]

@@ -5,7 +5,8 @@ import { hostAndPort, SQL_PORT } from '../database/connection.js';
 import { readPassword } from '../database/login.js';
 import type { LogSourceLogin } from '../database/statements/tenant.js';
 import { canLogIn, hasGrant } from '../database/users.js';
-import type { LogSource } from '../database/views/tenant.js';
+import { MAX_SCN } from '../database/views/tenant.js';
+import type { LogSource, TenantRow } from '../database/views/tenant.js';
 import { ignoreFailures } from '../failures.js';
 import { OBCluster, OBServer } from '../kinds/cluster.js';
 import { serverAddress } from '../relations.js';
@@ -14,6 +15,8 @@ import type { FoundTenant } from './lookup.js';
 type Standby = Pick<FoundTenant, 'db' | 'row'> & Partial<FoundTenant>;
 
 export const STANDBY_USER = 'standbyro';
+/** A standby that reads an archive is always a few minutes behind. */
+const MAX_LAG_MS = 600_000;
 
 /**
  * Returns the login that a standby uses to read a primary's log (F7.14). Users are replicated, so the password is in
@@ -78,4 +81,15 @@ export async function ensureLogSource(c: Attempt, standby: Standby, primary: Fou
   if (await isStandbyOf(c, standby, primary)) return;
   const source = await buildLogSourceLogin(c, primary, standby.object);
   await standby.db.run(c, 'set log source', { name: standby.row.name, source });
+}
+
+/** Returns the problem of a standby that should follow the log and is far behind the given time (F7.19). */
+export function describeLag(
+  { name, role, replaysUntil, syncedAt }: Pick<TenantRow, 'name' | 'role' | 'replaysUntil' | 'syncedAt'>,
+  now: number,
+): string | undefined {
+  const isLagging = role === 'STANDBY' && replaysUntil === MAX_SCN && now - syncedAt > MAX_LAG_MS;
+  return isLagging
+    ? `tenant ${name} has the log only up to ${new Date(syncedAt).toISOString()}; check its primary, and V$OB_LS_LOG_RESTORE_STATUS for the cause`
+    : undefined;
 }

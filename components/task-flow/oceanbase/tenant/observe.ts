@@ -3,8 +3,10 @@ import { canLogIn } from '../database/users.js';
 import type { PoolRow, TenantRow } from '../database/views/tenant.js';
 import { ignoreFailures } from '../failures.js';
 import { getOceanbaseAnnotation } from '../relations.js';
-import type { OBTenant } from '../kinds/tenant.js';
+import { OBTenant } from '../kinds/tenant.js';
+import { sourceTenantName } from './desired.js';
 import { normalizeLocality, parseLocality } from './locality.js';
+import { describeLag } from './log-source.js';
 import { hasHadRow, lookUpTenant, rejectForeignRow, rootSecretOf } from './lookup.js';
 import type { FoundTenant } from './lookup.js';
 import { listPoolsOf } from './pools.js';
@@ -16,6 +18,7 @@ export interface TenantFacts {
   pools: PoolRow[];
   whiteList: string;
   charset?: string;
+  lag?: string;
 }
 
 /**
@@ -37,7 +40,7 @@ export async function observe(
   const { id, primaryZone } = row;
   const locality = normalizeLocality(row.locality);
   return {
-    facts: { row, pools, whiteList, charset },
+    facts: { row, pools, whiteList, charset, lag: describeLag(row, Date.now()) },
     status: {
       tenantRole: row.role,
       tenantRecordInfo: {
@@ -70,7 +73,7 @@ function poolStatus(
 
 /**
  * CHANGE_PASSWORD names its Secret in an annotation, and a user may name one in the spec. Either takes effect once the
- * database accepts its password (F8.8).
+ * database accepts its password (F8.8). Passwords are replicated, so the Secret of the source tenant comes next.
  */
 async function currentRootSecret(
   c: Look<typeof OBTenant>,
@@ -78,8 +81,12 @@ async function currentRootSecret(
 ): Promise<string | undefined> {
   const current = rootSecretOf(c.object);
   const named = getOceanbaseAnnotation(c.object, 'root-secret') ?? c.spec.credentials?.root;
-  if (named === current) return current;
-  return (await ignoreFailures(['SecretNotFound'], db.as('root', row.name, named).then(canLogIn))) === true
-    ? named
-    : current;
+  const source = await c.get(OBTenant, sourceTenantName(c.spec));
+  const candidates = source === undefined ? [named] : [named, rootSecretOf(source)];
+  if (candidates.every((secret) => secret === current)) return current;
+  for (const secret of candidates) {
+    const login = db.as('root', row.name, secret).then(canLogIn);
+    if (await ignoreFailures(['SecretNotFound', 'MissingGrant'], login)) return secret;
+  }
+  return current;
 }

@@ -1,10 +1,10 @@
 /** Moves the replicas of a tenant, which the database does in the background (F7.15). */
-import { pending } from 'drover/operator';
+import { failed, pending } from 'drover/operator';
 import type { Attempt, Pending } from 'drover/operator';
 import { SLOW_STATEMENT } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { TenantRow } from '../database/views/tenant.js';
-import { nextReplicaChange } from './locality.js';
+import { endsWithTwoToOne, nextReplicaChange, TWO_TO_ONE } from './locality.js';
 
 type Tenant = { db: Session; row: TenantRow };
 
@@ -24,6 +24,8 @@ export async function moveReplicas(
   wanted: Parameters<typeof nextReplicaChange>[1],
 ): Promise<Pending | undefined> {
   const { db, row } = tenant;
+  if (endsWithTwoToOne(row.locality, wanted.locality))
+    throw failed('LocalityRefused', `tenant ${row.name}: ${TWO_TO_ONE}`);
   const job = await findTenantJob(tenant);
   const change = nextReplicaChange(row, wanted);
   if (job !== undefined || change === undefined) return job;

@@ -1,6 +1,6 @@
 /** Statements for units, pools, tenants and their roles. */
 import type { Statement } from '../driver.js';
-import { DONE, final, RETRY } from '../errors.js';
+import { DONE, RETRY } from '../errors.js';
 import { identifier, joinSql, secretLiteral, sql, sqlOption } from '../sql.js';
 import type { Sql } from '../sql.js';
 import type { UnitSize } from '../views/tenant.js';
@@ -48,11 +48,6 @@ const logSource = ({ addresses, user, password }: LogSourceLogin): Sql =>
 /** The tenant exists, or may exist. Only its comment shows whether an earlier attempt created it. */
 const CREATION = { timeout: 'tenant', errors: { 4765: RETRY, 5156: RETRY } } as const;
 
-const LOCALITY_REFUSED = final(
-  'LocalityRefused',
-  'a majority of the full replicas must remain, so two cannot become one; add a zone or revert the change',
-);
-
 export const TENANT_STATEMENTS = {
   'create unit': ({ name, size }: Named<{ size: Partial<UnitSize> }>): Statement => ({
     sql: sql`CREATE RESOURCE UNIT ${identifier(name)} ${unitOptions(size)}`,
@@ -96,8 +91,6 @@ export const TENANT_STATEMENTS = {
   }),
   'alter tenant': (change: Named<Partial<TenantPlacement>>): Statement => ({
     sql: sql`ALTER TENANT ${identifier(change.name)} ${tenantOptions(change)}`,
-    errors: change.locality === undefined ? {} : { 4179: LOCALITY_REFUSED },
-    timeout: 'tenant',
   }),
   'set white list': ({ name, whiteList }: Named<{ whiteList: string }>): Statement => ({
     sql: sql`ALTER TENANT ${identifier(name)} VARIABLES ob_tcp_invited_nodes = ${whiteList}`,

@@ -41,6 +41,8 @@ export interface TenantRow {
   isArchiving: boolean;
   /** The SCN up to which a standby replays the log. */
   replaysUntil: bigint;
+  /** The time up to which the tenant has the log, in Unix milliseconds. */
+  syncedAt: number;
 }
 
 /** The primary whose log a standby reads over the network. */
@@ -51,6 +53,9 @@ export interface LogSource {
   tenantId: number;
   tenant: string;
 }
+
+/** What `UNTIL UNLIMITED` reads back as. */
+export const MAX_SCN = 2n ** 62n - 1n;
 
 const UNITS = sql`SELECT unit_config_id, name, max_cpu, min_cpu, memory_size, log_disk_size, max_iops, min_iops, iops_weight FROM oceanbase.DBA_OB_UNIT_CONFIGS`;
 
@@ -100,6 +105,7 @@ const parseTenant = (row: Row, { info = '' }: Row): TenantRow => ({
   primaryZone: row.primary_zone ?? '',
   isArchiving: row.log_mode === 'ARCHIVELOG',
   replaysUntil: BigInt(row.recovery_until_scn ?? 0),
+  syncedAt: Number(row.sync_scn) / 1e6,
 });
 
 function parseLogSource({ value = '' }: Row): LogSource {
@@ -132,7 +138,7 @@ export const TENANT_VIEWS = {
   /** Includes `sys`, meta tenants, and the tenants in the recycle bin under the names that they have there. */
   tenants: (): View<TenantRow[]> => ({
     queries: [
-      sql`SELECT tenant_id, tenant_name, status, tenant_role, switchover_status, locality, previous_locality, primary_zone, log_mode, recovery_until_scn FROM oceanbase.DBA_OB_TENANTS`,
+      sql`SELECT tenant_id, tenant_name, status, tenant_role, switchover_status, locality, previous_locality, primary_zone, log_mode, recovery_until_scn, sync_scn FROM oceanbase.DBA_OB_TENANTS`,
       sql`SELECT tenant_id, info FROM oceanbase.__all_tenant`,
     ],
     parse: joinOn('tenant_id', parseTenant),
