@@ -72,7 +72,7 @@ async function pools(testNamespace: OperatorTestNamespace): Promise<string[]> {
   await eventually('the reset', () => testNamespace.trace(OBTenant, 'grown').includes('maintaining charset'));
   await testNamespace.ready(OBTenant, 'grown');
   return auditFlowEffects(testNamespace, {
-    effects: { 'create tenant': 2, 'create pool': 4, 'alter tenant': 7, 'alter pool': 1, 'drop pool': 1 },
+    effects: { 'create tenant': 2, 'create pool': 4, 'alter tenant': 6, 'alter pool': 1, 'drop pool': 1 },
     servers: 4,
   });
 }

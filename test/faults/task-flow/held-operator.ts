@@ -1,7 +1,8 @@
 /** The OceanBase operator, with tasks that wait for the harness before they start and before they return. */
+// The tasks use this copy of the kit. Another copy would not recognize their errors.
+import { runOperator } from 'drover/operator';
 import type { Step } from '../../../api/task-flow/context.js';
 import type { AnyTask, Awaitable } from '../../../api/task-flow/flow.js';
-import { runOperator } from '../../../components/task-flow/kit/run-operator.js';
 import { switchRoles } from '../../../components/task-flow/oceanbase/operation/switchover.js';
 import oceanbase from '../../../components/task-flow/oceanbase/operator.js';
 import { workflowIdOf } from '../../../scripts/task-flow/test-environment.js';

@@ -31,8 +31,11 @@ test.each(['RANDOM', 'b,a', 'a, b'])(
   },
 );
 
-test.each(['RANDOM', 'a,b;c'])('[F7.15] a zone is removed while the primary zone is %s', (zone) => {
-  expect(listChanges('F@a, F@b, F@c', zone, { locality: 'F@a,F@b', primaryZone: 'a,b' })).toEqual([
-    'FULL{1}@a,FULL{1}@b',
-  ]);
+test.each([
+  ['RANDOM', { locality: 'FULL{1}@a,FULL{1}@b' }],
+  ['a,b;c', { locality: 'FULL{1}@a,FULL{1}@b', primaryZone: 'a,b' }],
+  ['a,b,c', { primaryZone: 'a,b' }],
+])('[F7.15] the first step in removing a zone while the primary zone is %s', (primaryZone, change) => {
+  const wanted = { locality: 'F@a,F@b', primaryZone: 'a,b' };
+  expect(nextReplicaChange({ locality: 'F@a, F@b, F@c', primaryZone }, wanted)).toEqual(change);
 });

@@ -41,10 +41,14 @@ export function endsWithTwoToOne(current: string, wanted: string): boolean {
   return others.length === 0 && listFullZones(current).some((zone) => zone !== only);
 }
 
+/** The zones of each priority, highest first. */
+const parseTiers = (primaryZone: string): string[][] =>
+  primaryZone.split(';').map((tier) => tier.split(',').map((zone) => zone.trim()));
+
 /** Keeps the zones that can have a leader, in a fixed order within each priority. */
 export function normalizePrimaryZone({ primaryZone, locality }: Replicas): string {
   const candidates = listFullZones(locality);
-  const tiers = primaryZone.split(';').map((tier) => tier.split(',').map((zone) => zone.trim()));
+  const tiers = parseTiers(primaryZone);
   // The zones that are not named come last. For RANDOM, that is all of them.
   return [...tiers, candidates.filter((zone) => !tiers.flat().includes(zone))]
     .map((tier) => tier.filter((zone) => candidates.includes(zone)).toSorted())
@@ -68,13 +72,14 @@ export function nextReplicaChange(current: Replicas, wanted: Replicas): Partial<
   });
   const growing = changed.find((zone) => inZone(desired, zone)[0]?.type === 'FULL');
   if (growing !== undefined) return change(growing);
-  const named = current.primaryZone.split(/[,;]\s*/);
+  const { primaryZone } = wanted;
+  const [first = [], ...lower] = parseTiers(current.primaryZone);
   const leadersMove =
-    changed.some((zone) => named.includes(zone)) ||
+    changed.some((zone) => first.includes(zone)) ||
     normalizePrimaryZone({ ...current, locality: wanted.locality }) !== normalizePrimaryZone(wanted);
-  // The database may append the remaining zones to what was set.
-  const wasSet =
-    current.primaryZone === wanted.primaryZone || current.primaryZone.startsWith(`${wanted.primaryZone};`);
-  if (leadersMove && !wasSet) return { primaryZone: wanted.primaryZone };
-  return changed[0] === undefined ? undefined : change(changed[0]);
+  if (leadersMove) return { primaryZone };
+  const [shrinking] = changed;
+  if (shrinking === undefined) return undefined;
+  // The database may append every zone with a replica to the primary zone, so the zone leaves both at once.
+  return { ...change(shrinking), ...(lower.flat().includes(shrinking) && { primaryZone }) };
 }
