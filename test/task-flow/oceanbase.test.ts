@@ -328,6 +328,20 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect(await readTenantRoles(shared, tenants)).toEqual(['STANDBY', 'PRIMARY']);
   });
 
+  test('[F8.4] a demotion whose effect is late is sent again, and takes effect once', async ({ expect }) => {
+    const pair = await createTenantPair(shared, 'slow');
+    const statement = 'switchover to standby';
+    const late = await injectDatabaseFault(shared, { mode: 'late', statement, name: 'slowp', times: 1 });
+    await operate('slow', { type: 'SWITCHOVER', switchover: pair });
+    await waitForOperation(shared, 'slow');
+    await late.clear();
+    const received = (await environment.simulator.log(shared.namespace)).filter(
+      (one) => one.statement === statement && one.args.name === 'slowp',
+    );
+    expect(received.map(({ refused }) => refused)).toEqual([undefined, 'WrongRole']);
+    expect(await readTenantRoles(shared, pair)).toEqual(['STANDBY', 'PRIMARY']);
+  });
+
   test('[F1.9] admission warns about a tenant whose cluster does not exist', async ({ expect }) => {
     const tryIn = async (cluster: string) => {
       const file = join(environment.dataDir, `tenant-of-${cluster}.json`);

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
+import { LATE_STATEMENTS } from './audit.js';
 import { nthProcessFault, injectProcessFault, FLOW_VICTIMS } from './process-faults.js';
 import { lifecycleScenario } from './lifecycle-scenario.js';
 import { runFaultSession, print, runFlowScenario } from './session.js';
@@ -42,7 +43,7 @@ async function injectFault(environment: OperatorTestEnvironment, number: number)
     (number + Math.floor(number / (2 * FLOW_VICTIMS.length))) % 2 === 0 ? 'hold-after' : 'hold-before';
   await simulator.addFault({ mode: 'lost', statement: 'writes', times: 1 });
   await simulator.addFault({ mode: 'error', times: 3 });
-  for (const statement of ['switchover to standby', 'switchover to primary'])
+  for (const statement of LATE_STATEMENTS)
     if (number % 3 === 2) await simulator.addFault({ mode: 'late', statement, times: 1 });
   const { id } = await simulator.addFault({ mode, statement: 'writes' });
   const held = async (): Promise<number> =>

@@ -3,6 +3,9 @@ import { eventually } from '../../../scripts/task-flow/eventually.js';
 import { findRepeatedStatements } from '../../../scripts/task-flow/oceanbase.js';
 import type { OperatorTestNamespace } from '../../../scripts/task-flow/test-namespace.js';
 
+/** The statements whose effect the harness delays. */
+export const LATE_STATEMENTS = ['switchover to standby', 'switchover to primary'];
+
 /** Retries a call to the simulator, which is also a target of faults. */
 export const retrySimulatorCall = <T>(call: () => Promise<T>): Promise<T> =>
   eventually('the simulator', () => call().catch(() => undefined));
@@ -33,7 +36,10 @@ export async function auditFlowEffects(
     ),
     ...findMismatch(
       'repeated statements',
-      await retrySimulatorCall(() => findRepeatedStatements(testNamespace)),
+      // No read can tell a `late` statement from a lost one, so it is sent again (F8.4). Its effects are counted above.
+      (await retrySimulatorCall(() => findRepeatedStatements(testNamespace))).filter(
+        (line) => !LATE_STATEMENTS.some((name) => name in expected.effects && line.includes(` ${name} `)),
+      ),
       [],
     ),
     ...findMismatch(
