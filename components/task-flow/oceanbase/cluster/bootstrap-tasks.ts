@@ -107,7 +107,15 @@ export const createSecrets = task('check and create user secrets', {
   async run(c) {
     const { userSecrets } = c.spec;
     for (const name of USERS.flatMap((user) => userSecrets[user] ?? [])) {
-      if ((await c.get(Secret, name)) === undefined)
+      const secret = await c.get(Secret, name);
+      // The garbage collector is about to delete it, and the password would be lost.
+      const isOfEarlierCluster = secret?.metadata.ownerReferences?.some(
+        (owner) =>
+          owner.kind === OBCluster.kind && owner.name === c.name && owner.uid !== c.object.metadata.uid,
+      );
+      if (isOfEarlierCluster)
+        return pending(`Secret "${name}" of an earlier OBCluster has not been deleted yet`);
+      if (secret === undefined)
         await c.ensure(Secret, {
           metadata: { name },
           stringData: { password: randomBytes(18).toString('base64url') },
