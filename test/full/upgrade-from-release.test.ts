@@ -32,7 +32,13 @@ async function openBuilds(release: Release): Promise<{ released: Cli; current: C
 }
 
 const UPGRADES = RELEASES.filter(({ name }) => name !== FIRST_RELEASE).flatMap((release) =>
-  [MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT].map((environment) => ({ release, ...environment })),
+  [MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT].map((environment) => ({
+    release,
+    ...environment,
+    systems: environment.systems.filter(
+      ({ since = '0.1.0' }) => since.localeCompare(release.version, 'en', { numeric: true }) <= 0,
+    ),
+  })),
 );
 
 describe.each(UPGRADES)(
@@ -48,7 +54,7 @@ describe.each(UPGRADES)(
       const builds = await openBuilds(release);
       current = builds.current;
       await builds.released.run('up', ...upFlags);
-      await Promise.all(systems.map((system) => system.start(builds.released)));
+      await Promise.all(systems.map((system) => system.start(builds.released, release.version)));
       waiting = (await listWorkflows(current.dataDir)).filter(({ status }) => status === 'RUNNING');
       check = JSON.parse(await current.run('upgrade', '--check', '-o', 'json'));
       await builds.released.run('down');
@@ -66,7 +72,7 @@ describe.each(UPGRADES)(
     });
 
     it.concurrent.for(systems)('finishes a waiting $name [S6.21]', async (system, { expect: expectHere }) => {
-      await system.finish(upgraded());
+      await system.finish(upgraded(), release.version);
       // The bridge replaces a failed workflow of a long-lived object, so a correct result alone proves too little.
       const now = await listWorkflows(upgraded().dataDir);
       for (const type of system.waitingWorkflows) {
@@ -94,11 +100,11 @@ describe.each(RELEASES.filter(({ name }) => name === FIRST_RELEASE))(
         await released.applyExample('minimal/plan.yaml');
         await released.waitFor('.status.phase', 'Ready', 'drplan/hello');
         await released.run('run', 'hello', '--name', 'first', '--watch', '--yes');
-        await plan.start(released);
+        await plan.start(released, release.version);
         await released.run('down');
 
         await current.run('up');
-        await plan.finish(current);
+        await plan.finish(current, release.version);
         expect(await current.run('describe', 'first')).toMatch(/Succeeded[^]*say-hello/);
         expect(await current.read('.data.by', 'configmap/hello')).toBe('hello');
         await current.run('revert', 'first', '--watch', '--yes');

@@ -53,7 +53,9 @@ describe.concurrent('a VolSync application', TIMEOUT, () => {
     expect(await volSyncOn(app, 'west')).toEqual({});
     expect(await volSyncOn(app, 'east')).toMatchObject(destination);
 
+    const { workflowId } = await app.workflow();
     await app.remove();
+    await env.record('volsync', workflowId);
     const policy = { ...SIM_KINDS.policy, namespace: app.namespace, name: 'app-vs-secret' };
     expect([await env.hub.get(hubKeyOf(app)), await env.hub.get(policy)]).toEqual([undefined, undefined]);
   });

@@ -3,17 +3,21 @@ import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '../../../runtime/package-root.js';
+import { packageVersion } from '../../../runtime/package-version.js';
 import { poll } from '../../support/poll.js';
 import { startRecorder } from '../../support/recorder.js';
 import { readBackup } from '../samples/backup.js';
 import { openCli, type Cli } from '../systems/cli.js';
 import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT, type Environment } from '../systems/index.js';
+import { REPORTED_RUN } from '../systems/operations.js';
 import { listWorkflows, withTemporal } from '../systems/temporal.js';
-import { outputPath, recordHistory, writeJson } from './output.js';
+import { recordDistinctHistories } from './distinct-histories.js';
+import { outputPath, recordHistory, writeJson, writeNewFile } from './output.js';
 
 export async function recordLocalEnvironments(): Promise<void> {
   await recordEnvironment(MAIN_ENVIRONMENT, async (cli) => {
     await recordBackup(cli);
+    await recordReport(cli);
     await pingRunTask(cli);
     await notifyAboutReadiness(cli);
     await checkBranch(cli);
@@ -32,11 +36,13 @@ async function recordEnvironment(
   const cli = openCli(packageRoot(), await mkdtemp(join(tmpdir(), 'record-')));
   try {
     await cli.run('up', ...upFlags);
-    await Promise.all(systems.map((system) => system.start(cli)));
+    await Promise.all(systems.map((system) => system.start(cli, packageVersion())));
     await recordLongestOfEachType(cli, 'RUNNING', 'live');
+    await withTemporal(cli.dataDir, recordDistinctHistories);
     // Restarts what a scenario has killed.
     await cli.run('up', ...upFlags);
-    await Promise.all(systems.map((system) => system.finish(cli)));
+    await Promise.all(systems.map((system) => system.finish(cli, packageVersion())));
+    await withTemporal(cli.dataDir, recordDistinctHistories);
     await afterRuns(cli);
     await recordLongestOfEachType(cli, 'COMPLETED', 'finished');
   } finally {
@@ -49,6 +55,13 @@ async function recordBackup(cli: Cli): Promise<void> {
   await mkdir(outputPath('backup'));
   await cli.run('backup', file, '--with-secrets');
   await writeJson(outputPath('backup', 'contents.json'), await readBackup(file));
+}
+
+async function recordReport(cli: Cli): Promise<void> {
+  await cli.run('report', 'get', REPORTED_RUN, '--dir', outputPath('report'));
+  await writeNewFile(outputPath('report', 'public-key.pem'), await cli.run('report', 'key'));
+  const stored = await cli.read(`.items[?(@.spec.executionName=="${REPORTED_RUN}")]`, 'drreports');
+  await writeJson(outputPath('report', 'drreport.json'), JSON.parse(stored));
 }
 
 async function pingRunTask(cli: Cli): Promise<void> {
@@ -114,7 +127,8 @@ async function notifyAboutReadiness(cli: Cli): Promise<void> {
 
 /** The workflow of a long-lived object finishes when the object is deleted. */
 async function deleteLongLivedObjects(cli: Cli): Promise<void> {
-  await cli.run('kubectl', 'delete', 'obcluster', '--all', '-n', 'default');
+  for (const kind of ['obtenantbackuppolicy', 'obtenantoperation'])
+    await cli.run('kubectl', 'delete', kind, '--all', '-n', 'default');
   await cli.run('kubectl', 'delete', 'drplacementcontrol', '--all', '-n', 'retail');
   await cli.run('kubectl', 'delete', 'drpolicy.ramendr.openshift.io', '--all');
   await cli.run('kubectl', 'delete', 'drcluster', '--all');

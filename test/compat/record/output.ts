@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { WorkflowHandle } from '@temporalio/client';
 import { historyToJSON } from '@temporalio/common/proto-utils';
 
-type FetchedHistory = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>;
+export type FetchedHistory = Awaited<ReturnType<WorkflowHandle['fetchHistory']>>;
 
 export const isRecording = (): boolean => process.env.DROVER_RECORD_DIR !== undefined;
 

@@ -8,11 +8,14 @@ export default defineConfig({
     ...integration.test,
     include: [
       'test/compat/record/release.record.ts',
+      'test/e2e/{drills,readiness,runbooks,steering}.test.ts',
+      'test/triggers/proposals.test.ts',
       'test/migration/{events,native}.test.ts',
-      'test/placement/lifecycle.test.ts',
+      'test/placement/{lifecycle,volsync}.test.ts',
       'test/task-flow/kit.test.ts',
       'test/terraform/inventory.test.ts',
     ],
     exclude: [],
+    setupFiles: [integration.test?.setupFiles ?? [], 'test/compat/record/after-each-file.ts'].flat(),
   },
 });

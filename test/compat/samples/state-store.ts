@@ -28,6 +28,15 @@ export async function writeFinishedRun(store: StateStore): Promise<void> {
   await store.slots.describe(WORKSPACE, { object: OBJECT });
   await store.namesakes.note(WORKSPACE, OBJECT);
   await finishApply(store, FINISHED_RUN, await startApply(store, FINISHED_RUN, 1));
+  await queueInventory(store);
+}
+
+async function queueInventory({ inventory, contents }: StateStore): Promise<void> {
+  const keep = (text: string) => contents.keep(WORKSPACE, bytesOf(text));
+  const entry = { id: FINISHED_RUN, sequence: 1, runName: 'first', at: new Date().toISOString() };
+  const latest = { run: FINISHED_RUN, entries: await keep('entries') };
+  await inventory.append(WORKSPACE, { ...entry, body: await keep('body') }, latest);
+  await inventory.recordAttempt(WORKSPACE, { sequence: 1, failure: 'HTTP 503' });
 }
 
 export async function writeUnfinishedWork(store: StateStore): Promise<void> {
@@ -94,7 +103,14 @@ export async function readSampleStore(store: StateStore): Promise<object> {
   return {
     workspaces: await Promise.all([WORKSPACE, LOCKED_WORKSPACE].map((uid) => readWorkspace(store, uid))),
     runs: await Promise.all([FINISHED_RUN, LIVE_RUN].map((run) => readRun(store, run))),
+    inventory: await readInventory(store),
   };
+}
+
+async function readInventory({ inventory, contents }: StateStore): Promise<object> {
+  const state = await inventory.read(WORKSPACE);
+  const blobs = [state.latest?.entries ?? [], state.next?.body ?? []].flat();
+  return { ...state, blobs: await Promise.all(blobs.map((blob) => textOf(contents.read(WORKSPACE, blob)))) };
 }
 
 async function readWorkspace({ slots, namesakes, versions }: StateStore, uid: string): Promise<object> {

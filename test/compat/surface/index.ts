@@ -1,6 +1,8 @@
 /** The public surface of this build: one line for each thing that a user's program, script or manifest can depend on. */
 import { listBuiltNames } from './built-programs.js';
+import { listChartValues } from './chart-values.js';
 import { listCommandLine } from './command-line.js';
+import { listConsoleRoutes } from './console-routes.js';
 import { listCrdFields } from './crds.js';
 import { listExports } from './exports.js';
 import { listHttpRoutes } from './http-routes.js';
@@ -16,6 +18,8 @@ export async function listPublicSurface(): Promise<string[]> {
     ...listBuiltNames(),
     ...listCrdFields('deploy/crds'),
     ...(await listHttpRoutes()),
+    ...listConsoleRoutes(),
+    ...listChartValues(),
     ...listWorkflowMessages(),
     ...listExports(),
   ];

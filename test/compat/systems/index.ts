@@ -1,4 +1,5 @@
 import { migration } from './migration.js';
+import { operations } from './operations.js';
 import { placement } from './placement.js';
 import { plan } from './plan.js';
 import type { SystemScenario } from './system.js';
@@ -18,7 +19,7 @@ const environmentOf = (...systems: SystemScenario[]): Environment => ({
   systems,
 });
 
-export const MAIN_ENVIRONMENT = environmentOf(plan, terraform, taskFlow, placement);
+export const MAIN_ENVIRONMENT = environmentOf(plan, operations, terraform, taskFlow, placement);
 
 /** Separate, because the simulator of `--placement` marks the hubs of `--hubs` as unavailable: they renew no lease. */
 export const MIGRATION_ENVIRONMENT = environmentOf(migration);

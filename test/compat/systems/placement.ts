@@ -3,7 +3,10 @@ import { openSimCluster } from '../../../local/placement/cluster-handle.js';
 import type { Cli } from './cli.js';
 import type { SystemScenario } from './system.js';
 
-const SHOP = ['drplacementcontrol/shop', '-n', 'retail'];
+const control = (name: string): string[] => [`drplacementcontrol/${name}`, '-n', 'retail'];
+/** The example file of each application. VolSync protects `files`. */
+const applicationsOf = (version: string): Record<string, string> =>
+  version === '0.1.0' ? { shop: '10-shop.yaml' } : { shop: '10-shop.yaml', files: '40-volsync.yaml' };
 const condition = (type: string): string => `.status.conditions[?(@.type=="${type}")].status`;
 
 /** Speeds up the simulated storage so that one minute lasts three seconds. */
@@ -18,21 +21,27 @@ export const placement: SystemScenario = {
   upFlags: ['--placement'],
   waitingWorkflows: ['drPlacement', 'drCluster'],
 
-  async start(cli) {
+  async start(cli, version) {
+    const applications = applicationsOf(version);
     await speedUpStorage(cli);
-    await cli.applyExample('placement/00-policy.yaml');
-    await cli.applyExample('placement/10-shop.yaml');
-    await cli.waitFor(condition('Protected'), 'True', ...SHOP);
+    for (const file of ['00-policy.yaml', ...Object.values(applications)])
+      await cli.applyExample(`placement/${file}`);
+    for (const name of Object.keys(applications))
+      await cli.waitFor(condition('Protected'), 'True', ...control(name));
     await (await openSimCluster(cli.dataDir, 'east')).kill();
-    await cli.run('placement', 'failover', 'shop', 'west', '-n', 'retail', '--watch', '--yes');
-    expect(await cli.read(condition('PeerReady'), ...SHOP)).toBe('False');
+    for (const name of Object.keys(applications)) {
+      await cli.run('placement', 'failover', name, 'west', '-n', 'retail', '--watch', '--yes');
+      expect(await cli.read(condition('PeerReady'), ...control(name))).toBe('False');
+    }
   },
 
-  async finish(cli) {
+  async finish(cli, version) {
     await speedUpStorage(cli);
-    await cli.run('placement', 'watch', 'shop', '-n', 'retail', '--until', 'Completed');
-    expect(await cli.read('.status.phase', ...SHOP)).toBe('FailedOver');
-    expect(await cli.read(condition('PeerReady'), ...SHOP)).toBe('True');
+    for (const name of Object.keys(applicationsOf(version))) {
+      await cli.run('placement', 'watch', name, '-n', 'retail', '--until', 'Completed');
+      expect(await cli.read('.status.phase', ...control(name))).toBe('FailedOver');
+      expect(await cli.read(condition('PeerReady'), ...control(name))).toBe('True');
+    }
     expect(
       await cli.read('.status.decisions[*].clusterName', 'placementdecision/shop-decision-1', '-n', 'retail'),
     ).toBe('west');

@@ -1,4 +1,6 @@
 import { expect } from 'vitest';
+import { policySpec, restoredTenantSpec } from '../../../scripts/task-flow/oceanbase-backups.js';
+import type { Cli } from './cli.js';
 import type { SystemScenario } from './system.js';
 
 const size = { size: '50Gi' };
@@ -13,7 +15,7 @@ const CLUSTER = {
     topology: [{ zone: 'zone1', replica: 1 }],
     observer: {
       image: 'oceanbase/oceanbase-cloud-native:4.3.5.0',
-      resource: { cpu: 2, memory: '8Gi' },
+      resource: { cpu: 4, memory: '16Gi' },
       storage: { dataStorage: size, redoLogStorage: size, logStorage: size },
     },
   },
@@ -45,13 +47,32 @@ const switchoverOf = (primaryTenant: string, standbyTenant: string) =>
     switchover: { primaryTenant, standbyTenant },
   });
 
+async function backUpTenant(cli: Cli): Promise<void> {
+  await cli.apply(
+    { ...PASSWORD, metadata: { name: 'storage' }, stringData: { accessId: 'id', accessKey: 'key' } },
+    tenantOf('saved'),
+  );
+  await cli.waitFor('.status.status', 'running', 'obtenant/saved');
+  await cli.apply(
+    objectOf('OBTenantBackupPolicy', 'saved', { ...policySpec('saved'), obClusterName: 'west' }),
+  );
+  await cli.waitFor('.status.latestFullBackupJob.status', 'COMPLETED', 'obtenantbackuppolicy/saved');
+}
+
+async function restoreTenant(cli: Cli): Promise<void> {
+  await cli.apply(
+    tenantOf('restored', { obcluster: 'east', source: restoredTenantSpec('restored', 'saved').source }),
+  );
+  await cli.waitFor('.status.status', 'running', 'obtenant/restored');
+}
+
 /** The bootstrap of one OceanBase cluster and a switchover in another wait for an unresponsive database. */
 export const taskFlow: SystemScenario = {
   name: 'task flow',
   upFlags: ['--with', 'oceanbase'],
   waitingWorkflows: ['flowEntity'],
 
-  async start(cli) {
+  async start(cli, version) {
     await cli.run('sim', 'oceanbase', 'dead', '--statement', 'set log source');
     await cli.apply(
       PASSWORD,
@@ -60,6 +81,7 @@ export const taskFlow: SystemScenario = {
       tenantOf('b', { tenantRole: 'STANDBY', source: { tenant: 'a' } }),
     );
     await cli.waitFor('.status.status', 'running', 'obtenant/b');
+    if (version !== '0.1.0') await backUpTenant(cli);
     await cli.run('sim', 'oceanbase', 'dead', '--cluster', 'east');
     await cli.apply(CLUSTER, switchoverOf('a', 'b'));
     await cli.waitFor(
@@ -70,7 +92,7 @@ export const taskFlow: SystemScenario = {
     await cli.waitFor('.status.operationContext.task', 'bootstrap', 'obcluster/east');
   },
 
-  async finish(cli) {
+  async finish(cli, version) {
     await cli.run('sim', 'oceanbase', 'clear');
     await cli.waitFor('.status.status', 'running', 'obcluster/east');
     await cli.waitFor('.status.status', 'SUCCESSFUL', 'obtenantoperation/to-b');
@@ -80,5 +102,6 @@ export const taskFlow: SystemScenario = {
     await cli.waitFor('.status.status', 'SUCCESSFUL', 'obtenantoperation/to-a');
     const statements = await cli.run('sim', 'oceanbase', 'log');
     expect(statements.match(/\b(bootstrap|alter \w+)\b/g)).toEqual(['bootstrap', 'bootstrap']);
+    if (version !== '0.1.0') await restoreTenant(cli);
   },
 };
