@@ -6,7 +6,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
-    include: ['test/big/**/*.test.ts'],
+    include: ['test/release/**/*.test.ts'],
     globalSetup: ['test/setup.ts'],
     setupFiles: ['test/support/whole-stack.ts'],
     fileParallelism: false,

@@ -13,7 +13,7 @@ export default defineConfig({
   resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
     include: ['test/**/*.test.ts'],
-    exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/big/**', 'test/compat/**'],
+    exclude: ['**/node_modules/**', 'dist/**', 'test/fuzz/**', 'test/release/**', 'test/compat/**'],
     globalSetup: ['test/setup.ts'],
     setupFiles: ['test/support/whole-stack.ts'],
     // A file's imports take two CPU seconds, so the files of a worker share them.

@@ -34,12 +34,12 @@ jobs:
           - bench -- migration migration-large
           - bench -- scale retained commands image
           - mutation-check
-          - test:big -- --exclude 'test/big/{manual,screenshots,site,terraform,upgrade}/**'
+          - test:big -- --exclude 'test/release/{manual,screenshots,site,terraform,upgrade}/**'
           # Runs every command in the manual, and tests the site in the runner's preinstalled Chrome.
-          - test:big -- test/big/manual test/big/screenshots test/big/site
-          - test:big -- test/big/upgrade
+          - test:big -- test/release/manual test/release/screenshots test/release/site
+          - test:big -- test/release/upgrade
           # Both engines with a real provider, and 500 runs at once.
-          - test:big -- test/big/terraform
+          - test:big -- test/release/terraform
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         # Fetch all commits, because the upgrade tests build an older version.
@@ -50,7 +50,7 @@ jobs:
         with: { go-version: '1.26' }
       - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
         with: { terraform_version: 1.11.4, terraform_wrapper: false }
-      - if: contains(matrix.command, 'test/big/screenshots')
+      - if: contains(matrix.command, 'test/release/screenshots')
         run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
       - run: npm ci && npm run ${{ matrix.command }}
   # The jobs above use the newest supported Kubernetes version. Binaries on the PATH take precedence over that default.

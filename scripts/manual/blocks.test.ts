@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { WALKS } from '../../test/big/manual/walks.js';
+import { WALKS } from '../../test/release/manual/walks.js';
 import { listMarkdownPages } from '../site/entries.js';
 import { findShellBlocks, findUncoveredBlocks } from './blocks.js';
 

@@ -8,7 +8,7 @@ import { programNames } from '../../local/binaries-lookup.js';
 import { ensureEngine } from '../../local/engines.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { packageVersion } from '../../runtime/package-version.js';
-import { buildRelease } from '../big/upgrade/builds.js';
+import { buildRelease } from './upgrade/builds.js';
 import { RELEASES, type Release } from '../compat/releases.js';
 import { openCli, type Cli } from '../compat/systems/cli.js';
 import { MAIN_ENVIRONMENT, MIGRATION_ENVIRONMENT } from '../compat/systems/index.js';

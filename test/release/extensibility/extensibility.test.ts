@@ -9,14 +9,14 @@ import { promisify } from 'node:util';
 import { tmpdir } from 'node:os';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createKubeClient } from '../../kube/kubeconfig-client.js';
-import type { KubeClient } from '../../kube/client.js';
-import { loadKubeConfig } from '../../kube/config.js';
-import type { KubeObject } from '../../kube/object.js';
-import { poll } from '../support/stack.js';
+import { createKubeClient } from '../../../kube/kubeconfig-client.js';
+import type { KubeClient } from '../../../kube/client.js';
+import { loadKubeConfig } from '../../../kube/config.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { poll } from '../../support/stack.js';
 
 const exec = promisify(execFile);
-const TOY = 'test/extensibility/toy';
+const TOY = 'test/release/extensibility/toy';
 
 /** The lines to insert in each registry file: an import where needed, and an entry. */
 const ENTRIES: Record<string, [after: string, line: string][]> = {
@@ -78,7 +78,7 @@ async function copyRepository(to: string): Promise<void> {
   });
   for (const file of stdout
     .split('\0')
-    .filter((name) => name !== '' && !name.startsWith('test/extensibility/'))) {
+    .filter((name) => name !== '' && !name.startsWith('test/release/extensibility/'))) {
     await mkdir(dirname(join(to, file)), { recursive: true });
     await cp(file, join(to, file)).catch((error: NodeJS.ErrnoException) => {
       // The file is deleted, but the deletion is not committed yet.

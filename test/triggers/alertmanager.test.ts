@@ -26,8 +26,8 @@ import {
   keyIn,
   listTriggered,
   serveAlarmEndpoint,
-} from '../triggers/support.js';
-import type { AlarmEndpoint } from '../triggers/support.js';
+} from './support.js';
+import type { AlarmEndpoint } from './support.js';
 
 const PROGRAM = 'prometheus-alertmanager';
 let stack: Stack;

@@ -20,7 +20,7 @@ import { http, poll } from '../support/stack.js';
 import { startChartComponent } from './chart/components.js';
 import { readManualBlocks, startChartCluster, getSealKeyringData } from './chart/cluster.js';
 import type { ChartCluster } from './chart/cluster.js';
-import { logResult } from './sizes.js';
+import { logResult } from '../soak/sizes.js';
 
 const SYSTEM = 'drover-system';
 const SHOP = 'shop';

@@ -1,7 +1,7 @@
 /** Defines how each shell block in the manual is run. `scripts/manual/blocks.test.ts` checks that this matches the pages. */
 import type { WalkthroughStep, Walkthrough } from '../../../scripts/manual/blocks.js';
 
-const CHART_TEST = 'test/big/chart/installation.test.ts';
+const CHART_TEST = 'test/release/chart/installation.test.ts';
 const byChart = (begins: string): WalkthroughStep => ({ begins, by: CHART_TEST });
 
 /** A script that creates a plan with one waiting action in namespace `shop`. */
@@ -198,7 +198,7 @@ drover cancel drill`,
     steps: [
       ...['tar -xzf', 'helm install drover ./drover', 'kubectl apply', 'kubectl create'].map((begins) => ({
         begins,
-        by: 'test/full/quickstart.test.ts',
+        by: 'test/release/quickstart.test.ts',
       })),
       byChart('helm install drover'),
       byChart('helm upgrade --install'),

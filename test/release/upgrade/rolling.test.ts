@@ -10,7 +10,7 @@ import type { Recorder } from '../../support/recorder.js';
 import { kill, repairStack } from '../../support/stack-processes.js';
 import { openStack } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
-import { logResult } from '../sizes.js';
+import { logResult } from '../../soak/sizes.js';
 import { buildAs, buildOlder, memoizeBuild, findOlderRevision, thisBuild } from './builds.js';
 import type { Build } from './builds.js';
 import { createFleet } from './fleet.js';

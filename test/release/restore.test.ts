@@ -25,7 +25,7 @@ import { startSecondTemporal } from '../support/second-temporal.js';
 import { servers } from '../support/servers.js';
 import { condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { logResult } from './sizes.js';
+import { logResult } from '../soak/sizes.js';
 
 const SECRET = 'site';
 const SITE_NAMESPACE = 'default';

@@ -12,7 +12,7 @@ import { openChromium } from '../../support/chromium.js';
 import { startRecorder } from '../../support/recorder.js';
 import { servers } from '../../support/servers.js';
 import { http, openStack } from '../../support/stack.js';
-import { runPlanInLoop, createLoopPlan, RUN_SHAPES } from '../availability/run-loops.js';
+import { runPlanInLoop, createLoopPlan, RUN_SHAPES } from '../../soak/availability/run-loops.js';
 import { startPrometheus, type Prometheus } from './prometheus.js';
 
 /** The fields of a Grafana panel that the test uses. */
@@ -27,7 +27,7 @@ const LOAD_MS = 90_000;
 /** The height of a Grafana grid row, including the gap. */
 const ROW_PIXELS = 38;
 const PAGE = [
-  'test/big/screenshots/dashboard.html',
+  'test/release/screenshots/dashboard.html',
   'node_modules/uplot/dist/uPlot.iife.min.js',
   'node_modules/uplot/dist/uPlot.min.css',
 ];

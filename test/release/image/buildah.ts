@@ -3,7 +3,7 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isRecordedProcessAlive } from '../../../local/state.js';
 import type { ProcessRecord } from '../../../local/state.js';
-import type { Launch } from '../../big/chart/components.js';
+import type { Launch } from '../chart/components.js';
 import { poll } from '../../support/poll.js';
 import { ensureDebianTool, run } from './tools.js';
 

@@ -10,7 +10,7 @@ import { kill, repairStack } from '../../support/stack-processes.js';
 import { servers } from '../../support/servers.js';
 import { http, openStack, unique } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
-import { logResult } from '../sizes.js';
+import { logResult } from '../../soak/sizes.js';
 import { buildAs, buildOlder, memoizeBuild, findOlderRevision, thisBuild } from './builds.js';
 import type { Build } from './builds.js';
 import { createFleet } from './fleet.js';

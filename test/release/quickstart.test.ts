@@ -9,9 +9,9 @@ import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
 import { findShellBlocks } from '../../scripts/manual/blocks.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { packChart } from '../../scripts/release/chart.js';
-import { readPod, startChartComponent } from '../big/chart/components.js';
-import { startChartCluster } from '../big/chart/cluster.js';
-import { bindClaim, startTemporalDev } from '../big/chart/temporal-dev.js';
+import { readPod, startChartComponent } from './chart/components.js';
+import { startChartCluster } from './chart/cluster.js';
+import { bindClaim, startTemporalDev } from './chart/temporal-dev.js';
 
 const PAGE = 'docs/operate/install.md';
 const SYSTEM = 'drover-system';
