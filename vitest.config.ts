@@ -1,15 +1,11 @@
 import { defineConfig } from 'vitest/config';
+import { groupOf, listTestFiles } from './scripts/verify/test-files.js';
 
 /** Unit tests. They are next to their source files, are fast, and need no servers. */
 export default defineConfig({
   resolve: { alias: { 'drover/operator': '/components/task-flow/kit/index.ts' } },
   test: {
-    include: [
-      '{api,runtime,components,workflows,activities,worker,client,crd-bridge,kube,local,demo,scripts,examples,bench}/**/*.test.ts',
-      'test/fuzz/**/*.test.ts',
-      'test/compat/**/*.test.ts',
-    ],
-    exclude: ['**/node_modules/**', 'dist/**'],
+    include: listTestFiles().filter((file) => groupOf(file) === 'unit'),
     // Unit tests share no state, so they can share their imports, which saves half of the time.
     isolate: false,
     // The default leaves one processor idle, which is half of a small machine.

@@ -125,7 +125,8 @@ async function main(check: boolean): Promise<number> {
     ...generateSchemaFiles(),
   ]);
   const titles = readTestTitles(resolve('.'));
-  files.set(RULE_TABLE, renderRuleTable(readRules(resolve('.')), titles));
+  await mkdir(dirname(RULE_TABLE), { recursive: true });
+  await writeFile(RULE_TABLE, renderRuleTable(readRules(resolve('.')), titles));
   files.set(
     COMPONENTS_PAGE,
     renderComponentsPage({

@@ -1,11 +1,13 @@
 /**
  * `npm run mutation-check` breaks one guarantee at a time in a copy of the source, and checks that a test detects it.
- * `npm run mutation-check -- NAME…` runs only the named mutations. Exits with 1 if a mutation survives.
+ * `npm run mutation-check -- NAME…` runs only the named mutations, and `--guards KIND,…` only those kinds of tests.
+ * Exits with 1 if a mutation survives.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { parseArgs } from 'node:util';
 import type { MutationGuard, Mutation } from './mutations/mutation.js';
 import { MUTATIONS } from './mutations/all.js';
 
@@ -66,34 +68,44 @@ async function build(root: string): Promise<void> {
     throw new Error('bundling failed');
 }
 
+/** Vitest also exits with 1 if it finds no test or cannot start the servers, which detects nothing. */
+async function failsATest(root: string, args: readonly string[]): Promise<boolean> {
+  const report = join(root, 'report.json');
+  rmSync(report, { force: true });
+  const reporters = ['--reporter=default', '--reporter=json', `--outputFile=${report}`];
+  await run(root, bin('vitest'), ['run', '--bail', '1', ...reporters, ...args]);
+  return (JSON.parse(readFileSync(report, 'utf8')) as { numFailedTests: number }).numFailedTests > 0;
+}
+
 async function detectsMutation(root: string, guard: MutationGuard): Promise<boolean> {
   switch (guard.kind) {
     case 'tests':
-      return (await run(root, bin('vitest'), ['run', '--bail', '1', ...guard.files])) !== 0;
+      return failsATest(root, guard.files);
     case 'built':
       await build(root);
       return detectsMutation(root, { kind: 'tests', files: guard.files });
     case 'servers':
       await build(root);
-      return (
-        (await run(root, bin('vitest'), [
-          'run',
-          '--config',
-          'vitest.integration.config.ts',
-          ...(guard.titled === undefined ? [] : ['--testNamePattern', guard.titled]),
-          ...guard.files,
-        ])) !== 0
-      );
+      return failsATest(root, [
+        '--config',
+        'vitest.integration.config.ts',
+        ...(guard.titled === undefined ? [] : ['--testNamePattern', guard.titled]),
+        ...guard.files,
+      ]);
     case 'faults': {
       await build(root);
-      if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json'])) !== 0)
+      if ((await run(root, bin('tsc'), ['-p', 'tsconfig.faults.json', '--noCheck'])) !== 0)
         throw new Error('the fault harness does not compile');
       return (await run(root, process.execPath, ['dist/test/faults/main.js', ...guard.args])) === 1;
     }
   }
 }
 
-const wanted = process.argv.slice(2);
+const { values, positionals: wanted } = parseArgs({
+  allowPositionals: true,
+  options: { guards: { type: 'string' } },
+});
+const isWantedGuard = ({ kind }: MutationGuard): boolean => values.guards?.split(',').includes(kind) ?? true;
 const unknown = wanted.filter((name) => !MUTATIONS.some((mutation) => mutation.name === name));
 if (unknown.length > 0) {
   console.error(
@@ -108,7 +120,7 @@ let survived = 0;
 try {
   for (const mutation of MUTATIONS.filter(({ name }) => wanted.length === 0 || wanted.includes(name))) {
     const restore = mutate(root, mutation);
-    for (const guard of mutation.guards) {
+    for (const guard of mutation.guards.filter(isWantedGuard)) {
       const guardName = guard.kind === 'faults' ? `faults ${guard.args.join(' ')}` : guard.files.join(', ');
       console.log(`\n── ${mutation.name}: ${mutation.breaks}; checked by ${guardName}`);
       const detected = await detectsMutation(root, guard);
@@ -120,5 +132,5 @@ try {
 } finally {
   rmSync(root, { recursive: true, force: true });
 }
-console.log(`\n${lines.join('\n')}\n\n${survived} survived`);
-process.exit(survived === 0 ? 0 : 1);
+console.log(`\n${lines.join('\n')}\n\n${survived} of ${lines.length} survived`);
+process.exit(survived === 0 && lines.length > 0 ? 0 : 1);

@@ -10,23 +10,14 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
-        include:
-          # The oldest Node.js runs the full suite, because that includes installing the package.
-          - {
-              node: '20.19',
-              command: 'npm run test:full',
-              sudo: 'sudo --preserve-env env "PATH=$PATH" "HOME=$HOME"',
-            }
-          - { node: '22', command: npm test && npm test -- smoke }
-          - { node: '24', command: npm test && npm test -- smoke }
+        node: ['20.19', '22', '24']
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        # All commits, because the releases are built from history.
-        with: { persist-credentials: false, fetch-depth: 0 }
+        with: { persist-credentials: false }
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with: { node-version: '${{ matrix.node }}' }
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
@@ -38,8 +29,8 @@ jobs:
           path: ~/.cache/drover
           key: binaries-${{ runner.os }}-${{ hashFiles('local/versions.ts', 'local/build/**') }}
       - run: npm ci
-      # The image test needs root.
-      - run: ${{ matrix.sudo }} ${{ matrix.command }}
+      # The tests install Debian packages.
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run test:full
   audit:
     runs-on: ubuntu-24.04
     steps:

@@ -1,5 +1,4 @@
-# Tests that are too slow for every commit: long fuzzing runs, fault injection at every boundary, and overload tests.
-# The random seeds change every night and are printed, so that failures can be reproduced.
+# The test commands that are too slow for every commit. The seed changes every night.
 name: Nightly
 on:
   schedule:
@@ -10,36 +9,22 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 300
     strategy:
       fail-fast: false
       matrix:
         command:
-          # A test that passes only on retry counts as a failure here.
-          - test -- --strict --nightly
-          - fuzz -- --cases 100000
-          - faults -- --faults 330 --seed ${{ github.run_number }}
-          - faults -- --faults 120 --replicas 2 --seed ${{ github.run_number }}
-          - faults -- terraform --seed ${{ github.run_number }}
-          - faults -- flow --at statements
-          - faults -- flow --at boundaries
+          - test:release
+          - test:soak -- --seed ${{ github.run_number }} faults-plans fault-samples fuzz-undo
+          - test:soak -- mutations-unit mutations-servers mutations-faults
+          - test:soak -- --seed ${{ github.run_number }} long-plans long-replicas
+          - test:soak -- --seed ${{ github.run_number }} long-terraform long-admission long-models
+          - test:soak -- long-placement long-task-flow
+          - test:soak -- long-migration long-kafka
+          - test:soak -- long-load
           - bench -- flow flow-hour
-          - demo:operator
-          - test:placement:nightly
-          - demo:placement
-          - faults -- migration --sides before
-          - faults -- migration --sides after
-          - faults -- migration --kafka
-          - schedules:migration
-          - bench -- migration migration-large
+          - bench -- placement placement-idle migration migration-large
           - bench -- scale retained commands image
-          - mutation-check
-          - test:big -- --exclude 'test/release/{manual,screenshots,site,terraform,upgrade}/**'
-          # Runs every command in the manual, and tests the site in the runner's preinstalled Chrome.
-          - test:big -- test/release/manual test/release/screenshots test/release/site
-          - test:big -- test/release/upgrade
-          # Both engines with a real provider, and 500 runs at once.
-          - test:big -- test/release/terraform
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         # Fetch all commits, because the upgrade tests build an older version.
@@ -50,13 +35,13 @@ jobs:
         with: { go-version: '1.26' }
       - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
         with: { terraform_version: 1.11.4, terraform_wrapper: false }
-      - if: contains(matrix.command, 'test/release/screenshots')
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
-      - run: npm ci && npm run ${{ matrix.command }}
+      - run: npm ci
+      # The tests install Debian packages, build images and start a kubelet, all of which needs root.
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run ${{ matrix.command }}
   # The jobs above use the newest supported Kubernetes version. Binaries on the PATH take precedence over that default.
   oldest-kubernetes:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: { persist-credentials: false }
@@ -74,4 +59,5 @@ jobs:
             echo "$(curl -fsSL "$url.sha256")  $name" | sha256sum --check
             sudo chmod +x "$name"
           done
-      - run: npm ci && npm test -- build programs systems integration
+      - run: npm ci
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run test:full -- integration

@@ -1,4 +1,4 @@
-/** The mutation check runs only at night. These tests notice at once when a change leaves a mutation stale. */
+/** The mutation check runs only in `test:soak`. These tests notice at once when a change leaves a mutation stale. */
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { MUTATIONS } from './all.js';

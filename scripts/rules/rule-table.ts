@@ -1,7 +1,8 @@
 import { findRuleIdsInTitle } from './rules.js';
 import type { ContractRule } from './rules.js';
 
-export const RULE_TABLE = 'test/contract/README.md';
+/** Not in git, because it changes with every test title. */
+export const RULE_TABLE = 'dist/rules/README.md';
 
 /** The minimum length of an "Untestable" reason, which rules out one-word reasons. */
 const MIN_REASON_LENGTH = 10;
@@ -11,7 +12,7 @@ const SERVERS: Record<string, string> = {
   'test/actions/': 'API server, Temporal',
   'test/admission/': 'API server',
   'test/permissions/': 'API server, Temporal',
-  'test/release/': 'API server, Temporal, nightly',
+  'test/soak/': 'API server, Temporal',
   'test/bridge/': 'API server, Temporal',
   'test/clusternet/': 'API servers of parent and children',
   'test/contract/': 'API server, Temporal',
@@ -98,7 +99,6 @@ export function renderRuleTable(rules: readonly ContractRule[], titles: Readonly
     '',
     'This page lists the tests of each rule in the [contracts](../../docs/dev/contracts/README.md) and the',
     "[threat model](../../docs/dev/threat-model.md). A test belongs to a rule if its title contains the rule's ID, such as `[S5.3]`.",
-    'Tests that only run nightly are marked.',
     '',
     `${rules.length} rules: ${tested.length} have their own tests, ${real.length} of them on real servers; ${covered.length} are covered by other rules;`,
     untestable.length === 0

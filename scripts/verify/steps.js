@@ -1,171 +1,158 @@
-/** The steps of `verify.js`, and the order in which each suite runs them. */
+/**
+ * The steps of the four test commands.
+ *
+ * @typedef {object} Step
+ * @property {string} name
+ * @property {string[]} command
+ * @property {number} limitMinutes the step is stopped and fails after this time
+ * @property {string[]} [files] the test files of a Vitest step, each of which must get a result
+ * @property {number} [expectedMinutes] the step starts only if this much of the time budget is left
+ * @property {Record<string, string>} [env] defaults for environment variables
+ * @property {boolean} [isPrerequisite] if it fails, later phases do not start
+ * @property {boolean} [live] its output is streamed even if other steps run beside it
+ * @property {boolean} [usesSqlLog] it writes or reads the statements that the OceanBase simulator receives
+ * @property {string} [advice] how to fix a failure
+ *
+ * @typedef {Step[][][]} Plan phases that run in order, each of sequences that run in parallel
+ */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync } from 'node:fs';
-import { availableParallelism, tmpdir, totalmem } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { availableParallelism, totalmem } from 'node:os';
+import { groupOf, listTestFiles, SYSTEMS } from './test-files.js';
 
-export const MINUTE = 60_000;
-/** The memory that one stack and its tests need, in bytes. */
+/** The memory that one stack and its tests need. */
 const STACK_BYTES = 3 * 1024 ** 3;
-/**
- * At most one stack per processor. With one more, the load reaches ten, and runs that normally take seconds stall for a
- * minute.
- */
-const STACKS =
-  process.env.DROVER_TEST_STACKS ??
-  String(Math.max(1, Math.min(availableParallelism(), Math.floor(totalmem() / STACK_BYTES))));
-/** Where the steps of this run write their reports. */
-export const results = mkdtempSync(join(tmpdir(), 'drover-verify-'));
-export const hookFailuresOf = (name) => join(results, `${name}.hook-failures.jsonl`);
-/** Where the OceanBase simulator records the statements that it receives, for the step "sql-grammar". */
-const SQL_ENV = { DROVER_TEST_SQL_DIR: resolve(process.env.DROVER_TEST_SQL_DIR || join(results, 'sql')) };
-mkdirSync(SQL_ENV.DROVER_TEST_SQL_DIR, { recursive: true });
-const vitest = (name, config) => [
-  'vitest',
-  'run',
-  '--config',
-  config,
-  '--reporter=default',
-  '--reporter=json',
-  '--reporter=./scripts/verify/hook-failures.js',
-  `--outputFile=${join(results, `${name}.json`)}`,
-];
+/** With more stacks than processors, runs that normally take seconds stall for a minute. */
+const STACKS = Math.max(1, Math.min(availableParallelism(), Math.floor(totalmem() / STACK_BYTES)));
 
-/** One whole run and one crash for each of the five systems. */
-const SYSTEMS = 'test/systems/';
-
-/** What may differ from one version of Node to the next: processes, TLS, HTTP, watches, cryptography. */
-const SMOKE = [
-  'test/actions/job.test.ts',
-  'test/admission/approval.test.ts',
-  'test/bridge/informer.test.ts',
-  'test/e2e/cancel.test.ts',
-  'test/e2e/cli.test.ts',
-  'test/e2e/run.test.ts',
-  'test/actions/http-responses.test.ts',
-  'test/security/encryption.test.ts',
-];
-
-/** The fix for an unformatted file. */
-const FORMAT = 'run "npm run format"';
-
-/** Builds an integration test step, whose failed files are retried once. */
-const integration = (name, args, limit) => ({
+const TEST_FILES = listTestFiles();
+const filesOf = (...groups) => TEST_FILES.filter((file) => groups.includes(groupOf(file)));
+const node = (file, ...args) => [process.execPath, '--enable-source-maps', `dist/${file}.js`, ...args];
+const check = (name, command, more = {}) => ({ name, command, limitMinutes: 15, ...more });
+const vitest = (config) => ['vitest', 'run', '--allowOnly=false', '--config', config];
+const onServers = (name, files, env = {}) => ({
   name,
-  command: [...vitest(name, 'vitest.integration.config.ts'), ...args.filters, ...args.files],
-  limit,
-  tests: true,
-  env: { ...SQL_ENV, DROVER_TEST_STACKS: STACKS },
-  again: (files) => [
-    ...vitest(`${name}-again`, 'vitest.integration.config.ts'),
-    ...args.filters,
-    ...files.map((file) => relative(process.cwd(), file)),
-  ],
+  command: vitest('vitest.integration.config.ts'),
+  files,
+  limitMinutes: 150,
+  env: { DROVER_TEST_STACKS: String(STACKS), ...env },
+  usesSqlLog: true,
 });
+const inOrder = (...steps) => steps.map((step) => [[step]]);
 
-/** Every step. @param {{ nightly?: boolean }} options whether tests with the tag "nightly" run */
-export const allSteps = ({ nightly = false } = {}) => [
-  { name: 'format', command: ['oxfmt', '--check'], limit: MINUTE, advice: FORMAT },
-  {
-    name: 'types',
-    command: ['tsc', '-p', 'tsconfig.check.json'],
-    limit: 5 * MINUTE,
-  },
-  { name: 'page-types', command: ['tsc', '-p', 'components/console/web'], limit: 5 * MINUTE },
-  { name: 'lint', command: ['oxlint'], limit: 10 * MINUTE },
-  // Builds only what is outdated, and without a type check, which is the step "types".
-  { name: 'build', command: ['npm', 'run', '--silent', 'prepare'], limit: 5 * MINUTE },
-  {
-    name: 'generated',
-    command: [process.execPath, 'dist/scripts/generate.js', '--check'],
-    limit: 2 * MINUTE,
-  },
-  { name: 'dead-code', command: ['knip'], limit: 3 * MINUTE },
-  { name: 'unit', command: vitest('unit', 'vitest.config.ts'), limit: 20 * MINUTE, tests: true },
-  {
-    name: 'programs',
-    command: [process.execPath, 'dist/scripts/test-programs.js'],
-    limit: 45 * MINUTE,
-    // It prints nothing when all are installed, and progress during the minutes of a first run.
-    live: true,
-  },
-  integration('systems', { files: [SYSTEMS], filters: [] }, 20 * MINUTE),
-  integration(
-    'integration',
-    { files: [], filters: ['--exclude', `${SYSTEMS}**`, ...(nightly ? [] : ['--tags-filter', '!nightly'])] },
-    180 * MINUTE,
-  ),
-  { ...integration('smoke', { files: SMOKE, filters: [] }, 20 * MINUTE), onlyByName: true },
-  {
-    name: 'faults-build',
-    command: ['tsc', '-p', 'tsconfig.faults.json', '--noCheck'],
-    limit: 5 * MINUTE,
-  },
-  {
-    name: 'faults',
-    command: [
-      process.execPath,
-      'dist/test/faults/main.js',
-      ...['--seed', '1', '--faults', '40', '--journeys', '5', '--seconds', '120', '--pause', '10'],
-      ...['--piece', 'selector-apply'],
-      ...['--report', join(results, 'faults.json')],
+const format = check('format', ['oxfmt', '--check'], { advice: 'run "npm run format"' });
+const types = [
+  check('types', ['tsc', '-p', 'tsconfig.check.json']),
+  check('page-types', ['tsc', '-p', 'components/console/web']),
+];
+const lint = check('lint', ['oxlint']);
+// Builds only what is outdated, and without a type check.
+const build = check('build', ['npm', 'run', '--silent', 'prepare'], { isPrerequisite: true });
+const programs = check('programs', node('scripts/test-programs'), {
+  limitMinutes: 45,
+  isPrerequisite: true,
+  live: true,
+});
+const unit = check('unit', vitest('vitest.config.ts'), { files: filesOf('unit'), limitMinutes: 30 });
+
+/** Most of these use one processor, and tests with servers use all of them. */
+const WITHOUT_SERVERS = [
+  [types, [build, check('generated', node('scripts/generate', '--check'))]],
+  [[programs, lint, check('dead-code', ['knip']), format], [unit]],
+];
+
+/** @param {number} seed @returns {Plan} */
+function planSoak(seed) {
+  const taking = (expectedMinutes, step) => ({
+    ...step,
+    expectedMinutes,
+    limitMinutes: 15 + 3 * expectedMinutes,
+  });
+  const program = (file) => (name, minutes, args) =>
+    taking(minutes, check(name, node(file, ...args.split(' '))));
+  const [faults, fuzz, mutate] = ['test/faults/main', 'test/fuzz/main', 'scripts/mutation-check'].map(
+    program,
+  );
+  const models = (name, minutes, cases) =>
+    taking(minutes, {
+      name,
+      command: [...unit.command, '--testTimeout=0'],
+      files: unit.files.filter((file) => /^test\/fuzz\/(placement|migration|task-flow)\//.test(file)),
+      env: { DROVER_PLACEMENT_CASES: cases, DROVER_SCHEDULES: cases, DROVER_FUZZ_CASES: cases },
+    });
+  const compile = (name) =>
+    check(`build-${name}`, ['tsc', '-p', `tsconfig.${name}.json`, '--noCheck'], { isPrerequisite: true });
+  const smallLoad = {
+    DROVER_BIG_EXECUTIONS: '500',
+    DROVER_BIG_PLANS: '50',
+    DROVER_BIG_WORKSPACES: '15',
+    DROVER_BIG_WORKSPACE_RUNS: '3',
+    DROVER_BIG_KILLING_SECONDS: '90',
+  };
+  return [
+    ...inOrder(build, programs, compile('faults'), compile('fuzz')),
+    [
+      [
+        faults(
+          'faults-plans',
+          5,
+          `--seed ${seed} --faults 40 --journeys 5 --seconds 120 --pause 10 --piece selector-apply`,
+        ),
+      ],
+      [
+        fuzz('fuzz-admission', 1, `--seed ${seed} --cases 10000`),
+        fuzz('fuzz-undo', 1, `--seed ${seed} --cases 2000 --undo`),
+        mutate('mutations-unit', 4, '--guards tests,built'),
+      ],
     ],
-    limit: 20 * MINUTE,
-    tests: true,
-    env: SQL_ENV,
-  },
-  {
-    name: 'sql-grammar',
-    command: [process.execPath, 'dist/scripts/sql-grammar.js'],
-    limit: 15 * MINUTE,
-    env: SQL_ENV,
-  },
-];
+    ...inOrder(
+      taking(10, onServers('fault-samples', filesOf('fault-samples'))),
+      taking(12, onServers('load', filesOf('load'), smallLoad)),
+      models('fuzz-models', 3, '1000'),
+      mutate('mutations-servers', 25, '--guards servers'),
+      mutate('mutations-faults', 25, '--guards faults'),
+      // The same kinds of runs at their full sizes.
+      faults('long-plans', 60, `--seed ${seed} --faults 330`),
+      faults('long-replicas', 30, `--seed ${seed} --faults 120 --replicas 2`),
+      faults('long-terraform', 30, `terraform --seed ${seed}`),
+      faults('long-placement', 45, 'placement'),
+      faults('long-task-flow', 60, 'flow'),
+      faults('long-migration', 45, 'migration'),
+      faults('long-kafka', 30, 'migration --kafka'),
+      fuzz('long-admission', 20, `--seed ${seed} --cases 100000`),
+      models('long-models', 30, '10000'),
+      taking(60, onServers('long-load', filesOf('load'), { DROVER_TEST_STACKS: '1' })),
+    ),
+  ];
+}
 
-/**
- * The steps of `npm test`. Phases run in order. Each phase holds sequences that run in parallel, and the steps of a
- * sequence run in order. Most checks use one processor, and tests with servers use all of them.
- */
-export const QUICK = [
-  [
-    ['types', 'page-types'],
-    ['build', 'generated'],
+/** @type {Record<string, (seed: number) => Plan>} */
+export const SUITES = {
+  quick: () => [...WITHOUT_SERVERS, ...inOrder(onServers('systems', filesOf('systems')))],
+  full: () => [
+    ...WITHOUT_SERVERS,
+    ...inOrder(
+      onServers('integration', filesOf('systems', ...SYSTEMS)),
+      check('sql-grammar', node('scripts/sql-grammar'), { usesSqlLog: true }),
+    ),
   ],
-  [['programs', 'lint', 'dead-code', 'format'], ['unit']],
-  [['systems']],
-];
+  release: () => inOrder(build, programs, onServers('release', filesOf('release'))),
+  soak: planSoak,
+};
 
-/** `npm run test:full`. */
-export const FULL = [
-  ...QUICK,
-  [['faults-build', 'faults']],
-  [['integration']],
-  [['smoke']],
-  [['sql-grammar']],
-];
-
-/** Returns the step sequences for the inner loop: the checks that the changed files can affect, without servers. */
-export function stepsForChanges(commit) {
+/** The inner loop: the checks that changed files can affect, without servers. @param {string} commit @returns {Plan} */
+export function planForChanges(commit) {
   const git = (...args) => execFileSync('git', args, { encoding: 'utf8' }).split('\n');
   const files = [
     ...new Set([...git('diff', '--name-only', commit), ...git('ls-files', '--others', '--exclude-standard')]),
   ].filter((file) => file !== '' && existsSync(file));
   const code = files.filter((file) => /\.(js|tsx?)$/.test(file));
-  const stepOf = (wanted) => allSteps().find(({ name }) => name === wanted);
-  const format = {
-    name: 'format',
-    command: ['oxfmt', '--check', '--no-error-on-unmatched-pattern', ...files],
-    limit: MINUTE,
-    advice: FORMAT,
-  };
-  const unit = {
-    ...stepOf('unit'),
-    command: [...vitest('unit', 'vitest.config.ts'), '--changed', commit, '--passWithNoTests'],
-  };
-  const lint = { name: 'lint', command: ['oxlint', ...code], limit: 5 * MINUTE };
+  const adding = (step, ...args) => ({ ...step, files: undefined, command: [...step.command, ...args] });
   return [
-    [...(files.length > 0 ? [format] : []), stepOf('types'), stepOf('page-types')],
-    ...(code.length > 0 ? [[lint]] : []),
-    [unit],
+    [
+      [...(files.length > 0 ? [adding(format, '--no-error-on-unmatched-pattern', ...files)] : []), ...types],
+      code.length > 0 ? [adding(lint, ...code)] : [],
+      [adding(unit, '--changed', commit, '--passWithNoTests')],
+    ],
   ];
 }

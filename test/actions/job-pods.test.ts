@@ -122,68 +122,59 @@ describe.concurrent('a Job that is stopped', () => {
     expect(condition(ended, 'StopUnconfirmed')).toBeUndefined();
   });
 
-  it(
-    'by its timeout delays the next stage until its pods are gone [S3.26]',
-    { tags: ['nightly'] },
-    async ({ expect }) => {
-      const plan = unique('late');
-      await stack.workflow(plan, {
-        actions: [job({ ...HANG, [fakePodAnnotations.stop]: '3s' }, { timeout: '1s' })],
-      });
-      await stack.workflow(`${plan}-next`, {
-        actions: [{ name: 'next', type: 'Wait', wait: { duration: '1s' } }],
-      });
-      await stack.plan(plan, {
-        stages: [
-          { name: 'first', failurePolicy: 'Continue', workflows: [{ workflowRef: { name: plan } }] },
-          { name: 'second', workflows: [{ workflowRef: { name: `${plan}-next` } }] },
-        ],
-      });
-      const execution = await stack.execute(plan);
-      await stack.until(execution, messageMatches(/waiting for its pods to terminate/));
-      const begun = await stack.until(execution, (now) => actionAt(now, 1, 0, 0)?.phase === 'Running');
-      expect(await podsOf(execution)).toEqual([]);
-      expect(actionAt(begun, 0, 0, 0)).toMatchObject({
-        phase: 'Failed',
-        reason: 'Timeout',
-        message: expect.stringMatching(/did not finish within 1s.*; .*its pods are gone/),
-      });
-      await stack.ended(execution);
-    },
-  );
+  it('by its timeout delays the next stage until its pods are gone [S3.26]', async ({ expect }) => {
+    const plan = unique('late');
+    await stack.workflow(plan, {
+      actions: [job({ ...HANG, [fakePodAnnotations.stop]: '3s' }, { timeout: '1s' })],
+    });
+    await stack.workflow(`${plan}-next`, {
+      actions: [{ name: 'next', type: 'Wait', wait: { duration: '1s' } }],
+    });
+    await stack.plan(plan, {
+      stages: [
+        { name: 'first', failurePolicy: 'Continue', workflows: [{ workflowRef: { name: plan } }] },
+        { name: 'second', workflows: [{ workflowRef: { name: `${plan}-next` } }] },
+      ],
+    });
+    const execution = await stack.execute(plan);
+    await stack.until(execution, messageMatches(/waiting for its pods to terminate/));
+    const begun = await stack.until(execution, (now) => actionAt(now, 1, 0, 0)?.phase === 'Running');
+    expect(await podsOf(execution)).toEqual([]);
+    expect(actionAt(begun, 0, 0, 0)).toMatchObject({
+      phase: 'Failed',
+      reason: 'Timeout',
+      message: expect.stringMatching(/did not finish within 1s.*; .*its pods are gone/),
+    });
+    await stack.ended(execution);
+  });
 
-  it(
-    'on a dead node ends within the time limit, reports the pod and node, and can be reverted [S3.27]',
-    { tags: ['nightly'] },
-    async ({ expect }) => {
-      const plan = unique('dead');
-      const execution = await cancelled(
-        plan,
-        job(NEVER_STOPS, { spec: { terminationGracePeriodSeconds: 1 } }),
-      );
-      const cancelledAt = Date.now();
-      const ended = await stack.ended(execution);
-      expect(Date.now() - cancelledAt).toBeLessThan(20_000);
-      const [pod] = await podsOf(execution);
-      const place = `pod ${stack.namespace}/${pod?.metadata.name} on node ${pod?.spec?.nodeName}`;
-      expect(ended.status?.phase).toBe('Cancelled');
-      expect(condition(ended, 'StopUnconfirmed')).toMatchObject({
+  it('on a dead node ends within the time limit, reports the pod and node, and can be reverted [S3.27]', async ({
+    expect,
+  }) => {
+    const plan = unique('dead');
+    const execution = await cancelled(plan, job(NEVER_STOPS, { spec: { terminationGracePeriodSeconds: 1 } }));
+    const cancelledAt = Date.now();
+    const ended = await stack.ended(execution);
+    expect(Date.now() - cancelledAt).toBeLessThan(20_000);
+    const [pod] = await podsOf(execution);
+    const place = `pod ${stack.namespace}/${pod?.metadata.name} on node ${pod?.spec?.nodeName}`;
+    expect(ended.status?.phase).toBe('Cancelled');
+    expect(condition(ended, 'StopUnconfirmed')).toMatchObject({
+      status: 'True',
+      reason: 'PodsDidNotEnd',
+      message: expect.stringContaining(`"${place}"`),
+    });
+    expect((await stack.getPlan(plan)).status?.currentExecution).toBeUndefined();
+
+    const reverted = await stack.ended(await stack.revert(execution));
+    expect(reverted.status?.phase).toBe('Succeeded');
+    for (const one of [reverted, await stack.get(execution)]) {
+      expect(condition(one, 'FullyReverted')).toMatchObject({
         status: 'True',
-        reason: 'PodsDidNotEnd',
-        message: expect.stringContaining(`"${place}"`),
+        message: expect.stringContaining(`may still be running in "${place}"`),
       });
-      expect((await stack.getPlan(plan)).status?.currentExecution).toBeUndefined();
-
-      const reverted = await stack.ended(await stack.revert(execution));
-      expect(reverted.status?.phase).toBe('Succeeded');
-      for (const one of [reverted, await stack.get(execution)]) {
-        expect(condition(one, 'FullyReverted')).toMatchObject({
-          status: 'True',
-          message: expect.stringContaining(`may still be running in "${place}"`),
-        });
-      }
-    },
-  );
+    }
+  });
 
   it('by an account that cannot list pods or delete the Job is reported as possibly still running [S3.27]', async ({
     expect,
@@ -219,71 +210,65 @@ describe.concurrent('a Job that is stopped', () => {
 });
 
 describe.concurrent('a leftover Job', () => {
-  it(
-    'is waited for if its stage was terminated externally, and the run reports the wait [S5.42]',
-    { tags: ['nightly'] },
-    async ({ expect }) => {
-      const plan = unique('torn');
-      await stack.simplePlan(plan, [job({ ...HANG, [fakePodAnnotations.stop]: '12s' })]);
-      const execution = await stack.execute(plan);
-      await onlyPod(execution);
-      const { status } = await stack.get(execution);
-      await stack.temporal.workflow.getHandle(`${status?.temporal?.workflowId}/s0`).terminate('test');
-      const waiting = await stack.until(execution, ({ status: now }) =>
-        /waiting for its pods to terminate: pod/.test(now?.message ?? ''),
-      );
-      expect(waiting.status?.phase).toBe('Running');
-      const ended = await stack.ended(execution);
-      expect(await podsOf(execution)).toEqual([]);
-      expect(ended.status?.phase).toBe('Failed');
-      expect(actionAt(ended, 0, 0, 0)?.message).toMatch(/its pods are gone/);
-    },
-  );
+  it('is waited for if its stage was terminated externally, and the run reports the wait [S5.42]', async ({
+    expect,
+  }) => {
+    const plan = unique('torn');
+    await stack.simplePlan(plan, [job({ ...HANG, [fakePodAnnotations.stop]: '12s' })]);
+    const execution = await stack.execute(plan);
+    await onlyPod(execution);
+    const { status } = await stack.get(execution);
+    await stack.temporal.workflow.getHandle(`${status?.temporal?.workflowId}/s0`).terminate('test');
+    const waiting = await stack.until(execution, ({ status: now }) =>
+      /waiting for its pods to terminate: pod/.test(now?.message ?? ''),
+    );
+    expect(waiting.status?.phase).toBe('Running');
+    const ended = await stack.ended(execution);
+    expect(await podsOf(execution)).toEqual([]);
+    expect(ended.status?.phase).toBe('Failed');
+    expect(actionAt(ended, 0, 0, 0)?.message).toMatch(/its pods are gone/);
+  });
 
-  it(
-    'is replaced by a hook only after its pods are gone or the wait has expired',
-    { tags: ['nightly'] },
-    async ({ expect }) => {
-      const plan = unique('room');
-      const { namespace } = stack;
-      const hook = job({ [fakePodAnnotations.duration]: '100ms' });
-      const { metadata } = await stack.simplePlan(plan, [
-        { ...hook, hookType: 'pre-install', hookCleanup: { beforeCreate: true } },
-      ]);
-      const run = { plan: { namespace, name: metadata.name } } as Parameters<typeof hookId>[0]['run'];
-      const labels = {
-        [LABELS.hook]: hookId({ run, at: { stage: 0, workflow: 0, action: 0 }, name: 'act' }),
-      };
-      await stack.create({
-        apiVersion: 'batch/v1',
-        kind: 'Job',
-        metadata: { name: `${plan}-old`, namespace, labels },
-        spec: {
-          template: {
-            metadata: { annotations: NEVER_STOPS, labels: { ...labels, old: plan } },
-            spec: {
-              restartPolicy: 'Never',
-              terminationGracePeriodSeconds: 1,
-              containers: [{ name: 'main', image: 'example/none' }],
-            },
+  it('is replaced by a hook only after its pods are gone or the wait has expired', async ({ expect }) => {
+    const plan = unique('room');
+    const { namespace } = stack;
+    const hook = job({ [fakePodAnnotations.duration]: '100ms' });
+    const { metadata } = await stack.simplePlan(plan, [
+      { ...hook, hookType: 'pre-install', hookCleanup: { beforeCreate: true } },
+    ]);
+    const run = { plan: { namespace, name: metadata.name } } as Parameters<typeof hookId>[0]['run'];
+    const labels = {
+      [LABELS.hook]: hookId({ run, at: { stage: 0, workflow: 0, action: 0 }, name: 'act' }),
+    };
+    await stack.create({
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: `${plan}-old`, namespace, labels },
+      spec: {
+        template: {
+          metadata: { annotations: NEVER_STOPS, labels: { ...labels, old: plan } },
+          spec: {
+            restartPolicy: 'Never',
+            terminationGracePeriodSeconds: 1,
+            containers: [{ name: 'main', image: 'example/none' }],
           },
         },
-      });
-      const [old] = await poll(
-        () => podsWhere(`old=${plan}`),
-        (pods) => pods[0]?.status?.phase === 'Running',
-      );
-      const began = Date.now();
-      const ended = await stack.ended(await stack.execute(plan, { mode: 'Install' }));
-      expect(ended.status?.phase).toBe('Succeeded');
-      // The grace period plus the additional wait.
-      expect(Date.now() - began).toBeGreaterThan(3_000);
-      expect(Date.now() - began).toBeLessThan(20_000);
-      expect(condition(ended, 'StopUnconfirmed')?.message).toContain(
-        `"pod ${namespace}/${old?.metadata.name} on node`,
-      );
-    },
-  );
+      },
+    });
+    const [old] = await poll(
+      () => podsWhere(`old=${plan}`),
+      (pods) => pods[0]?.status?.phase === 'Running',
+    );
+    const began = Date.now();
+    const ended = await stack.ended(await stack.execute(plan, { mode: 'Install' }));
+    expect(ended.status?.phase).toBe('Succeeded');
+    // The grace period plus the additional wait.
+    expect(Date.now() - began).toBeGreaterThan(3_000);
+    expect(Date.now() - began).toBeLessThan(20_000);
+    expect(condition(ended, 'StopUnconfirmed')?.message).toContain(
+      `"pod ${namespace}/${old?.metadata.name} on node`,
+    );
+  });
 });
 
 describe.concurrent('a Job that does not run', () => {

@@ -106,31 +106,27 @@ describe('a Subscription per cluster', () => {
     await pollUntilEqual(() => sites.deployed('a'), {});
   });
 
-  it(
-    'resumes after the worker is killed, without repeating completed clusters [S3.42]',
-    { tags: ['nightly'] },
-    async () => {
-      await sites.fail('b', 'image cannot be pulled');
-      await stack.simplePlan('killed', [rollout('killed', { maxConcurrentClusters: 1 })]);
-      const execution = await stack.execute('killed');
-      await untilPhases(execution, ['a Succeeded', 'b Running', 'c Pending']);
-      await pollUntilEqual(async () => (await uidOf('killed', 'b')) !== undefined, true);
-      const before = [await uidOf('killed', 'a'), await uidOf('killed', 'b')];
-      await kill('worker');
-      await sites.fail('b', null);
-      await restartDeadComponents();
-      const ended = await stack.ended(execution);
-      expect(ended.status?.phase).toBe('Succeeded');
-      expect([await uidOf('killed', 'a'), await uidOf('killed', 'b')]).toEqual(before);
-      expect((await child('killed', 'a'))?.metadata.generation).toBe(1);
-      const { items } = await stack.kube.list(
-        { apiVersion: APPS, kind: 'Subscription' },
-        { namespace: stack.namespace },
-      );
-      expect(items.filter(({ metadata }) => metadata.name.startsWith('killed'))).toHaveLength(3);
-      await stack.ended(await stack.revert(ended));
-    },
-  );
+  it('resumes after the worker is killed, without repeating completed clusters [S3.42]', async () => {
+    await sites.fail('b', 'image cannot be pulled');
+    await stack.simplePlan('killed', [rollout('killed', { maxConcurrentClusters: 1 })]);
+    const execution = await stack.execute('killed');
+    await untilPhases(execution, ['a Succeeded', 'b Running', 'c Pending']);
+    await pollUntilEqual(async () => (await uidOf('killed', 'b')) !== undefined, true);
+    const before = [await uidOf('killed', 'a'), await uidOf('killed', 'b')];
+    await kill('worker');
+    await sites.fail('b', null);
+    await restartDeadComponents();
+    const ended = await stack.ended(execution);
+    expect(ended.status?.phase).toBe('Succeeded');
+    expect([await uidOf('killed', 'a'), await uidOf('killed', 'b')]).toEqual(before);
+    expect((await child('killed', 'a'))?.metadata.generation).toBe(1);
+    const { items } = await stack.kube.list(
+      { apiVersion: APPS, kind: 'Subscription' },
+      { namespace: stack.namespace },
+    );
+    expect(items.filter(({ metadata }) => metadata.name.startsWith('killed'))).toHaveLength(3);
+    await stack.ended(await stack.revert(ended));
+  });
 
   it('stops the rollout when cancelled, and a revert undoes the clusters that had started [S3.43]', async () => {
     await sites.fail('b', 'image cannot be pulled');

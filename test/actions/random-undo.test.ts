@@ -17,7 +17,7 @@ import type { UndoFuzzKind } from '../fuzz/undo/scenario.js';
 import { openActionTestEnvironment } from '../support/attempts.js';
 import type { ActionTestEnvironment } from '../support/attempts.js';
 import { servers } from '../support/servers.js';
-import { poll } from '../support/stack.js';
+import { poll } from '../support/poll.js';
 
 const { DROVER_FUZZ_CASES: requestedCases, DROVER_FUZZ_SEED: seed = '6' } = process.env;
 

@@ -217,9 +217,8 @@ describe.each(CASES)('the $title', ({ type, rbac, subresource, body, part, path,
       expect(await values(a, b, gone, replaced, late)).toEqual([1, 2, undefined, 7, 8]);
     });
 
-    it.runIf(subresource === 'scale')(
-      'is restored on a selected object that the undo of a later Delete has created again [S8.13]',
-      async () => {
+    if (subresource === 'scale')
+      it('is restored on a selected object that the undo of a later Delete has created again [S8.13]', async () => {
         const [own, foreign] = [`${name}-own`, `${name}-foreign`];
         await Promise.all([create(own, 3), create(foreign, 4)]);
         const stop = driveResource(testEnv, selected(operation, 0));
@@ -232,8 +231,7 @@ describe.each(CASES)('the $title', ({ type, rbac, subresource, body, part, path,
         await create(foreign, 0);
         for (const action of [remove, stop]) expect(await action.undo()).toMatchObject({ kind: 'succeeded' });
         expect(await values(own, foreign)).toEqual([3, 0]);
-      },
-    );
+      });
 
     it('needs only the documented permissions [S8.16]', async () => {
       await create(name, 3);

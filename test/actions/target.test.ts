@@ -205,7 +205,7 @@ describe('actions with a target', () => {
     expect(await find(targetKube, 'ConfigMap', 'two')).toBeDefined();
   });
 
-  it('find their Job again after the cluster restarts', { tags: ['nightly'] }, async () => {
+  it('find their Job again after the cluster restarts', async () => {
     const pod = {
       metadata: { annotations: { 'sim.drover.dev/duration': '4s' } },
       spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'example/none' }] },

@@ -71,53 +71,49 @@ it('shares one certificate among replicas that start at the same time', async ()
   expect((await sources[0]?.read())?.cert).toBe(renewed.cert);
 });
 
-it(
-  'renews, replaces and recreates certificates without failing a create',
-  { tags: ['nightly'] },
-  async () => {
-    // Long enough for a busy machine, but short enough to see several renewals. Each happens at two thirds of the
-    // lifetime.
-    await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
-    const failures: string[] = [];
-    const stop = new AbortController();
-    let created = 0;
-    const load = (async () => {
-      while (!stop.signal.aborted) {
-        await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] }).then(
-          () => (created += 1),
-          (error: unknown) => failures.push(String(error)),
-        );
-        await sleep(50);
-      }
-    })();
-    const certificates = new Set<string | undefined>();
-    const waitForCertificates = (wanted: number): Promise<unknown> =>
-      poll(
-        async () => certificates.add((await secret()).data['tls.crt']),
-        (all) => all.size >= wanted,
+it('renews, replaces and recreates certificates without failing a create', async () => {
+  // Long enough for a busy machine, but short enough to see several renewals. Each happens at two thirds of the
+  // lifetime.
+  await restart({ DROVER_WEBHOOK_CERTIFICATE_LIFE: '9s' });
+  const failures: string[] = [];
+  const stop = new AbortController();
+  let created = 0;
+  const load = (async () => {
+    while (!stop.signal.aborted) {
+      await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] }).then(
+        () => (created += 1),
+        (error: unknown) => failures.push(String(error)),
       );
-    await waitForCertificates(2);
-    const countCas = async (): Promise<number> =>
-      Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
-        .toString()
-        .split('BEGIN').length - 1;
-    expect(await countCas()).toBe(1);
-    // A CA whose key is lost is replaced with a new one.
-    await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
-    await poll(countCas, (count) => count === 2);
-    await waitForCertificates(4);
-    await stack.kube.delete(secretKey);
-    await poll(
-      () => stack.kube.get(secretKey),
-      (found) => found !== undefined,
+      await sleep(50);
+    }
+  })();
+  const certificates = new Set<string | undefined>();
+  const waitForCertificates = (wanted: number): Promise<unknown> =>
+    poll(
+      async () => certificates.add((await secret()).data['tls.crt']),
+      (all) => all.size >= wanted,
     );
-    await waitForCertificates(6);
-    stop.abort();
-    await load;
-    expect(failures).toEqual([]);
-    expect(created).toBeGreaterThan(50);
-  },
-);
+  await waitForCertificates(2);
+  const countCas = async (): Promise<number> =>
+    Buffer.from((await secret()).data['ca.crt'] ?? '', 'base64')
+      .toString()
+      .split('BEGIN').length - 1;
+  expect(await countCas()).toBe(1);
+  // A CA whose key is lost is replaced with a new one.
+  await stack.kube.patch(secretKey, { data: { 'ca.key': '' } }, { kind: 'merge' });
+  await poll(countCas, (count) => count === 2);
+  await waitForCertificates(4);
+  await stack.kube.delete(secretKey);
+  await poll(
+    () => stack.kube.get(secretKey),
+    (found) => found !== undefined,
+  );
+  await waitForCertificates(6);
+  stop.abort();
+  await load;
+  expect(failures).toEqual([]);
+  expect(created).toBeGreaterThan(50);
+});
 
 it('recreates a deleted webhook configuration', async () => {
   const key = {
@@ -133,40 +129,36 @@ it('recreates a deleted webhook configuration', async () => {
   expect(back).toMatchObject({ webhooks: expect.arrayContaining([expect.anything()]) });
 });
 
-it(
-  'reports an expired certificate file, and recovers without a restart when it is replaced',
-  { tags: ['nightly'] },
-  async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'drover-webhook-'));
-    const files = {
-      DROVER_WEBHOOK_CERT: join(folder, 'tls.crt'),
-      DROVER_WEBHOOK_KEY: join(folder, 'tls.key'),
-      DROVER_WEBHOOK_CA: join(folder, 'ca.crt'),
-    };
-    const validFor = (ms: number) => ({
-      notBefore: new Date(Date.now() - 60_000),
-      notAfter: new Date(Date.now() + ms),
+it('reports an expired certificate file, and recovers without a restart when it is replaced', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'drover-webhook-'));
+  const files = {
+    DROVER_WEBHOOK_CERT: join(folder, 'tls.crt'),
+    DROVER_WEBHOOK_KEY: join(folder, 'tls.key'),
+    DROVER_WEBHOOK_CA: join(folder, 'ca.crt'),
+  };
+  const validFor = (ms: number) => ({
+    notBefore: new Date(Date.now() - 60_000),
+    notAfter: new Date(Date.now() + ms),
+  });
+  const ca = await createCertificateAuthority('of a test', validFor(3_600_000));
+  const provide = async (ms: number): Promise<void> => {
+    const { cert, key } = await issueCertificate(ca, {
+      commonName: 'webhook',
+      hosts: ['127.0.0.1'],
+      usage: ['server'],
+      validity: validFor(ms),
     });
-    const ca = await createCertificateAuthority('of a test', validFor(3_600_000));
-    const provide = async (ms: number): Promise<void> => {
-      const { cert, key } = await issueCertificate(ca, {
-        commonName: 'webhook',
-        hosts: ['127.0.0.1'],
-        usage: ['server'],
-        validity: validFor(ms),
-      });
-      await writeFile(files.DROVER_WEBHOOK_CERT, cert);
-      await writeFile(files.DROVER_WEBHOOK_KEY, key);
-    };
-    await writeFile(files.DROVER_WEBHOOK_CA, ca.cert);
-    await provide(30_000);
-    await restart(files);
-    const port = (await readState(dataPaths(servers.dataDir).state))?.ports.bridgeHealth;
-    const readiness = () => fetch(`http://127.0.0.1:${port}/readyz`);
-    const unready = await poll(readiness, ({ ok }) => !ok);
-    expect(await unready.text()).toMatch(/tls\.crt.* expired on .*: renew it/);
-    await provide(3_000_000);
-    await poll(readiness, ({ ok }) => ok);
-    await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] });
-  },
-);
+    await writeFile(files.DROVER_WEBHOOK_CERT, cert);
+    await writeFile(files.DROVER_WEBHOOK_KEY, key);
+  };
+  await writeFile(files.DROVER_WEBHOOK_CA, ca.cert);
+  await provide(30_000);
+  await restart(files);
+  const port = (await readState(dataPaths(servers.dataDir).state))?.ports.bridgeHealth;
+  const readiness = () => fetch(`http://127.0.0.1:${port}/readyz`);
+  const unready = await poll(readiness, ({ ok }) => !ok);
+  expect(await unready.text()).toMatch(/tls\.crt.* expired on .*: renew it/);
+  await provide(3_000_000);
+  await poll(readiness, ({ ok }) => ok);
+  await stack.workflow(unique('w'), { actions: [http('a', 'http://x/')] });
+});

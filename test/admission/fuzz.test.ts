@@ -178,7 +178,7 @@ async function checkAdmission(kind: Kind, spec: unknown, excused: readonly strin
 
 it(
   `never crashes or admits an invalid object among ${numRuns} random ones`,
-  { tags: ['nightly'], timeout: 120_000 + numRuns * 200 },
+  { timeout: 120_000 + numRuns * 200 },
   async () => {
     const count = { in: 0, out: 0 };
     await fc.assert(
@@ -199,42 +199,38 @@ it(
   },
 );
 
-it(
-  'admits every object of a scenario that the data model allows [S6.17]',
-  { tags: ['nightly'], timeout: 300_000 },
-  async () => {
-    await fc.assert(
-      fc.asyncProperty(fc.gen(), async (g) => {
-        const story = generateValidScenario(createDice(g));
-        // Give each scenario unique names, so that its plans do not resolve another scenario's workflows.
-        const suffix = unique('s');
-        const text = JSON.stringify(story)
-          .replaceAll(/"name":"(w\d|outer)"/g, `"name":"$1-${suffix}"`)
-          .replaceAll('"namespace":"ns"', `"namespace":"${stack.namespace}"`)
-          .replaceAll('"namespace":"other"', `"namespace":"${stack.namespace}"`);
-        const { workflows, plans, executions } = JSON.parse(
-          text.replaceAll('"plan":{"name":"q"}', `"plan":{"name":"q-${suffix}"}`),
-        ) as typeof story;
-        for (const { name: id, spec } of workflows) {
-          expect(await submitObject(stack.namespace, 'DRWorkflow', id, spec)).toMatchObject({
-            message: '',
-            status: 201,
-          });
-        }
-        for (const { name: id, spec } of plans) {
-          expect(await submitObject(stack.namespace, 'DRPlan', `${id}-${suffix}`, spec)).toMatchObject({
-            message: '',
-            status: 201,
-          });
-        }
-        const run = { ...(executions[0]?.spec as object), planRef: `p-${suffix}` };
-        // Use a dry run, because these plans must not execute.
-        const response = await submitObject(stack.namespace, 'DRPlanExecution', `e-${suffix}`, run, {
-          dryRun: true,
+it('admits every object of a scenario that the data model allows [S6.17]', { timeout: 300_000 }, async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.gen(), async (g) => {
+      const story = generateValidScenario(createDice(g));
+      // Give each scenario unique names, so that its plans do not resolve another scenario's workflows.
+      const suffix = unique('s');
+      const text = JSON.stringify(story)
+        .replaceAll(/"name":"(w\d|outer)"/g, `"name":"$1-${suffix}"`)
+        .replaceAll('"namespace":"ns"', `"namespace":"${stack.namespace}"`)
+        .replaceAll('"namespace":"other"', `"namespace":"${stack.namespace}"`);
+      const { workflows, plans, executions } = JSON.parse(
+        text.replaceAll('"plan":{"name":"q"}', `"plan":{"name":"q-${suffix}"}`),
+      ) as typeof story;
+      for (const { name: id, spec } of workflows) {
+        expect(await submitObject(stack.namespace, 'DRWorkflow', id, spec)).toMatchObject({
+          message: '',
+          status: 201,
         });
-        expect(response).toMatchObject({ message: '', status: 201 });
-      }),
-      { numRuns: 40, seed, endOnFailure: true },
-    );
-  },
-);
+      }
+      for (const { name: id, spec } of plans) {
+        expect(await submitObject(stack.namespace, 'DRPlan', `${id}-${suffix}`, spec)).toMatchObject({
+          message: '',
+          status: 201,
+        });
+      }
+      const run = { ...(executions[0]?.spec as object), planRef: `p-${suffix}` };
+      // Use a dry run, because these plans must not execute.
+      const response = await submitObject(stack.namespace, 'DRPlanExecution', `e-${suffix}`, run, {
+        dryRun: true,
+      });
+      expect(response).toMatchObject({ message: '', status: 201 });
+    }),
+    { numRuns: 40, seed, endOnFailure: true },
+  );
+});

@@ -117,7 +117,7 @@ it('lets a user force the deletion, and explains how in an Event', async () => {
   await unadmitted.kube.delete(keyOf(revert));
 });
 
-it('deletes a namespace that has a running revert and its target', { tags: ['nightly'] }, async () => {
+it('deletes a namespace that has a running revert and its target', async () => {
   const terminating = await openStack('held-going');
   await startSlowRevert(terminating, 30_000);
   await terminating.close();

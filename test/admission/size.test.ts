@@ -59,21 +59,17 @@ it('reviews an ordinary workflow in a few milliseconds', async () => {
   );
 });
 
-it(
-  'reviews workflows, plans and executions with 2,000 actions in time [S6.9]',
-  { tags: ['nightly'] },
-  async () => {
-    const workflow = { parameters: [site], actions: actions(2000) };
-    expect(await measureReviewCost('DRWorkflow', workflow)).toBeLessThan(3);
-    await stack.workflow('large', workflow);
-    const plan: DRPlanSpec = { stages: [{ name: 's', workflows: [{ workflowRef: { name: 'large' } }] }] };
-    expect(await measureReviewCost('DRPlan', plan)).toBeLessThan(3);
-    await stack.plan('large', plan);
-    expect(
-      await measureReviewCost('DRPlanExecution', { planRef: 'large', operationType: 'Execute' }),
-    ).toBeLessThan(3);
-  },
-);
+it('reviews workflows, plans and executions with 2,000 actions in time [S6.9]', async () => {
+  const workflow = { parameters: [site], actions: actions(2000) };
+  expect(await measureReviewCost('DRWorkflow', workflow)).toBeLessThan(3);
+  await stack.workflow('large', workflow);
+  const plan: DRPlanSpec = { stages: [{ name: 's', workflows: [{ workflowRef: { name: 'large' } }] }] };
+  expect(await measureReviewCost('DRPlan', plan)).toBeLessThan(3);
+  await stack.plan('large', plan);
+  expect(
+    await measureReviewCost('DRPlanExecution', { planRef: 'large', operationType: 'Execute' }),
+  ).toBeLessThan(3);
+});
 
 it('admits 200 stages, but rejects one action over the limit for a run [SEC11] [S6.9]', async () => {
   await stack.workflow('ten', { parameters: [site], actions: actions(10) });

@@ -84,7 +84,7 @@ it('rejects creates but allows everything else while the bridge is down, and rec
   await stack.simplePlan(unique('back'), [http('a', 'http://x/')]);
 });
 
-it('deletes a namespace while the bridge is down [S5.56]', { tags: ['nightly'] }, async () => {
+it('deletes a namespace while the bridge is down [S5.56]', async () => {
   const terminating = await openStack('away-going');
   await terminating.simplePlan('p', [http('a', 'http://x/')]);
   await kill('bridge');

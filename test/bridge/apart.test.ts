@@ -102,51 +102,47 @@ describe('a plan', () => {
 });
 
 describe('drover uninstall', () => {
-  it(
-    'detects a bridge running outside the cluster before it removes anything',
-    { tags: ['nightly'] },
-    async () => {
-      // Renews the claim as a bridge does every 20 s, but more often.
-      const claimTokens = createClaimTokenStore({ kube: stack.kube, namespace: stack.namespace });
-      let count = 0;
-      const renew = async (): Promise<void> => {
-        await claimTokens.read();
-        await claimTokens.write([`word-${(count += 1)}`]);
-      };
-      await renew();
-      const renewing = setInterval(() => void renew(), 400);
-      try {
-        const refused = await drover('uninstall', '--yes');
-        expect(refused).toMatchObject({ code: 3, out: '' });
-        expect(refused.err).toContain(
-          `a bridge is renewing ConfigMap ${stack.namespace}/drover-claim; nothing`,
-        );
-        expect(refused.err).toMatch(/stop the bridge and worker.*--ignore-bridge/s);
-        expect(await stack.getPlan('nobody')).toBeDefined();
-        expect(await drover('uninstall', '--keep-kinds', '--ignore-bridge', '--yes')).toMatchObject({
-          code: 0,
-        });
-      } finally {
-        clearInterval(renewing);
-      }
-      // A stopped bridge no longer renews the claim. The check waits only while another renewal could still arrive.
-      let waits = 0;
-      const findBridge = (): Promise<string | undefined> =>
-        findServingBridge(stack.kube, { claimLivesMs: 2000, onWait: () => (waits += 1) });
-      expect(await poll(findBridge, (found) => found === undefined)).toBeUndefined();
-      // API server timestamps have one-second resolution.
-      await sleep(1000);
-      waits = 0;
-      expect(await findBridge()).toBeUndefined();
-      expect(waits).toBe(0);
-      await stack.kube.delete({
-        apiVersion: 'v1',
-        kind: 'ConfigMap',
-        namespace: stack.namespace,
-        name: CLAIM_CONFIG_MAP,
+  it('detects a bridge running outside the cluster before it removes anything', async () => {
+    // Renews the claim as a bridge does every 20 s, but more often.
+    const claimTokens = createClaimTokenStore({ kube: stack.kube, namespace: stack.namespace });
+    let count = 0;
+    const renew = async (): Promise<void> => {
+      await claimTokens.read();
+      await claimTokens.write([`word-${(count += 1)}`]);
+    };
+    await renew();
+    const renewing = setInterval(() => void renew(), 400);
+    try {
+      const refused = await drover('uninstall', '--yes');
+      expect(refused).toMatchObject({ code: 3, out: '' });
+      expect(refused.err).toContain(
+        `a bridge is renewing ConfigMap ${stack.namespace}/drover-claim; nothing`,
+      );
+      expect(refused.err).toMatch(/stop the bridge and worker.*--ignore-bridge/s);
+      expect(await stack.getPlan('nobody')).toBeDefined();
+      expect(await drover('uninstall', '--keep-kinds', '--ignore-bridge', '--yes')).toMatchObject({
+        code: 0,
       });
-    },
-  );
+    } finally {
+      clearInterval(renewing);
+    }
+    // A stopped bridge no longer renews the claim. The check waits only while another renewal could still arrive.
+    let waits = 0;
+    const findBridge = (): Promise<string | undefined> =>
+      findServingBridge(stack.kube, { claimLivesMs: 2000, onWait: () => (waits += 1) });
+    expect(await poll(findBridge, (found) => found === undefined)).toBeUndefined();
+    // API server timestamps have one-second resolution.
+    await sleep(1000);
+    waits = 0;
+    expect(await findBridge()).toBeUndefined();
+    expect(waits).toBe(0);
+    await stack.kube.delete({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      namespace: stack.namespace,
+      name: CLAIM_CONFIG_MAP,
+    });
+  });
 
   it('refuses while runs are active, cancels them on request, and can keep the CRDs for another controller [S5.40]', async () => {
     await stack.simplePlan('ends', [http('a', 'http://127.0.0.1:9/')], {
@@ -212,61 +208,57 @@ describe('a deletion while Temporal is down', () => {
 });
 
 describe('an etcd restore', () => {
-  it(
-    'triggers a relist, although the watch would resume from a future resourceVersion [S6.19]',
-    { tags: ['nightly'] },
-    async () => {
-      const { kube, namespace } = stack;
-      const key = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name });
-      const write = (name: string, value: string) =>
-        kube.patch(
-          key(name),
-          { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value } },
-          { kind: 'apply', fieldManager: 'test' },
-        );
-      const informer = createInformer<Cacheable & { data?: Record<string, string> }>({
-        kube,
-        apiVersion: 'v1',
-        kind: 'ConfigMap',
-      });
-      const stop = new AbortController();
-      const following = informer.run(stop.signal);
-      const seen = (name: string, value: string | undefined) =>
-        poll(
-          () => Promise.resolve(informer.get(namespace, name)?.data?.['value']),
-          (found) => found === value,
-        );
-      const { etcdEphemeral: folder } = dataPaths(options.dataDir);
-      const restart = async (whileDown: () => Promise<void>): Promise<void> => {
-        const pids = (await readEndpoints(dataPaths(options.dataDir).endpoints))?.pids;
-        for (const pid of [pids?.apiserver, pids?.etcd]) process.kill(pid ?? NaN, 'SIGKILL');
-        await whileDown();
-        await up(options);
-      };
+  it('triggers a relist, although the watch would resume from a future resourceVersion [S6.19]', async () => {
+    const { kube, namespace } = stack;
+    const key = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', namespace, name });
+    const write = (name: string, value: string) =>
+      kube.patch(
+        key(name),
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { value } },
+        { kind: 'apply', fieldManager: 'test' },
+      );
+    const informer = createInformer<Cacheable & { data?: Record<string, string> }>({
+      kube,
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+    });
+    const stop = new AbortController();
+    const following = informer.run(stop.signal);
+    const seen = (name: string, value: string | undefined) =>
+      poll(
+        () => Promise.resolve(informer.get(namespace, name)?.data?.['value']),
+        (found) => found === value,
+      );
+    const { etcdEphemeral: folder } = dataPaths(options.dataDir);
+    const restart = async (whileDown: () => Promise<void>): Promise<void> => {
+      const pids = (await readEndpoints(dataPaths(options.dataDir).endpoints))?.pids;
+      for (const pid of [pids?.apiserver, pids?.etcd]) process.kill(pid ?? NaN, 'SIGKILL');
+      await whileDown();
+      await up(options);
+    };
 
-      await write('kept', 'before');
-      await restart(() => cp(folder, `${folder}-backup`, { recursive: true }));
-      await seen('kept', 'before');
-      await write('kept', 'lost');
-      for (let count = 0; count < 50; count += 1) await write('new', String(count));
-      await seen('new', '49');
-      await restart(async () => {
-        await rm(folder, { recursive: true });
-        await cp(`${folder}-backup`, folder, { recursive: true });
-      });
-      await seen('new', undefined);
-      await seen('kept', 'before');
-      await write('kept', 'after');
-      const found = await seen('kept', 'after');
-      expect(found).toBe('after');
-      stop.abort();
-      await following;
-    },
-  );
+    await write('kept', 'before');
+    await restart(() => cp(folder, `${folder}-backup`, { recursive: true }));
+    await seen('kept', 'before');
+    await write('kept', 'lost');
+    for (let count = 0; count < 50; count += 1) await write('new', String(count));
+    await seen('new', '49');
+    await restart(async () => {
+      await rm(folder, { recursive: true });
+      await cp(`${folder}-backup`, folder, { recursive: true });
+    });
+    await seen('new', undefined);
+    await seen('kept', 'before');
+    await write('kept', 'after');
+    const found = await seen('kept', 'after');
+    expect(found).toBe('after');
+    stop.abort();
+    await following;
+  });
 });
 
 describe('drover uninstall without a bridge', () => {
-  it('leaves nothing behind [S5.40]', { tags: ['nightly'] }, async () => {
+  it('leaves nothing behind [S5.40]', async () => {
     await replica?.stop();
     replica = undefined;
     const orphan = await stack.create<DRPlanExecution>({

@@ -154,29 +154,17 @@ describe('drover check clusternet', () => {
     );
   };
 
-  it(
-    'passes every check, reads the member clusters, and leaves nothing behind',
-    { tags: ['nightly'] },
-    async () => {
-      const clusters = `${clusternetEnv.binding('a')},${clusternetEnv.binding('b')}`;
-      const { code, out, err } = await check(
-        '--clusters',
-        clusters,
-        '--yes',
-        '--timeout',
-        '30',
-        '-o',
-        'json',
-      );
-      expect(code, err).toBe(0);
-      const results = JSON.parse(out) as { check: string; result: string; detail: string }[];
-      expect(results.filter(({ result }) => result !== 'held')).toEqual([]);
-      expect(results).toHaveLength(10);
-      expect(await leftovers()).toEqual([]);
-    },
-  );
+  it('passes every check, reads the member clusters, and leaves nothing behind', async () => {
+    const clusters = `${clusternetEnv.binding('a')},${clusternetEnv.binding('b')}`;
+    const { code, out, err } = await check('--clusters', clusters, '--yes', '--timeout', '30', '-o', 'json');
+    expect(code, err).toBe(0);
+    const results = JSON.parse(out) as { check: string; result: string; detail: string }[];
+    expect(results.filter(({ result }) => result !== 'held')).toEqual([]);
+    expect(results).toHaveLength(10);
+    expect(await leftovers()).toEqual([]);
+  });
 
-  it('reports the check that failed, and cleans up', { tags: ['nightly'] }, async () => {
+  it('reports the check that failed, and cleans up', async () => {
     await clusternetEnv.setFault('a', 'fail', 'no space left');
     const { code, out } = await check('--clusters', clusternetEnv.binding('a'), '--yes', '--timeout', '3');
     await clusternetEnv.setFault('a', 'fail', null);
@@ -188,7 +176,7 @@ describe('drover check clusternet', () => {
     expect(await leftovers()).toEqual([]);
   });
 
-  it('does not start without --yes or with an unknown cluster', { tags: ['nightly'] }, async () => {
+  it('does not start without --yes or with an unknown cluster', async () => {
     expect(await check('--clusters', clusternetEnv.binding('a'))).toMatchObject({ code: 4 });
     const unknown = await check('--clusters', 'nowhere', '--yes');
     expect(unknown).toMatchObject({

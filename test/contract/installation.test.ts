@@ -136,37 +136,33 @@ describe('search attributes', () => {
 describe('a worker', () => {
   afterEach(repairStack);
 
-  it(
-    'is considered lost when it stalls, and no action takes effect twice [S3.4] [S3.10]',
-    { tags: ['nightly'] },
-    async () => {
-      await stack.simplePlan('frozen', [
-        http('one', `${recorder.url}/frozen-one?delay=3000`),
-        http('two', `${recorder.url}/frozen-two`),
-      ]);
-      const execution = await stack.execute('frozen');
-      await poll(
-        () => Promise.resolve(recorder.of('/frozen-one').length),
-        (count) => count === 1,
-      );
-      const { status } = await stack.until(execution, (now) => now.status?.temporal !== undefined);
-      const stage = stack.temporal.workflow.getHandle(`${status?.temporal?.workflowId}/s0`);
-      const pid = await workerPid();
-      process.kill(pid, 'SIGSTOP');
-      // Wait until the heartbeat times out and the server schedules the next attempt.
-      await poll(
-        async () => (await stage.describe()).raw.pendingActivities?.[0]?.attempt ?? 0,
-        (attempt) => attempt > 1,
-      );
-      process.kill(pid, 'SIGCONT');
-      const ended = await stack.ended(execution);
-      expect(ended.status?.phase).toBe('Succeeded');
-      expect(actionAt(ended, 0, 0, 0)?.retryCount).toBeUndefined();
-      expect(recorder.effects('/frozen-one')).toBe(1);
-      expect(recorder.of('/frozen-two')).toHaveLength(1);
-      await expectConsistentFinalStatus(stack, ended);
-    },
-  );
+  it('is considered lost when it stalls, and no action takes effect twice [S3.4] [S3.10]', async () => {
+    await stack.simplePlan('frozen', [
+      http('one', `${recorder.url}/frozen-one?delay=3000`),
+      http('two', `${recorder.url}/frozen-two`),
+    ]);
+    const execution = await stack.execute('frozen');
+    await poll(
+      () => Promise.resolve(recorder.of('/frozen-one').length),
+      (count) => count === 1,
+    );
+    const { status } = await stack.until(execution, (now) => now.status?.temporal !== undefined);
+    const stage = stack.temporal.workflow.getHandle(`${status?.temporal?.workflowId}/s0`);
+    const pid = await workerPid();
+    process.kill(pid, 'SIGSTOP');
+    // Wait until the heartbeat times out and the server schedules the next attempt.
+    await poll(
+      async () => (await stage.describe()).raw.pendingActivities?.[0]?.attempt ?? 0,
+      (attempt) => attempt > 1,
+    );
+    process.kill(pid, 'SIGCONT');
+    const ended = await stack.ended(execution);
+    expect(ended.status?.phase).toBe('Succeeded');
+    expect(actionAt(ended, 0, 0, 0)?.retryCount).toBeUndefined();
+    expect(recorder.effects('/frozen-one')).toBe(1);
+    expect(recorder.of('/frozen-two')).toHaveLength(1);
+    await expectConsistentFinalStatus(stack, ended);
+  });
 
   it('is reported as missing while it is down, and the run resumes when it returns [S5.50]', async () => {
     // This bridge replica reports NoWorker after 3 seconds instead of 30.

@@ -207,36 +207,30 @@ describe('an execution', () => {
     expect(JSON.stringify(ended.status).length).toBeLessThan(20_000);
   });
 
-  it(
-    'does not start if it exceeds 8 MiB, and reports how to fix that [S5.20]',
-    { tags: ['nightly'] },
-    async () => {
-      const body = 'b'.repeat(1_000_000);
-      const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
-      await Promise.all(
-        names.map((name) =>
-          withoutAdmission.workflow(name, {
-            actions: [
-              { name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } },
-            ],
-          }),
-        ),
-      );
-      await withoutAdmission.create({
-        ...key('DRPlan', 'huge', withoutAdmission),
-        metadata: { name: 'huge', namespace: withoutAdmission.namespace },
-        spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
-      });
-      const ended = await withoutAdmission.ended(await withoutAdmission.execute('huge'));
-      expect(ended.status).toMatchObject({ phase: 'Failed' });
-      expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
-      expect(recorder.of('/huge')).toHaveLength(0);
-      expect((await withoutAdmission.getPlan('huge')).status?.currentExecution).toBeUndefined();
-      await Promise.all(
-        names.map((name) => withoutAdmission.kube.delete(key('DRWorkflow', name, withoutAdmission))),
-      );
-    },
-  );
+  it('does not start if it exceeds 8 MiB, and reports how to fix that [S5.20]', async () => {
+    const body = 'b'.repeat(1_000_000);
+    const names = Array.from({ length: 9 }, (_, n) => `huge-${n}`);
+    await Promise.all(
+      names.map((name) =>
+        withoutAdmission.workflow(name, {
+          actions: [{ name: 'a', type: 'HTTP', http: { url: `${recorder.url}/huge`, method: 'POST', body } }],
+        }),
+      ),
+    );
+    await withoutAdmission.create({
+      ...key('DRPlan', 'huge', withoutAdmission),
+      metadata: { name: 'huge', namespace: withoutAdmission.namespace },
+      spec: { stages: [{ name: 's', workflows: names.map((name) => ({ workflowRef: { name } })) }] },
+    });
+    const ended = await withoutAdmission.ended(await withoutAdmission.execute('huge'));
+    expect(ended.status).toMatchObject({ phase: 'Failed' });
+    expect(ended.status?.message).toMatch(/MiB.*8(\.0)? MiB.*split the plan/);
+    expect(recorder.of('/huge')).toHaveLength(0);
+    expect((await withoutAdmission.getPlan('huge')).status?.currentExecution).toBeUndefined();
+    await Promise.all(
+      names.map((name) => withoutAdmission.kube.delete(key('DRWorkflow', name, withoutAdmission))),
+    );
+  });
 
   it('emits Events for every outcome [S5.22] [S5.28]', async () => {
     await stack.simplePlan(

@@ -147,7 +147,10 @@ describe('a backup', () => {
     const revert = await stack.ended(await stack.revert(copy));
     expect(revert.status).toMatchObject({ phase: 'Succeeded' });
     expect(await readActiveSite()).toBe('a');
-    const target = await stack.until(copy, ({ metadata }) => (metadata.finalizers ?? []).length === 0);
+    const target = await poll(
+      () => stack.get(copy),
+      ({ metadata }) => (metadata.finalizers ?? []).length === 0,
+    );
     expect(condition(target, 'FullyReverted')?.status).toBe('True');
     expect(target.metadata.annotations).toMatchObject({ [ANNOTATIONS.stamp]: lost.metadata.uid });
     expect((await stack.getPlan('move')).status?.phase).toBe('Ready');

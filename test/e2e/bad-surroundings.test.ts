@@ -18,7 +18,7 @@ import { createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import { drover } from '../support/drover.js';
 import { recordServer } from '../support/leftovers.js';
 import { servers } from '../support/servers.js';
-import { poll } from '../support/stack.js';
+import { poll } from '../support/poll.js';
 import { startTlsTemporal } from '../support/tls-temporal.js';
 import type { TlsTemporal } from '../support/tls-temporal.js';
 

@@ -90,37 +90,33 @@ describe('a run', () => {
     expect((await stack.getPlan('hub')).status).toMatchObject({ phase: 'Executed' });
   });
 
-  it(
-    'of a nested plan is created once and awaited, even if the bridge is killed',
-    { tags: ['nightly'] },
-    async () => {
-      await stack.simplePlan('crash-inner', [
-        http('slow', `${recorder.url}/crash-inner?delay=4000`),
-        http('last', `${recorder.url}/crash-inner-last`),
-      ]);
-      await stack.simplePlan('crash-outer', [
-        { name: 'inner', type: 'Plan', plan: { name: 'crash-inner' } },
-        http('after', `${recorder.url}/crash-outer-after`),
-      ]);
-      const execution = await stack.execute('crash-outer');
-      await poll(
-        () => Promise.resolve(recorder.of('/crash-inner').length),
-        (count) => count >= 1,
-      );
-      await kill('bridge');
-      await poll(
-        () => Promise.resolve(recorder.of('/crash-inner-last').length),
-        (count) => count >= 1,
-      );
-      await restartDeadComponents();
-      expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
-      expect((await stack.getPlan('crash-inner')).status?.executionHistory).toHaveLength(1);
-      for (const path of ['/crash-inner', '/crash-inner-last', '/crash-outer-after'])
-        expect(recorder.effects(path), path).toBe(1);
-    },
-  );
+  it('of a nested plan is created once and awaited, even if the bridge is killed', async () => {
+    await stack.simplePlan('crash-inner', [
+      http('slow', `${recorder.url}/crash-inner?delay=4000`),
+      http('last', `${recorder.url}/crash-inner-last`),
+    ]);
+    await stack.simplePlan('crash-outer', [
+      { name: 'inner', type: 'Plan', plan: { name: 'crash-inner' } },
+      http('after', `${recorder.url}/crash-outer-after`),
+    ]);
+    const execution = await stack.execute('crash-outer');
+    await poll(
+      () => Promise.resolve(recorder.of('/crash-inner').length),
+      (count) => count >= 1,
+    );
+    await kill('bridge');
+    await poll(
+      () => Promise.resolve(recorder.of('/crash-inner-last').length),
+      (count) => count >= 1,
+    );
+    await restartDeadComponents();
+    expect((await stack.ended(execution)).status?.phase).toBe('Succeeded');
+    expect((await stack.getPlan('crash-inner')).status?.executionHistory).toHaveLength(1);
+    for (const path of ['/crash-inner', '/crash-inner-last', '/crash-outer-after'])
+      expect(recorder.effects(path), path).toBe(1);
+  });
 
-  it('created while the bridge is down starts when it restarts [S5.53]', { tags: ['nightly'] }, async () => {
+  it('created while the bridge is down starts when it restarts [S5.53]', async () => {
     await withoutAdmission.simplePlan('later', [http('a', `${recorder.url}/later`)]);
     await kill('bridge');
     const execution = await withoutAdmission.execute('later');
@@ -146,26 +142,22 @@ describe('a run', () => {
     ).toBeLessThanOrEqual(10);
   });
 
-  it(
-    'survives kills of bridge and worker at ten random moments [S5.53]',
-    { tags: ['nightly'], timeout: 240_000 },
-    async () => {
-      const execution = await startNineActions('chaos', 300);
-      for (let round = 0; round < 10; round += 1) {
-        await new Promise((resolve) => setTimeout(resolve, Math.random() * 1500));
-        await kill(
-          ...(round % 3 === 0
-            ? (['bridge', 'worker'] as const)
-            : round % 3 === 1
-              ? (['worker'] as const)
-              : (['bridge'] as const)),
-        );
-        await restartDeadComponents();
-      }
-      const ended = await stack.ended(execution, 90_000);
-      expect(ended.status?.phase).toBe('Succeeded');
-      expectEachEffectOnce('chaos');
-      expect((await stack.getPlan('chaos')).status?.currentExecution).toBeUndefined();
-    },
-  );
+  it('survives kills of bridge and worker at ten random moments [S5.53]', { timeout: 240_000 }, async () => {
+    const execution = await startNineActions('chaos', 300);
+    for (let round = 0; round < 10; round += 1) {
+      await new Promise((resolve) => setTimeout(resolve, Math.random() * 1500));
+      await kill(
+        ...(round % 3 === 0
+          ? (['bridge', 'worker'] as const)
+          : round % 3 === 1
+            ? (['worker'] as const)
+            : (['bridge'] as const)),
+      );
+      await restartDeadComponents();
+    }
+    const ended = await stack.ended(execution, 90_000);
+    expect(ended.status?.phase).toBe('Succeeded');
+    expectEachEffectOnce('chaos');
+    expect((await stack.getPlan('chaos')).status?.currentExecution).toBeUndefined();
+  });
 });

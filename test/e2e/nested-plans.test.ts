@@ -395,38 +395,34 @@ describe('chains of nested plans', () => {
     for (const name of ['a', 'b', 'c']) await ready(`${prefix}-${name}`, 'True');
   });
 
-  it(
-    'run five levels deep but not six, even with names from parameters [S3.58]',
-    { tags: ['nightly'] },
-    async () => {
-      const prefix = unique('deep');
-      const levels = [0, 1, 2, 3, 4, 5, 6];
-      // The name comes from an execution parameter, so the depth is known only at run time.
-      for (const level of levels.slice(0, -1)) {
-        await stack.simplePlan(
-          `${prefix}-${level}`,
-          [
-            nested('next', {
-              name: '{{ .params.stem }}-' + String(level + 1),
-              params: [{ name: 'stem', value: '{{ .params.stem }}' }],
-            }),
-          ],
-          { workflow: { parameters: [{ name: 'stem' }] } },
-        );
-      }
-      await stack.simplePlan(`${prefix}-6`, [call('call', prefix)], {
-        workflow: { parameters: [{ name: 'stem' }] },
-      });
-      const params = [{ name: 'stem', value: prefix }];
-      const fits = await stack.ended(await stack.execute(`${prefix}-1`, { params }));
-      expect(fits.status?.phase).toBe('Succeeded');
-      await stack.ended(await stack.revert(fits));
-      const deep = await stack.ended(await stack.execute(`${prefix}-0`, { params }));
-      expect(deep.status?.phase).toBe('Failed');
-      expect(deep.status?.message).toContain('at most 5 are allowed');
-      expect(recorder.effects(`/${prefix}`)).toBe(1);
-    },
-  );
+  it('run five levels deep but not six, even with names from parameters [S3.58]', async () => {
+    const prefix = unique('deep');
+    const levels = [0, 1, 2, 3, 4, 5, 6];
+    // The name comes from an execution parameter, so the depth is known only at run time.
+    for (const level of levels.slice(0, -1)) {
+      await stack.simplePlan(
+        `${prefix}-${level}`,
+        [
+          nested('next', {
+            name: '{{ .params.stem }}-' + String(level + 1),
+            params: [{ name: 'stem', value: '{{ .params.stem }}' }],
+          }),
+        ],
+        { workflow: { parameters: [{ name: 'stem' }] } },
+      );
+    }
+    await stack.simplePlan(`${prefix}-6`, [call('call', prefix)], {
+      workflow: { parameters: [{ name: 'stem' }] },
+    });
+    const params = [{ name: 'stem', value: prefix }];
+    const fits = await stack.ended(await stack.execute(`${prefix}-1`, { params }));
+    expect(fits.status?.phase).toBe('Succeeded');
+    await stack.ended(await stack.revert(fits));
+    const deep = await stack.ended(await stack.execute(`${prefix}-0`, { params }));
+    expect(deep.status?.phase).toBe('Failed');
+    expect(deep.status?.message).toContain('at most 5 are allowed');
+    expect(recorder.effects(`/${prefix}`)).toBe(1);
+  });
 
   it('fail if a parameter refers back to a running plan', async () => {
     const prefix = unique('loop');

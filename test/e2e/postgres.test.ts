@@ -30,7 +30,6 @@ import { keyOf } from '../../kube/client.js';
 import { dataPaths, type DataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
 import { ensureDatabasePrograms } from '../support/database-programs.js';
-import { droverIn } from '../support/drover.js';
 import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 
@@ -279,12 +278,3 @@ describe('the PostgreSQL example', () => {
     expect(existsSync(database.folder)).toBe(false);
   });
 });
-
-it('drover demo postgres reports the downtime and loses no write', async () => {
-  const dataDir = await mkdtemp(join(tmpdir(), 'postgres-demo-'));
-  onTestFinished(() => rm(dataDir, { recursive: true, force: true }));
-  const demo = await droverIn(dataDir, 'demo', 'postgres');
-  expect(demo.code, demo.out + demo.err).toBe(0);
-  expect(demo.out.match(/Downtime: \d+\.\d s/g)).toHaveLength(2);
-  expect(demo.out.match(/Acknowledged writes lost: 0 of [1-9]/g)).toHaveLength(2);
-}, 400_000);

@@ -62,7 +62,10 @@ const reportKeyOf = ({ metadata }: DRPlanExecution) => ({
 const uploadDirOf = ({ metadata }: DRPlanExecution): string =>
   join(store.bucketDir, 'dr', stack.namespace, reportNameOf(metadata));
 const untilReport = (execution: DRPlanExecution, reason: string): Promise<DRPlanExecution> =>
-  stack.until(execution, (now) => condition(now, 'ReportStored')?.reason === reason);
+  poll(
+    () => stack.get(execution),
+    (now) => condition(now, 'ReportStored')?.reason === reason,
+  );
 
 async function readFiles(from: string): Promise<Map<string, Buffer>> {
   const names = await readdir(from);

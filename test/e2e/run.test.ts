@@ -398,26 +398,22 @@ metadata: {name: "by-{{ .executionName }}"}
 });
 
 describe('a large stage', () => {
-  it(
-    'shows every action in status, although no single update or result contains them all [S6.8]',
-    { tags: ['nightly'] },
-    async () => {
-      const actions = Array.from({ length: 300 }, (_, index) => ({
-        ...http(`a${index}`, `${recorder.url}/large?body=${'x'.repeat(1200)}`),
-        // One dependency makes the workflow a graph, so the other actions run concurrently.
-        ...(index === 299 && { dependsOn: ['a0'] }),
-      }));
-      await stack.simplePlan('large', actions);
-      const ended = await stack.ended(await stack.execute('large'), 100_000);
-      expect(ended.status?.phase).toBe('Succeeded');
-      const statuses = ended.status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
-      expect(statuses).toHaveLength(300);
-      expect(statuses.filter((action) => action.phase === 'Succeeded' && action.completionTime)).toHaveLength(
-        300,
-      );
-      expect(statuses[150]?.outputs?.httpResponse?.statusCode).toBe(200);
-    },
-  );
+  it('shows every action in status, although no single update or result contains them all [S6.8]', async () => {
+    const actions = Array.from({ length: 300 }, (_, index) => ({
+      ...http(`a${index}`, `${recorder.url}/large?body=${'x'.repeat(1200)}`),
+      // One dependency makes the workflow a graph, so the other actions run concurrently.
+      ...(index === 299 && { dependsOn: ['a0'] }),
+    }));
+    await stack.simplePlan('large', actions);
+    const ended = await stack.ended(await stack.execute('large'), 100_000);
+    expect(ended.status?.phase).toBe('Succeeded');
+    const statuses = ended.status?.stageStatuses?.[0]?.workflowExecutions?.[0]?.actionStatuses ?? [];
+    expect(statuses).toHaveLength(300);
+    expect(statuses.filter((action) => action.phase === 'Succeeded' && action.completionTime)).toHaveLength(
+      300,
+    );
+    expect(statuses[150]?.outputs?.httpResponse?.statusCode).toBe(200);
+  });
 });
 
 describe('onFailure: Rollback', () => {

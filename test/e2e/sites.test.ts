@@ -15,8 +15,6 @@ import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { actionAt, condition, http, openStack, poll, unique, type Stack } from '../support/stack.js';
 
-const NIGHTLY = { tags: ['nightly'] };
-
 let stack: Stack;
 let recorder: Recorder;
 beforeAll(async () => {
@@ -110,7 +108,6 @@ it('a default worker runs an action that no site worker picked up in time [S3.60
 
 it.each([0, 1])(
   'the fallback keeps the key and the unknown effect of an attempt lost at a site after %i failures [S3.60]',
-  NIGHTLY,
   async (refusals) => {
     const name = unique('site');
     const kill = await startSiteWorker(name);
@@ -134,30 +131,26 @@ it.each([0, 1])(
   },
 );
 
-it(
-  'without a fallback, a run reports which site it is waiting for, and can be cancelled [S3.60]',
-  NIGHTLY,
-  async () => {
-    const execution = await execute(http('call', `${recorder.url}/never`, { site: { name: 'nowhere' } }));
-    const waiting = await stack.until(
-      execution,
-      (now) => condition(now, 'Progressing')?.reason === 'NoSiteWorker',
-    );
-    expect(condition(waiting, 'Progressing')?.message).toContain('--site nowhere');
-    await stack.kube.patch(
-      {
-        apiVersion: API_VERSION,
-        kind: 'DRPlanExecution',
-        namespace: stack.namespace,
-        name: execution.metadata.name,
-      },
-      { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
-      { kind: 'merge' },
-    );
-    expect((await stack.ended(execution)).status?.phase).toBe('Cancelled');
-    expect(recorder.of('/never')).toEqual([]);
-  },
-);
+it('without a fallback, a run reports which site it is waiting for, and can be cancelled [S3.60]', async () => {
+  const execution = await execute(http('call', `${recorder.url}/never`, { site: { name: 'nowhere' } }));
+  const waiting = await stack.until(
+    execution,
+    (now) => condition(now, 'Progressing')?.reason === 'NoSiteWorker',
+  );
+  expect(condition(waiting, 'Progressing')?.message).toContain('--site nowhere');
+  await stack.kube.patch(
+    {
+      apiVersion: API_VERSION,
+      kind: 'DRPlanExecution',
+      namespace: stack.namespace,
+      name: execution.metadata.name,
+    },
+    { metadata: { annotations: { [ANNOTATIONS.cancel]: 'true' } } },
+    { kind: 'merge' },
+  );
+  expect((await stack.ended(execution)).status?.phase).toBe('Cancelled');
+  expect(recorder.of('/never')).toEqual([]);
+});
 
 it('an invalid fallback duration is rejected [S3.60]', async () => {
   const action = http('call', recorder.url, { site: { name: 'north', fallbackAfter: '0s' } });

@@ -8,7 +8,6 @@ import { injectMigrationFaults } from './migration/main.js';
 import { parseSessionOptions } from './options.js';
 import { runPlacementFaults } from './placement/main.js';
 import { runPlanFaultSession } from './session.js';
-import { writeSessionReport } from './report.js';
 import { isLongSession } from './schedule.js';
 import { findUncoveredCombinations, formatFaultTables } from './table.js';
 import { injectFlowFaults } from './task-flow/main.js';
@@ -58,12 +57,5 @@ for (const { boundary, role } of empty) process.stdout.write(`NOT COVERED ${boun
 if (scriptedScenarios.length > 0)
   process.stdout.write(`\nscripted scenarios run: ${scriptedScenarios.join(', ')}\n`);
 const failed = violations.length > 0 || injected.length + scriptedScenarios.length === 0 || empty.length > 0;
-if (options.report !== undefined) {
-  await writeSessionReport(options.report, {
-    injected: injected.length + scriptedScenarios.length,
-    violations,
-    missing: empty.map(({ boundary, role }) => `${boundary} × ${role} was not covered`),
-  });
-}
 // Exit code 1 means violations, and 3 means too few faults were injected for a result.
 process.exit(violations.length > 0 ? 1 : failed ? 3 : 0);

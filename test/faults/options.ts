@@ -32,8 +32,6 @@ export interface SessionOptions {
   pause: number;
   /** The data directory, which is removed at the end. Default: a temporary one. */
   dataDir?: string;
-  /** A file for the JSON report, which `npm test` reads. */
-  report?: string;
 }
 
 const only = valueType(
@@ -69,7 +67,6 @@ const OPTIONS = {
       description: 'data directory, removed at the end',
       otherwise: 'a temporary one',
     }),
-    report: optional(path, { description: 'file for the JSON report' }),
   }),
 };
 

@@ -124,7 +124,7 @@ describe('up', () => {
     expect(notices.join()).toContain('KUBECONFIG=/somewhere/else is ignored');
   });
 
-  it('runs Jobs to the result that their annotations specify', { tags: ['nightly'] }, async () => {
+  it('runs Jobs to the result that their annotations specify', async () => {
     await create(job('good', { 'sim.drover.dev/duration': '500ms', 'sim.drover.dev/message': 'all "well"' }));
     await create(job('bad', { 'sim.drover.dev/exit-code': '3' }));
     await create(job('stuck', { 'sim.drover.dev/hang': '1' }, { activeDeadlineSeconds: 2 }));
@@ -169,11 +169,10 @@ describe('after kill -9', () => {
   );
   it.each(['etcd', 'controllerManager', 'scheduler', 'kwok', 'clusternet', 'temporal'] as const)(
     'of %s, status reports it, and up restarts only that process, on the same ports',
-    { tags: ['nightly'] },
     expectOnlyThisRestarts,
   );
 
-  it('of the worker, supervise restarts it automatically', { tags: ['nightly'] }, async () => {
+  it('of the worker, supervise restarts it automatically', async () => {
     const controller = new AbortController();
     const watching = supervise({ ...options, signal: controller.signal, everyMs: 100 });
     const before = result.endpoints.pids.worker!;
@@ -189,7 +188,7 @@ describe('after kill -9', () => {
     expect(result.endpoints.pids.worker).not.toBe(before);
   });
 
-  it('of every process, the data is preserved', { tags: ['nightly'] }, async () => {
+  it('of every process, the data is preserved', async () => {
     await kubectl('create', 'configmap', 'precious', '--from-literal=a=b');
     for (const pid of Object.values(result.endpoints.pids)) if (pid !== null) process.kill(pid, 'SIGKILL');
     result = await up(options);
@@ -206,20 +205,16 @@ describe('after kill -9', () => {
 });
 
 describe('down', () => {
-  it(
-    'stops every process, keeps the data, and does not affect the other data directory',
-    { tags: ['nightly'] },
-    async () => {
-      const pids = Object.values(result.endpoints.pids).filter((pid) => pid !== null);
-      const { processes } = await down(options);
-      expect(Object.values(processes)).toEqual(Array(9).fill('stopped'));
-      // Exited processes stay visible until this process, their parent, reaps them.
-      await expect.poll(() => pids.filter(exists)).toEqual([]);
-      expect(existsSync(join(options.dataDir, 'endpoints.json'))).toBe(false);
-      expect((await status(options)).summary).toBe('down');
-      expect((await status({ dataDir: servers.dataDir })).summary).toBe('up');
-      result = await up(options);
-      expect(await kubectl('get', 'configmap', 'precious', '-o', 'jsonpath={.data.a}')).toBe('b');
-    },
-  );
+  it('stops every process, keeps the data, and does not affect the other data directory', async () => {
+    const pids = Object.values(result.endpoints.pids).filter((pid) => pid !== null);
+    const { processes } = await down(options);
+    expect(Object.values(processes)).toEqual(Array(9).fill('stopped'));
+    // Exited processes stay visible until this process, their parent, reaps them.
+    await expect.poll(() => pids.filter(exists)).toEqual([]);
+    expect(existsSync(join(options.dataDir, 'endpoints.json'))).toBe(false);
+    expect((await status(options)).summary).toBe('down');
+    expect((await status({ dataDir: servers.dataDir })).summary).toBe('up');
+    result = await up(options);
+    expect(await kubectl('get', 'configmap', 'precious', '-o', 'jsonpath={.data.a}')).toBe('b');
+  });
 });

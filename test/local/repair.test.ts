@@ -5,7 +5,7 @@ import { status } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { servers } from '../support/servers.js';
-import { poll } from '../support/stack.js';
+import { poll } from '../support/poll.js';
 
 const pids = async () => (await readEndpoints(dataPaths(servers.dataDir).endpoints))?.pids;
 /** Returns the HTTP status of a component's metrics endpoint, or the error. */
@@ -26,7 +26,7 @@ beforeAll(async () => {
   expect(await probeMetrics('worker')).toMatch(/TimeoutError/);
 });
 
-it('all processes run again, with their initial settings', { tags: ['nightly'] }, async () => {
+it('all processes run again, with their initial settings', async () => {
   await repairStack();
   // Clients of the API server reconnect.
   const whole = await poll(

@@ -92,33 +92,29 @@ describe('"run"', () => {
     expect(err).toMatch(/ServiceAccount "nobody-made-it", which the plan runs as, does not exist/);
   });
 
-  it(
-    'has its missing ServiceAccount reported earlier by "validate --cluster", unless the files define it',
-    { tags: ['nightly'] },
-    async () => {
-      const folder = await mkdtemp(join(tmpdir(), 'drover-files-'));
-      try {
-        const plan = {
-          apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
-          kind: 'DRPlan',
-          metadata: { name: 'p' },
-          spec: {
-            serviceAccountName: 'nobody-made-it',
-            stages: [{ name: 's', workflows: [{ workflowRef: { name: 'plain' } }] }],
-          },
-        };
-        await writeFile(join(folder, 'plan.json'), JSON.stringify(plan));
-        const alone = await runInStack('validate', folder, '--cluster');
-        expect(alone).toMatchObject({ code: 0 });
-        expect(alone.err).toContain('0 errors, 1 warning');
-        const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'nobody-made-it' } };
-        await writeFile(join(folder, 'account.json'), JSON.stringify(account));
-        expect((await runInStack('validate', folder, '--cluster')).err).toContain('0 errors, 0 warnings');
-      } finally {
-        await rm(folder, { recursive: true, force: true });
-      }
-    },
-  );
+  it('has its missing ServiceAccount reported earlier by "validate --cluster", unless the files define it', async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'drover-files-'));
+    try {
+      const plan = {
+        apiVersion: 'dr.bkbcs.tencent.com/v1alpha1',
+        kind: 'DRPlan',
+        metadata: { name: 'p' },
+        spec: {
+          serviceAccountName: 'nobody-made-it',
+          stages: [{ name: 's', workflows: [{ workflowRef: { name: 'plain' } }] }],
+        },
+      };
+      await writeFile(join(folder, 'plan.json'), JSON.stringify(plan));
+      const alone = await runInStack('validate', folder, '--cluster');
+      expect(alone).toMatchObject({ code: 0 });
+      expect(alone.err).toContain('0 errors, 1 warning');
+      const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'nobody-made-it' } };
+      await writeFile(join(folder, 'account.json'), JSON.stringify(account));
+      expect((await runInStack('validate', folder, '--cluster')).err).toContain('0 errors, 0 warnings');
+    } finally {
+      await rm(folder, { recursive: true, force: true });
+    }
+  });
 
   it('reports clearly that the bridge is unavailable', async () => {
     await kill('bridge');

@@ -34,7 +34,7 @@ const waitUntilOn = (cluster: string, hub: string | null) =>
     ({ clusters }) => clusters[cluster] === hub,
   );
 
-describe('with CloudEvents', { tags: ['nightly'], timeout: 400_000 }, () => {
+describe('with CloudEvents', { timeout: 400_000 }, () => {
   beforeAll(async () => {
     environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'events-')), {
       hubs: { transport: 'http', protocol: 'directional' },

@@ -8,14 +8,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import { restrictToDeployedRbac } from './support/permissions.js';
 import { startMigrationTestEnvironment, type MigrationTestEnvironment } from './support/environment.js';
 
 const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
 let environment: MigrationTestEnvironment;
 
-describe('with short limits', { tags: ['nightly'] }, () => {
+describe('with short limits', () => {
   beforeAll(async () => {
     environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'limits-')), {
       durable: true,

@@ -17,7 +17,7 @@ import { applyCrds } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
 import { hubQueues, type MigrationInput } from '../../workflows/migration/contract.js';
 import { createWorkflows } from '../../client/runs/workflows.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import {
   fetchMigrationHistories,
   recordMigrationHistories,
@@ -33,7 +33,6 @@ import {
   type MigrationTestEnvironment,
 } from './support/environment.js';
 
-const NIGHTLY = { tags: ['nightly'] };
 let environment: MigrationTestEnvironment;
 
 beforeAll(async () => {
@@ -163,24 +162,20 @@ describe('migrating clusters', () => {
     ]);
   });
 
-  it(
-    'continues after the bridge, the worker and both agents are killed (restart fault 1) [M10.1] [M11.4]',
-    NIGHTLY,
-    async () => {
-      const { cluster, migration } = await startHeldMigration();
-      await Promise.all([
-        environment.kill('bridge'),
-        environment.kill('worker'),
-        ...environment.names.map((hub) => environment.kill('hubAgent', hub)),
-      ]);
-      await environment.setDelays([cluster], { reconnect: '0s' });
-      await environment.restartDead();
-      expect((await migration.ended()).status?.phase).toBe('Completed');
-      expect(await migration.audit()).toEqual([]);
-    },
-  );
+  it('continues after the bridge, the worker and both agents are killed (restart fault 1) [M10.1] [M11.4]', async () => {
+    const { cluster, migration } = await startHeldMigration();
+    await Promise.all([
+      environment.kill('bridge'),
+      environment.kill('worker'),
+      ...environment.names.map((hub) => environment.kill('hubAgent', hub)),
+    ]);
+    await environment.setDelays([cluster], { reconnect: '0s' });
+    await environment.restartDead();
+    expect((await migration.ended()).status?.phase).toBe('Completed');
+    expect(await migration.audit()).toEqual([]);
+  });
 
-  it('names the agent that is not picking up tasks [M8.2]', NIGHTLY, async () => {
+  it('names the agent that is not picking up tasks [M8.2]', async () => {
     const clusters = await environment.clusters(1);
     await environment.kill('hubAgent', 'hub-b');
     const migration = await environment.migrate(clusters);
@@ -280,7 +275,7 @@ describe('the queue', () => {
   });
 });
 
-describe('deletion', NIGHTLY, () => {
+describe('deletion', () => {
   it.each([
     ['Validating', 'Untouched', 'ResourceValidated'],
     ['Initializing', 'RolledBack', 'ResourceInitialized'],
@@ -395,23 +390,19 @@ describe('bad input', () => {
   });
 
   // Admission fails open after a few seconds, which a busy machine can exceed.
-  it(
-    'is rejected by the admission webhook, which also records the requester [M1.2] [M1.3] [M1.8]',
-    NIGHTLY,
-    async () => {
-      await expect(environment.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
-        'stageTimeout',
-      );
-      const migration = await environment.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
-      expect((await migration.ended()).metadata.annotations?.[ANNOTATIONS.requestedBy]).toBe('drover:admin');
-      await expect(migration.annotate({ [MIGRATION_ANNOTATIONS.epoch]: '7' })).rejects.toThrow(
-        'cannot be changed',
-      );
-      await expect(
-        environment.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
-      ).rejects.toThrow('spec: cannot be changed');
-    },
-  );
+  it('is rejected by the admission webhook, which also records the requester [M1.2] [M1.3] [M1.8]', async () => {
+    await expect(environment.migrate(['a'], { supportedConfigs: { stageTimeout: '25h' } })).rejects.toThrow(
+      'stageTimeout',
+    );
+    const migration = await environment.migrate(['a'], {}, { namespace: GLOBAL_HUB_NAMESPACE });
+    expect((await migration.ended()).metadata.annotations?.[ANNOTATIONS.requestedBy]).toBe('drover:admin');
+    await expect(migration.annotate({ [MIGRATION_ANNOTATIONS.epoch]: '7' })).rejects.toThrow(
+      'cannot be changed',
+    );
+    await expect(
+      environment.global.patch(migration.key, { spec: { to: 'hub-c' } }, { kind: 'merge' }),
+    ).rejects.toThrow('spec: cannot be changed');
+  });
 
   it('is detected by a preflight check, which claims no cluster [M3.2] [M7.2]', async () => {
     const [name, other = ''] = await environment.clusters(2);
@@ -468,7 +459,7 @@ describe('an attacker with access only to Temporal', () => {
     expect((await migration.ended()).status?.phase).toBe('Completed');
   });
 
-  it('cannot impersonate an agent with a different key [M8.2] [M8.4]', NIGHTLY, async () => {
+  it('cannot impersonate an agent with a different key [M8.2] [M8.4]', async () => {
     const [a, b] = await Promise.all(
       environment.names.map(
         async (name) => readHubLink(await environment.global.get({ ...HUB_KINDS.cluster, name })).key,

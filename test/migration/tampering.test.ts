@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import {
   startMigrationTestEnvironment,
   reasonsOf,
@@ -27,7 +27,7 @@ async function registering() {
   return { cluster, migration, run: environment.temporal.workflow.getHandle(await migration.workflowId()) };
 }
 
-describe('a migration', { tags: ['nightly'] }, () => {
+describe('a migration', () => {
   beforeAll(async () => {
     environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'tampering-')));
   }, 600_000);

@@ -1,5 +1,5 @@
 /**
- * The running components export every metric that the dashboards, alerts and manual refer to. The nightly run also
+ * The running components export every metric that the dashboards, alerts and manual refer to. `test:release` also
  * checks the output with promtool.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';

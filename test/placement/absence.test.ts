@@ -11,7 +11,7 @@ const DAY_MS = 86_400;
 
 it(
   'needs few polls, keeps histories short and logs no error while the old primary is down for a day (Ramen 175) [P6.1] [P11.1]',
-  { tags: ['nightly'], timeout: 600_000 },
+  { timeout: 600_000 },
   async () => {
     const env = await startPlacementTestEnv({ bridge: { DROVER_PLACEMENT_MINUTE: '60ms' } });
     onTestFinished(() => env.close());

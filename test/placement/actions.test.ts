@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
@@ -15,7 +15,7 @@ beforeAll(async () => {
 afterEach(() => env.reset());
 afterAll(() => env.close());
 
-const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
+const LONG_TIMEOUT = { timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
 const move = (type: string, { namespace }: TestApplication, more: Partial<Action> = {}): Action => ({
@@ -79,7 +79,7 @@ async function createPlan(apps: TestApplication[], ...stages: Action[][]) {
 
 it(
   'requests each of three failovers once although the worker is killed in stage two, and relocates all back on revert [P15.1] [P15.2] [P15.3] [P15.4]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const apps = await Promise.all([
       new TestApplication(env, 'db').deploy(),
@@ -125,7 +125,7 @@ it(
 
 it(
   'runs a test failover and skips a relocate in a Drill, and ends the test on revert [P15.1] [P15.3]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const [tested, left] = await Promise.all([
       new TestApplication(env, 'tested').deploy(),
@@ -148,7 +148,7 @@ it(
 
 it(
   'stops watching on cancel without stopping the move, and reverts only when the peer is ready [P15.3]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'cancel').deploy();
     const plan = await createPlan([app], [move('Relocate', app, { timeout: '60s' })]);

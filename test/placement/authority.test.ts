@@ -60,7 +60,7 @@ async function protect(metadata: { namespace: string; name: string; annotations?
   return async (reason: string) => (await poll(read, (available) => available?.reason === reason))?.message;
 }
 
-describe.concurrent('on one hub', { tags: ['nightly'], timeout: 400_000 }, () => {
+describe.concurrent('on one hub', { timeout: 400_000 }, () => {
   it('an attempt with an old token changes neither the manifest nor the decision [P3.2]', async ({
     expect,
     signal,

@@ -10,7 +10,7 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS, RAMEN_API } from '../../api/p
 import { dataPaths } from '../../local/paths.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { readState } from '../../local/state.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
@@ -97,7 +97,7 @@ describe.concurrent('with both clusters healthy', { timeout: 400_000 }, () => {
     await app.remove();
   });
 
-  it('the CLI promotes a test failover [P8.2]', { tags: ['nightly'] }, async ({ expect }) => {
+  it('the CLI promotes a test failover [P8.2]', async ({ expect }) => {
     const app = await new TestApplication(env, 'keep').deploy();
     await app.test('west');
     await app.allowLossOfLinesNotOn('west');

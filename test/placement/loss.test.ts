@@ -20,33 +20,37 @@ beforeAll(async () => {
 afterEach(() => env.reset());
 afterAll(() => env.close());
 
-const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
+const LONG_TIMEOUT = { timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
-it('does nothing while Ramen holds its Lease, and then adopts every placement [P1.4]', NIGHTLY, async () => {
-  const old = await new TestApplication(env, 'old').deploy();
-  const { apiVersion, kind, ...metadata } = ramenLeaseKey('ramen-system');
-  const spec = {
-    holderIdentity: 'ramen',
-    leaseDurationSeconds: 3600,
-    renewTime: new Date().toISOString().replace('Z', '000Z'),
-  };
-  await env.hub.create({ apiVersion, kind, metadata, spec });
-  await old.waitForEvent('OriginalControllerRunning');
-  await old.failOver('west');
-  const fresh = await new TestApplication(env, 'fresh').create();
-  await fresh.waitForEvent('OriginalControllerRunning');
-  expect([(await fresh.get())?.metadata.finalizers, (await old.get())?.status?.phase]).toEqual([
-    undefined,
-    'Deployed',
-  ]);
-  await env.hub.patch(ramenLeaseKey('ramen-system'), { spec: { holderIdentity: '' } }, { kind: 'merge' });
-  await Promise.all([old.waitUntilIdleOn('west'), fresh.waitUntilIdleOn('east')]);
-  await old.waitForEvent('DRPCAdopted');
-  await Promise.all([old.remove(), fresh.remove()]);
-});
+it(
+  'does nothing while Ramen holds its Lease, and then adopts every placement [P1.4]',
+  LONG_TIMEOUT,
+  async () => {
+    const old = await new TestApplication(env, 'old').deploy();
+    const { apiVersion, kind, ...metadata } = ramenLeaseKey('ramen-system');
+    const spec = {
+      holderIdentity: 'ramen',
+      leaseDurationSeconds: 3600,
+      renewTime: new Date().toISOString().replace('Z', '000Z'),
+    };
+    await env.hub.create({ apiVersion, kind, metadata, spec });
+    await old.waitForEvent('OriginalControllerRunning');
+    await old.failOver('west');
+    const fresh = await new TestApplication(env, 'fresh').create();
+    await fresh.waitForEvent('OriginalControllerRunning');
+    expect([(await fresh.get())?.metadata.finalizers, (await old.get())?.status?.phase]).toEqual([
+      undefined,
+      'Deployed',
+    ]);
+    await env.hub.patch(ramenLeaseKey('ramen-system'), { spec: { holderIdentity: '' } }, { kind: 'merge' });
+    await Promise.all([old.waitUntilIdleOn('west'), fresh.waitUntilIdleOn('east')]);
+    await old.waitForEvent('DRPCAdopted');
+    await Promise.all([old.remove(), fresh.remove()]);
+  },
+);
 
-it('reports a cancellation that arrives before the first workflow task [P9.1]', NIGHTLY, async () => {
+it('reports a cancellation that arrives before the first workflow task [P9.1]', LONG_TIMEOUT, async () => {
   await env.kill('worker');
   const app = await new TestApplication(env, 'early').create();
   await (await app.workflow()).cancel();
@@ -58,7 +62,7 @@ it('reports a cancellation that arrives before the first workflow task [P9.1]', 
 
 it(
   'lets a caller with only Temporal access move nothing, even with seals from a history [P1.8] [P16.1]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'forged').deploy();
     const attacker = await openAttacker(env.temporal, { address: env.temporalAddress });
@@ -120,7 +124,7 @@ it(
 
 it(
   'reports an unreachable and then a lost Temporal in status, and starts the next epoch on request [P12.4] [P13.1] [P13.2]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const [app, forced] = await Promise.all([
       new TestApplication(env, 'temporal').deploy(),
@@ -155,7 +159,7 @@ it(
 
 it(
   'finishes running plans on a hub restored from a backup, and does not start an old Failover [P13.3] [P13.4]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const deploy = (name: string) => new TestApplication(env, name).deploy();
     const apps = await Promise.all([deploy('idle'), deploy('failing'), deploy('moving'), deploy('stale')]);
@@ -213,7 +217,7 @@ it(
 // This test must run last, because the rollback breaks the recorded hub history.
 it(
   "does not resume an old failover after the hub's etcd is rolled back while the agents run (Ramen 250, 300) [P3.8] [P13.3]",
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'back').deploy({ storageClass: 'regional-mode' });
     const { etcd } = dataPaths(env.dataDir);

@@ -9,7 +9,7 @@ import type { ObjectKey } from '../../kube/object.js';
 import { applyObject } from '../../local/apply.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { sampleApplication, sampleProtection } from '../../local/placement/sample.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import {
   APPLICATION_SET,

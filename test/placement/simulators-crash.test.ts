@@ -44,7 +44,6 @@ const CASES: [string, SimClusterProcess[]][] = [
 
 it.each(CASES)(
   'relocates without data loss despite crashes during final sync, demotion and restore: %s [P17.1]',
-  { tags: ['nightly'] },
   async (_name, parts) => {
     await env.reset();
     const { east, west } = env;

@@ -181,7 +181,7 @@ describe('a failover after an interrupted sync', () => {
   });
 });
 
-describe('VolSync', { tags: ['nightly'] }, () => {
+describe('VolSync', () => {
   it('cannot restore a claim that has never synced [P24.2] [P19.9]', async () => {
     await deployWithoutKey('never');
     const vrg = await apply(env.west, { ...PRIMARY, action: 'Failover' }, { rdSpec });

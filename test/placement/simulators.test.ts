@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { listSimS3Keys } from '../../local/placement/s3.js';
-import { poll } from '../support/stack.js';
+import { poll } from '../support/poll.js';
 import {
   isVrgProtected,
   isVrgReady,
@@ -39,7 +39,7 @@ async function demote(manual: ManualApplication): Promise<void> {
   await manual.until(east, (vrg) => isVrgSecondary(vrg) && isVrgProtected(vrg));
 }
 
-describe('with steps in the correct order', { tags: ['nightly'] }, () => {
+describe('with steps in the correct order', () => {
   it('relocates without data loss [P17.1]', async () => {
     const manual = await begin('relocate');
     const { east, west } = env;

@@ -17,12 +17,12 @@ beforeAll(async () => {
 afterEach(() => env.reset());
 afterAll(() => env.close());
 
-const NIGHTLY = { tags: ['nightly'], timeout: 600_000 };
+const LONG_TIMEOUT = { timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
 it(
   'waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'metro').deploy({
       storageClass: 'metro',
@@ -58,7 +58,7 @@ it(
 
 it(
   'shares a MaintenanceMode, lets the user skip it, and deletes it with its last claim (Ramen 2348, 2390, 2401) [P11.3] [P14.3]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const deploy = () => new TestApplication(env, 'mode').deploy({ storageClass: 'regional-mode' });
     const [skipping, waiting] = await Promise.all([deploy(), deploy()]);
@@ -82,7 +82,7 @@ it(
 
 it(
   'reverses a relocate that is stuck in its final sync, and reports undeleted claims (Ramen 398, 1791, 2381) [P3.6] [P9.2]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'turn').deploy();
     await env.east.updateSettings({ finalSyncDelay: HOUR_MS, keepPvcs: true });
@@ -105,7 +105,7 @@ it(
 
 it(
   'keeps the workload and its data on a failover back after west fails too, whether requested before or after east returns [P9.3]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const [before, after] = await Promise.all([
       new TestApplication(env, 'before').deploy(),
@@ -143,7 +143,7 @@ it(
 
 it(
   'does not proceed on stale or malformed views, an unknown state or a rejected manifest (Ramen 254, 1020, 1479, 2826) [P3.3] [P3.4] [P3.5]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'views').deploy();
     const waitForStuckMessage = (text: string) =>
@@ -168,7 +168,7 @@ it(
 
 it(
   'follows the last of 100 rapid edits while views are deleted every second (Ramen 347) [P9.3]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'edits').deploy();
     const done = new AbortController();
@@ -191,7 +191,7 @@ it(
 
 it(
   'finishes a failover although its decision is edited and its Placement is deleted midway [P3.8] [P12.1]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'meddled').deploy();
     await env.west.updateSettings({ restoreDelay: HOUR_MS });
@@ -212,7 +212,7 @@ it(
 
 it(
   'repairs an edited ManifestWork, and waits for one that a foreign finalizer blocks [P3.1] [P3.8] [P3.10]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'held').deploy();
     const edit = (...operations: object[]) =>
@@ -236,7 +236,7 @@ it(
 
 it(
   'removes a second decision, ignores an empty PlacementDecision, and restores a removed label [P3.8]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'strays').deploy();
     const { namespace } = app;
@@ -260,7 +260,7 @@ it(
   },
 );
 
-it('reports a service account that lacks permissions in status [P1.7] [P11.2]', NIGHTLY, async () => {
+it('reports a service account that lacks permissions in status [P1.7] [P11.2]', LONG_TIMEOUT, async () => {
   await env.hub.delete({
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'ClusterRoleBinding',
@@ -277,7 +277,7 @@ it('reports a service account that lacks permissions in status [P1.7] [P11.2]', 
 
 it(
   'waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async () => {
     const app = await new TestApplication(env, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
     expect(await app.waitForCondition('Available', 'Error')).toContain('DRPolicy "late" does not exist');
@@ -305,7 +305,7 @@ it.for([
   ['removed', null, 'none'],
 ] as const)(
   'rewrites a decision that is %s while the placement is idle and not polling [P3.8] [P11.1]',
-  NIGHTLY,
+  LONG_TIMEOUT,
   async ([, decisions, expected]) => {
     const app = await new TestApplication(env, 'edited').deploy();
     await app.editDecisions(decisions);

@@ -5,7 +5,7 @@ import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { ManifestWork } from '../../api/placement/types.js';
 import { SIM_KINDS, type SimSecret } from '../../local/placement/kinds.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv, type SimClusterName } from './support/environment.js';

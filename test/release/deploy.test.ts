@@ -1,7 +1,7 @@
 /**
  * Tests the whole lifecycle of an installation with the commands of the manual (docs/operate/install.md,
  * docs/operate/backup.md): render, install, run, upgrade under load, back up, lose the cluster and Temporal, restore,
- * revert the old run and uninstall. Prints the duration of each step. Run it with `npm run verify:deploy`.
+ * revert the old run and uninstall. Prints the duration of each step.
  */
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

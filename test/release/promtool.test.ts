@@ -1,5 +1,5 @@
 /**
- * Checks the metrics, alert rules and dashboards with promtool. Runs nightly, because building promtool takes minutes.
+ * Checks the metrics, alert rules and dashboards with promtool.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,5 @@
 /**
- * Tests the output of `npm run release:dry`, and installs from it. Runs nightly, because the archives take a minute to
- * build.
+ * Tests the output of `npm run release:dry`, and installs from it.
  */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -17,7 +17,7 @@ import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { down, up } from '../../local/index.js';
 import type { UpResult } from '../../local/index.js';
-import { droverIn } from '../support/drover.js';
+import { droverIn } from '../support/drover-in.js';
 import { restartDeadComponents, kill } from '../support/stack-processes.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';

@@ -53,54 +53,42 @@ async function expectRunAndRevert(plan: string, timeoutMs: number): Promise<void
 /** A realistic condition that reads the phases of all actions. */
 const WHEN = "!phases.exists(n, phases[n] == 'Failed')";
 
-it(
-  'runs and reverts 100 sequential actions, each with the condition that nothing has failed [S6.10]',
-  { tags: ['nightly'] },
-  async () => {
-    const actions = Array.from({ length: 100 }, (_, index) => create(`deep-${index}`, { when: WHEN }));
-    await stack.simplePlan('deep', actions);
-    await expectRunAndRevert('deep', 60_000);
-  },
-);
+it('runs and reverts 100 sequential actions, each with the condition that nothing has failed [S6.10]', async () => {
+  const actions = Array.from({ length: 100 }, (_, index) => create(`deep-${index}`, { when: WHEN }));
+  await stack.simplePlan('deep', actions);
+  await expectRunAndRevert('deep', 60_000);
+});
 
-it(
-  'runs 450 concurrent actions with that condition, and reverts those that made a change',
-  { tags: ['nightly'] },
-  async () => {
-    const wait = (name: string): Action => ({ name, type: 'Wait', wait: { duration: '1ms' } });
-    const actions = Array.from({ length: 450 }, (_, index): Action => {
-      const name = `deep-${index}`;
-      const after = index === 0 ? {} : { dependsOn: ['deep-0'] };
-      return { ...(index % 10 === 0 ? create(name) : wait(name)), when: WHEN, ...after };
-    });
-    await stack.simplePlan('deeper', actions);
-    await expectRunAndRevert('deeper', 60_000);
-  },
-);
+it('runs 450 concurrent actions with that condition, and reverts those that made a change', async () => {
+  const wait = (name: string): Action => ({ name, type: 'Wait', wait: { duration: '1ms' } });
+  const actions = Array.from({ length: 450 }, (_, index): Action => {
+    const name = `deep-${index}`;
+    const after = index === 0 ? {} : { dependsOn: ['deep-0'] };
+    return { ...(index % 10 === 0 ? create(name) : wait(name)), when: WHEN, ...after };
+  });
+  await stack.simplePlan('deeper', actions);
+  await expectRunAndRevert('deeper', 60_000);
+});
 
-it(
-  'runs and reverts an action with 250 objects and 120 concurrent actions that read its phase',
-  { tags: ['nightly'] },
-  async () => {
-    const name = (index: number): string => `wide-${index}-${'x'.repeat(80)}`;
-    const manifest = Array.from({ length: 250 }, (_, index) => `---\n${configMap(name(index))}\n`).join('');
-    const many: Action = {
-      name: 'many',
-      type: 'KubernetesResource',
-      timeout: '10m',
-      resource: { operation: 'Create', manifest },
-    };
-    const readers = Array.from({ length: 120 }, (_, index): Action => ({
-      name: `reader-${index}`,
-      type: 'Wait',
-      dependsOn: ['many'],
-      when: 'outputs["many"].phase == "Succeeded"',
-      wait: { duration: '10ms' },
-    }));
-    await stack.simplePlan('wide', [many, ...readers]);
-    await expectRunAndRevert('wide', 60_000);
-  },
-);
+it('runs and reverts an action with 250 objects and 120 concurrent actions that read its phase', async () => {
+  const name = (index: number): string => `wide-${index}-${'x'.repeat(80)}`;
+  const manifest = Array.from({ length: 250 }, (_, index) => `---\n${configMap(name(index))}\n`).join('');
+  const many: Action = {
+    name: 'many',
+    type: 'KubernetesResource',
+    timeout: '10m',
+    resource: { operation: 'Create', manifest },
+  };
+  const readers = Array.from({ length: 120 }, (_, index): Action => ({
+    name: `reader-${index}`,
+    type: 'Wait',
+    dependsOn: ['many'],
+    when: 'outputs["many"].phase == "Succeeded"',
+    wait: { duration: '10ms' },
+  }));
+  await stack.simplePlan('wide', [many, ...readers]);
+  await expectRunAndRevert('wide', 60_000);
+});
 
 it('rejects a plan at admission if it is too large to run or revert, and reports its size [S6.10]', async () => {
   const nameOf = (index: number): string => `${index}-`.padEnd(240, 'n');

@@ -22,7 +22,7 @@ import { freePort } from '../../runtime/free-port.js';
 import { historyTexts } from '../support/histories.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
-import { poll } from '../support/stack.js';
+import { poll } from '../support/poll.js';
 
 const run = promisify(execFile);
 const CANARY = `canary${randomBytes(6).toString('hex')}`;

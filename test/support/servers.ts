@@ -1,6 +1,6 @@
 /**
  * The servers of the Vitest worker that runs this test file. Each worker has its own stack, which is reset before each
- * file (`whole-stack.ts`). Files can therefore run in parallel, and what one kills, freezes or changes does not affect
+ * file that imports this module. Files can therefore run in parallel, and what one kills, freezes or changes does not affect
  * another.
  */
 import { readFile } from 'node:fs/promises';
@@ -24,8 +24,6 @@ export interface Servers {
 async function open(): Promise<Servers> {
   const { root, dataDir: given } = inject('stacks');
   const dataDir = given ?? join(root, `stack-${process.env.VITEST_POOL_ID ?? '1'}`);
-  // Temporary files that tests create are removed with the run's directory.
-  process.env.TMPDIR = root;
   if (given === undefined) await resetStack(dataDir);
   const endpoints = JSON.parse(await readFile(dataPaths(dataDir).endpoints, 'utf8')) as Endpoints;
   const { temporal, temporalNamespace } = endpoints;

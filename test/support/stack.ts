@@ -43,7 +43,7 @@ export interface Stack {
   revert(execution: DRPlanExecution, spec?: Partial<DRPlanExecutionSpec>): Promise<DRPlanExecution>;
   get(execution: DRPlanExecution): Promise<DRPlanExecution>;
   getPlan(name: string): Promise<DRPlan>;
-  /** Waits until the execution satisfies the predicate. */
+  /** Waits until the execution satisfies the predicate, and fails at once if it ends otherwise. */
   until(
     execution: DRPlanExecution,
     predicate: (now: DRPlanExecution) => boolean,
@@ -53,6 +53,8 @@ export interface Stack {
   ended(execution: DRPlanExecution, timeoutMs?: number): Promise<DRPlanExecution>;
   close(): Promise<void>;
 }
+
+const hasEnded = ({ status }: DRPlanExecution): boolean => isTerminalExecution(status?.phase);
 
 export const unique = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
@@ -151,13 +153,8 @@ export async function openStack(
       return found;
     },
     until: (execution, predicate, timeoutMs = PATIENCE_MS) =>
-      poll(() => stack.get(execution), predicate, timeoutMs),
-    ended: (execution, timeoutMs = PATIENCE_MS) =>
-      poll(
-        () => stack.get(execution),
-        (now) => isTerminalExecution(now.status?.phase),
-        timeoutMs,
-      ),
+      poll(() => stack.get(execution), predicate, { timeoutMs, isFinal: hasEnded }),
+    ended: (execution, timeoutMs = PATIENCE_MS) => poll(() => stack.get(execution), hasEnded, timeoutMs),
     async close() {
       await kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
       await connection.close();

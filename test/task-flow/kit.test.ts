@@ -328,7 +328,7 @@ describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
     expect(await testNamespace.get(ConfigMap, 'c')).toBeDefined();
   });
 
-  test('[F6.4] the CLI supports every verb', { tags: ['nightly'] }, async ({ expect }) => {
+  test('[F6.4] the CLI supports every verb', async ({ expect }) => {
     const testNamespace = await createStuckCache();
     expect((await runDroverInNamespace(testNamespace, 'flow', 'get')).text).toMatch(
       /cache\/c +upgrading +upgrade/,
@@ -349,26 +349,24 @@ describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
     expect(await testNamespace.event('Rescued')).toContain(' by ');
   });
 
-  test(
-    '[F2.7] a restored object starts as new only once, and its workflow annotation cannot be edited',
-    { tags: ['nightly'] },
-    async ({ expect }) => {
-      const testNamespace = await OperatorTestNamespace.open(environment);
-      await testNamespace.create(Cache, 'c', {
-        spec,
-        metadata: { labels: { 'velero.io/restore-name': 'r' } },
-      });
-      await testNamespace.ready(Cache, 'c');
-      const setWorkflowAnnotation = (value: string | null) =>
-        testNamespace.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: value } } });
-      await expect(setWorkflowAnnotation('edited')).rejects.toThrow('only the operator may set');
-      await (await handleOf(testNamespace)).terminate();
-      await setWorkflowAnnotation(null);
-      await testNamespace.patch(Cache, 'c', { spec: { replicas: 3 } });
-      await testNamespace.ready(Cache, 'c');
-      expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running', 'growing', 'running']);
-    },
-  );
+  test('[F2.7] a restored object starts as new only once, and its workflow annotation cannot be edited', async ({
+    expect,
+  }) => {
+    const testNamespace = await OperatorTestNamespace.open(environment);
+    await testNamespace.create(Cache, 'c', {
+      spec,
+      metadata: { labels: { 'velero.io/restore-name': 'r' } },
+    });
+    await testNamespace.ready(Cache, 'c');
+    const setWorkflowAnnotation = (value: string | null) =>
+      testNamespace.patch(Cache, 'c', { metadata: { annotations: { [ANNOTATIONS.workflow]: value } } });
+    await expect(setWorkflowAnnotation('edited')).rejects.toThrow('only the operator may set');
+    await (await handleOf(testNamespace)).terminate();
+    await setWorkflowAnnotation(null);
+    await testNamespace.patch(Cache, 'c', { spec: { replicas: 3 } });
+    await testNamespace.ready(Cache, 'c');
+    expect(testNamespace.trace(Cache, 'c')).toEqual(['new', 'running', 'growing', 'running']);
+  });
 
   test('drover generate operator writes CRDs with their descriptions, roles and a diagram', async ({
     expect,
@@ -392,7 +390,7 @@ describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
 
 test(
   '[F5.2] a status that the CRD rejects is reported, and does not stop the flow',
-  { ...LONG_TIMEOUT, tags: ['nightly'] },
+  LONG_TIMEOUT,
   async ({ expect }) => {
     await environment.kube.patch(
       {

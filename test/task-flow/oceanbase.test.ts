@@ -48,7 +48,6 @@ const environment = useOperatorTestEnvironment(
     OCEANBASE_STATEMENT_SECONDS: '10',
   }),
 );
-const NIGHTLY = { tags: ['nightly'] };
 const ZONE = 'db-1-zone1';
 
 /** Two clusters that the tenant tests share. */
@@ -147,20 +146,18 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect(await servers(testNamespace)).toHaveLength(2);
   });
 
-  test(
-    "[F7.12] the empty replacement of a cluster's only server is not taken for the database",
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await createRunningCluster();
-      const [lost = ''] = await servers(testNamespace);
-      await testNamespace.remove(Pod, lost);
-      expect(await testNamespace.waitForReason(OBZone, ZONE, 'PeerUnreachable')).toContain(
-        '"db" is not responding',
-      );
-      expect(await servers(testNamespace)).toContain(lost);
-      expect(await effects(testNamespace, /^bootstrap| server /)).toEqual(['bootstrap']);
-    },
-  );
+  test("[F7.12] the empty replacement of a cluster's only server is not taken for the database", async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster();
+    const [lost = ''] = await servers(testNamespace);
+    await testNamespace.remove(Pod, lost);
+    expect(await testNamespace.waitForReason(OBZone, ZONE, 'PeerUnreachable')).toContain(
+      '"db" is not responding',
+    );
+    expect(await servers(testNamespace)).toContain(lost);
+    expect(await effects(testNamespace, /^bootstrap| server /)).toEqual(['bootstrap']);
+  });
 
   test('[F7.12] a standalone cluster is bootstrapped on loopback, and a wrong password names its fix', async ({
     expect,
@@ -176,47 +173,39 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     await testNamespace.ready(OBZone, ZONE);
   });
 
-  test(
-    '[F7.5] a server behind a Service is recovered, even if its new Pod is deleted before it is ready (ob-operator 482)',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await createRunningCluster({ mode: 'service' });
-      const [name = ''] = await servers(testNamespace);
-      const slow = await injectDatabaseFault(testNamespace, { mode: 'never-ready' });
-      await testNamespace.remove(Pod, name);
-      await testNamespace.until(
-        OBServer,
-        name,
-        ({ status }) => status?.operationContext?.task === 'wait observer ready',
-      );
-      await testNamespace.remove(Pod, name);
-      expect(await testNamespace.event('TaskFailed')).toContain('PodLost');
-      await slow.clear();
-      await testNamespace.ready(OBServer, name);
-      expect(testNamespace.trace(OBServer, name).slice(2)).toEqual([
-        'running',
-        'recover observer',
-        'running',
-      ]);
-      expect(await effects(testNamespace, / server /)).toEqual([]);
-    },
-  );
+  test('[F7.5] a server behind a Service is recovered, even if its new Pod is deleted before it is ready (ob-operator 482)', async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster({ mode: 'service' });
+    const [name = ''] = await servers(testNamespace);
+    const slow = await injectDatabaseFault(testNamespace, { mode: 'never-ready' });
+    await testNamespace.remove(Pod, name);
+    await testNamespace.until(
+      OBServer,
+      name,
+      ({ status }) => status?.operationContext?.task === 'wait observer ready',
+    );
+    await testNamespace.remove(Pod, name);
+    expect(await testNamespace.event('TaskFailed')).toContain('PodLost');
+    await slow.clear();
+    await testNamespace.ready(OBServer, name);
+    expect(testNamespace.trace(OBServer, name).slice(2)).toEqual(['running', 'recover observer', 'running']);
+    expect(await effects(testNamespace, / server /)).toEqual([]);
+  });
 
-  test(
-    '[F7.4] changing the storage class replaces the servers one at a time (ob-operator 540, 541)',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await createRunningCluster({ replicas: [2] });
-      await change(testNamespace, { observer: { storage: { dataStorage: { storageClass: 'fast' } } } });
-      expect((await effects(testNamespace, / server /)).slice(1)).toEqual([
-        'add server',
-        'delete server',
-        'add server',
-        'delete server',
-      ]);
-      expect(await findRepeatedStatements(testNamespace)).toEqual([]);
-    },
-  );
+  test('[F7.4] changing the storage class replaces the servers one at a time (ob-operator 540, 541)', async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster({ replicas: [2] });
+    await change(testNamespace, { observer: { storage: { dataStorage: { storageClass: 'fast' } } } });
+    expect((await effects(testNamespace, / server /)).slice(1)).toEqual([
+      'add server',
+      'delete server',
+      'add server',
+      'delete server',
+    ]);
+    expect(await findRepeatedStatements(testNamespace)).toEqual([]);
+  });
 
   test('[F7.2] [F7.8] without admission, an invalid spec is reported in status and has no effect', async ({
     expect,
@@ -243,21 +232,19 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     expect(await testNamespace.list(OBZone)).toEqual([]);
   });
 
-  test(
-    '[F7.8] reports a change that has no flow, and a parameter that is unknown to the database',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await createRunningCluster();
-      await change(testNamespace, { parameters: [{ name: 'nonsense', value: '1' }] });
-      expect(await testNamespace.waitForReason(OBParameter, 'db-1-nonsense', 'UnknownParameter')).toContain(
-        '"nonsense"',
-      );
-      await testNamespace.patch(OBCluster, 'db', { spec: { observer: { image: 'other' } } });
-      expect(await testNamespace.waitForReason(OBCluster, 'db', 'UnsupportedChange')).toContain(
-        'spec.observer.image',
-      );
-    },
-  );
+  test('[F7.8] reports a change that has no flow, and a parameter that is unknown to the database', async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster();
+    await change(testNamespace, { parameters: [{ name: 'nonsense', value: '1' }] });
+    expect(await testNamespace.waitForReason(OBParameter, 'db-1-nonsense', 'UnknownParameter')).toContain(
+      '"nonsense"',
+    );
+    await testNamespace.patch(OBCluster, 'db', { spec: { observer: { image: 'other' } } });
+    expect(await testNamespace.waitForReason(OBCluster, 'db', 'UnsupportedChange')).toContain(
+      'spec.observer.image',
+    );
+  });
 
   test('[F7.4] [F8.8] [F7.9] a tenant is created, resized, given a password and deleted, unaffected by a duplicate OBTenant', async ({
     expect,
@@ -387,75 +374,69 @@ describe.concurrent('concurrent tests', LONG_TIMEOUT, () => {
     );
   });
 
-  test(
-    '[F7.4] [F7.15] a failed creation drops its pools and keeps its error; pools are added and removed with zones',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await createRunningCluster({ replicas: [1, 1, 1] });
-      await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db', { charset: 'runes' }) });
-      expect(await testNamespace.waitForReason(OBTenant, 't', 'Failed')).toContain('UnknownCharset');
-      expect(await effects(testNamespace, /pool/)).toEqual(['create pool', 'drop pool']);
-      await testNamespace.patch(OBTenant, 't', { spec: { charset: 'gbk' } });
-      await testNamespace.ready(OBTenant, 't');
-      await testNamespace.patch(OBTenant, 't', { spec: { pools: poolsOf(1, ['zone2', 'zone3']) } });
-      expect((await testNamespace.ready(OBTenant, 't')).status?.tenantRecordInfo).toMatchObject({
-        locality: 'FULL{1}@zone2,FULL{1}@zone3',
-        poolList: 'pool_t_zone2,pool_t_zone3',
-      });
-      await testNamespace.patch(OBCluster, 'db', { spec: { topology: topologyOf(1, 1) } });
-      expect(await testNamespace.waitForReason(OBCluster, 'db', 'ZoneInUse')).toContain('pool_t_zone3');
-      await testNamespace.rescue('reset', OBCluster, 'db', { targetStatus: 'delete obzone' });
-      await eventually(
-        'the end of the flow',
-        () => testNamespace.trace(OBCluster, 'db').slice(-2).join() === 'delete obzone,running',
-      );
-      expect(testNamespace.trace(OBZone, 'db-1-zone3')).not.toContain('deleting');
-    },
-  );
+  test('[F7.4] [F7.15] a failed creation drops its pools and keeps its error; pools are added and removed with zones', async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster({ replicas: [1, 1, 1] });
+    await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db', { charset: 'runes' }) });
+    expect(await testNamespace.waitForReason(OBTenant, 't', 'Failed')).toContain('UnknownCharset');
+    expect(await effects(testNamespace, /pool/)).toEqual(['create pool', 'drop pool']);
+    await testNamespace.patch(OBTenant, 't', { spec: { charset: 'gbk' } });
+    await testNamespace.ready(OBTenant, 't');
+    await testNamespace.patch(OBTenant, 't', { spec: { pools: poolsOf(1, ['zone2', 'zone3']) } });
+    expect((await testNamespace.ready(OBTenant, 't')).status?.tenantRecordInfo).toMatchObject({
+      locality: 'FULL{1}@zone2,FULL{1}@zone3',
+      poolList: 'pool_t_zone2,pool_t_zone3',
+    });
+    await testNamespace.patch(OBCluster, 'db', { spec: { topology: topologyOf(1, 1) } });
+    expect(await testNamespace.waitForReason(OBCluster, 'db', 'ZoneInUse')).toContain('pool_t_zone3');
+    await testNamespace.rescue('reset', OBCluster, 'db', { targetStatus: 'delete obzone' });
+    await eventually(
+      'the end of the flow',
+      () => testNamespace.trace(OBCluster, 'db').slice(-2).join() === 'delete obzone,running',
+    );
+    expect(testNamespace.trace(OBZone, 'db-1-zone3')).not.toContain('deleting');
+  });
 
-  test(
-    '[F6.2] [F7.6] a protected cluster that was deleted still has its tenants dropped',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await OperatorTestNamespace.open(environment, {
-        labels: { [LABELS.admission]: 'disabled' },
-      });
-      await createCluster(testNamespace, 'db');
-      await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db') });
-      await testNamespace.ready(OBTenant, 't');
-      await testNamespace.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
-      await testNamespace.until(OBCluster, 'db', ({ metadata }) => metadata.finalizers?.length === 1);
-      await testNamespace.remove(OBCluster, 'db');
-      await testNamespace.remove(OBTenant, 't');
-      await testNamespace.gone(OBTenant, 't');
-      expect(await effects(testNamespace, /^drop/)).toEqual(['drop tenant', 'drop pool', 'drop unit']);
-    },
-  );
+  test('[F6.2] [F7.6] a protected cluster that was deleted still has its tenants dropped', async ({
+    expect,
+  }) => {
+    const testNamespace = await OperatorTestNamespace.open(environment, {
+      labels: { [LABELS.admission]: 'disabled' },
+    });
+    await createCluster(testNamespace, 'db');
+    await testNamespace.create(OBTenant, 't', { spec: tenantSpec('t', 'db') });
+    await testNamespace.ready(OBTenant, 't');
+    await testNamespace.annotate(OBCluster, 'db', 'ignore-deletion', 'true');
+    await testNamespace.until(OBCluster, 'db', ({ metadata }) => metadata.finalizers?.length === 1);
+    await testNamespace.remove(OBCluster, 'db');
+    await testNamespace.remove(OBTenant, 't');
+    await testNamespace.gone(OBTenant, 't');
+    expect(await effects(testNamespace, /^drop/)).toEqual(['drop tenant', 'drop pool', 'drop unit']);
+  });
 
-  test(
-    '[F3.6] a bootstrap waits for the key in its Secret, and survives database errors (ob-operator 499)',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await OperatorTestNamespace.open(environment);
-      const errors = await injectDatabaseFault(testNamespace, {
-        mode: 'error',
-        statement: 'bootstrap',
-        times: 2,
-      });
-      await testNamespace.create(Secret, 'root', { stringData: { other: 'x' } });
-      await createCluster(testNamespace, 'db');
-      expect(await testNamespace.waitForReason(OBCluster, 'db', 'SecretNotFound')).toContain(
-        'spec.userSecrets.root is "root"',
-      );
-      expect(await testNamespace.list(OBZone)).toEqual([]);
-      await testNamespace.patch(Secret, 'root', { stringData: { password: PASSWORD } });
-      await errors.hit();
-      await testNamespace.ready(OBCluster, 'db');
-      expect(testNamespace.trace(OBCluster, 'db').join()).toBe('new,bootstrapped,running');
-    },
-  );
+  test('[F3.6] a bootstrap waits for the key in its Secret, and survives database errors (ob-operator 499)', async ({
+    expect,
+  }) => {
+    const testNamespace = await OperatorTestNamespace.open(environment);
+    const errors = await injectDatabaseFault(testNamespace, {
+      mode: 'error',
+      statement: 'bootstrap',
+      times: 2,
+    });
+    await testNamespace.create(Secret, 'root', { stringData: { other: 'x' } });
+    await createCluster(testNamespace, 'db');
+    expect(await testNamespace.waitForReason(OBCluster, 'db', 'SecretNotFound')).toContain(
+      'spec.userSecrets.root is "root"',
+    );
+    expect(await testNamespace.list(OBZone)).toEqual([]);
+    await testNamespace.patch(Secret, 'root', { stringData: { password: PASSWORD } });
+    await errors.hit();
+    await testNamespace.ready(OBCluster, 'db');
+    expect(testNamespace.trace(OBCluster, 'db').join()).toBe('new,bootstrapped,running');
+  });
 
-  test('[F8.2] an operation does not lock a terminating tenant', NIGHTLY, async ({ expect }) => {
+  test('[F8.2] an operation does not lock a terminating tenant', async ({ expect }) => {
     await shared.create(OBTenant, 'going', { spec: tenantSpec('going', 'east') });
     await shared.ready(OBTenant, 'going');
     await shared.annotate(OBTenant, 'going', 'pause-reconciling', 'true');
@@ -550,66 +531,58 @@ describe('sequential tests', LONG_TIMEOUT, () => {
     expect(await readTenantRoles(shared, [standbyTenant])).toEqual(['PRIMARY']);
   });
 
-  test(
-    '[F7.5] [F10.1] a recovery survives an operator crash and a retry in the middle (ob-operator 141, 152, 875, 877)',
-    NIGHTLY,
-    async ({ expect }) => {
-      const testNamespace = await createRunningCluster({ mode: 'service' });
-      const [name = ''] = await servers(testNamespace);
-      const slow = await injectDatabaseFault(testNamespace, { mode: 'never-ready' });
-      await testNamespace.remove(Pod, name);
-      await testNamespace.until(
-        OBServer,
-        name,
-        ({ status }) => status?.operationContext?.task === 'wait observer ready',
-      );
-      const pod = await testNamespace.get(Pod, name);
-      await environment.kill('operatorWorker', 'operatorBridge');
-      await environment.restartDead();
-      expect(await testNamespace.rescue('retry', OBServer, name)).toBe('Successful');
-      await slow.clear();
-      await testNamespace.ready(OBServer, name);
-      expect(testNamespace.trace(OBServer, name).slice(2)).toEqual([
-        'running',
-        'recover observer',
-        'running',
-      ]);
-      expect(await testNamespace.get(Pod, name)).toMatchObject({ metadata: { uid: pod?.metadata.uid } });
-    },
-  );
+  test('[F7.5] [F10.1] a recovery survives an operator crash and a retry in the middle (ob-operator 141, 152, 875, 877)', async ({
+    expect,
+  }) => {
+    const testNamespace = await createRunningCluster({ mode: 'service' });
+    const [name = ''] = await servers(testNamespace);
+    const slow = await injectDatabaseFault(testNamespace, { mode: 'never-ready' });
+    await testNamespace.remove(Pod, name);
+    await testNamespace.until(
+      OBServer,
+      name,
+      ({ status }) => status?.operationContext?.task === 'wait observer ready',
+    );
+    const pod = await testNamespace.get(Pod, name);
+    await environment.kill('operatorWorker', 'operatorBridge');
+    await environment.restartDead();
+    expect(await testNamespace.rescue('retry', OBServer, name)).toBe('Successful');
+    await slow.clear();
+    await testNamespace.ready(OBServer, name);
+    expect(testNamespace.trace(OBServer, name).slice(2)).toEqual(['running', 'recover observer', 'running']);
+    expect(await testNamespace.get(Pod, name)).toMatchObject({ metadata: { uid: pod?.metadata.uid } });
+  });
 
-  test(
-    '[F7.3] does nothing while ob-operator holds its Lease, and ignores a Lease in another namespace',
-    NIGHTLY,
-    async ({ expect }) => {
-      const Lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' };
-      const handle = environment.temporal.workflow.getHandle(
-        workflowIdOf(await shared.ready(OBCluster, 'west')),
-      );
-      const zones = (await shared.list(OBZone)).map(refOf);
-      const system = await OperatorTestNamespace.open(environment, { name: 'oceanbase-system' });
-      for (const testNamespace of [shared, system])
-        await testNamespace.create(Lease, 'operator.oceanbase.com', {
-          spec: {
-            holderIdentity: 'other',
-            leaseDurationSeconds: 3600,
-            renewTime: new Date().toISOString().replace('Z', '000Z'),
-          },
-        });
-      await eventually('the Lease to be seen', async () => {
-        await handle.signal('look');
-        return JSON.stringify(await handle.query('state')).includes('OriginalControllerRunning');
+  test('[F7.3] does nothing while ob-operator holds its Lease, and ignores a Lease in another namespace', async ({
+    expect,
+  }) => {
+    const Lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' };
+    const handle = environment.temporal.workflow.getHandle(
+      workflowIdOf(await shared.ready(OBCluster, 'west')),
+    );
+    const zones = (await shared.list(OBZone)).map(refOf);
+    const system = await OperatorTestNamespace.open(environment, { name: 'oceanbase-system' });
+    for (const testNamespace of [shared, system])
+      await testNamespace.create(Lease, 'operator.oceanbase.com', {
+        spec: {
+          holderIdentity: 'other',
+          leaseDurationSeconds: 3600,
+          renewTime: new Date().toISOString().replace('Z', '000Z'),
+        },
       });
-      await shared.patch(OBCluster, 'west', { spec: { topology: topologyOf(1, 1) } });
-      await handle.signal('desired');
-      const { historyLength } = await handle.describe();
-      await eventually(
-        'further reconciles',
-        async () => Math.abs((await handle.describe()).historyLength - historyLength) > 20,
-      );
-      expect((await shared.list(OBZone)).map(refOf)).toEqual(zones);
-      await system.remove(Lease, 'operator.oceanbase.com');
-      expect((await shared.ready(OBCluster, 'west')).status?.obzones).toHaveLength(2);
-    },
-  );
+    await eventually('the Lease to be seen', async () => {
+      await handle.signal('look');
+      return JSON.stringify(await handle.query('state')).includes('OriginalControllerRunning');
+    });
+    await shared.patch(OBCluster, 'west', { spec: { topology: topologyOf(1, 1) } });
+    await handle.signal('desired');
+    const { historyLength } = await handle.describe();
+    await eventually(
+      'further reconciles',
+      async () => Math.abs((await handle.describe()).historyLength - historyLength) > 20,
+    );
+    expect((await shared.list(OBZone)).map(refOf)).toEqual(zones);
+    await system.remove(Lease, 'operator.oceanbase.com');
+    expect((await shared.ready(OBCluster, 'west')).status?.obzones).toHaveLength(2);
+  });
 });

@@ -18,7 +18,7 @@ import { LONG_TIMEOUT, SHORT_WAITS, useOperatorTestEnvironment } from './support
 
 const OF_DB = { labels: { 'ref-obcluster': 'db' } };
 
-describe.concurrent('a cluster with a tenant', { ...LONG_TIMEOUT, tags: ['nightly'] }, async () => {
+describe.concurrent('a cluster with a tenant', LONG_TIMEOUT, async () => {
   const environment = useOperatorTestEnvironment(oceanbase, await oceanbaseOperator(SHORT_WAITS));
   const statements = async ({ namespace }: OperatorTestNamespace) =>
     (await environment.simulator.log(namespace)).map(({ statement }) => statement);

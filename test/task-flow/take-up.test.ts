@@ -164,7 +164,7 @@ const CASES: Record<string, TakeoverCase> = {
 
 test(
   '[F2.6] correctly finishes work that another operator left incomplete or gave the wrong status (ob-operator 155)',
-  { ...LONG_TIMEOUT, tags: ['nightly'] },
+  LONG_TIMEOUT,
   async () => {
     const operator = await oceanbaseOperator(SHORT_WAITS);
     const crdDir = process.env.DROVER_TEST_OCEANBASE_CRDS;

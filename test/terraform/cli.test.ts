@@ -7,7 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { drover, type CliResult } from '../support/drover.js';
+import { drover } from '../support/drover.js';
+import { type CliResult } from '../support/drover-in.js';
 import { servers } from '../support/servers.js';
 import { openStack, type Stack } from '../support/stack.js';
 import { findLocalTerraform } from './support/runner-env.js';
@@ -180,7 +181,7 @@ describe('drover tf', () => {
     }
   });
 
-  it('completes the name of a workspace in bash', { tags: ['nightly'] }, async () => {
+  it('completes the name of a workspace in bash', async () => {
     const script = `drover() { '${process.execPath}' bin/drover.js "$@"; }
       eval "$(drover completion bash)"
       COMP_LINE='drover --data-dir=${servers.dataDir} -n ${stack.namespace} tf run '; COMP_POINT=999

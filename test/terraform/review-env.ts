@@ -1,7 +1,8 @@
 /** A stack whose worker has both real engines and the real providers, for the tests of reviews and inventories. */
 import { expect } from 'vitest';
 import type { TerraformRunStatus } from '../../api/terraform/schema/run.js';
-import { drover, type CliResult } from '../support/drover.js';
+import { drover } from '../support/drover.js';
+import { type CliResult } from '../support/drover-in.js';
 import { openStack, type Stack } from '../support/stack.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { ensureRealProviders } from './support/real-providers.js';

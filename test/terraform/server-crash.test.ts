@@ -240,7 +240,7 @@ describe('on files', () => {
   });
 });
 
-describe('in PostgreSQL', { tags: ['nightly'] }, () => {
+describe('in PostgreSQL', () => {
   let postgres: TestPostgres;
   beforeEach(async () => {
     postgres = await startPostgres();

@@ -22,7 +22,7 @@ import { action, stages, startScriptedWorker, workflow } from '../support/script
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import { servers } from '../support/servers.js';
-import { poll } from '../support/stack.js';
+import { poll } from '../support/poll.js';
 
 const namespace = servers.temporalNamespace;
 const ending = new AbortController();

@@ -71,93 +71,86 @@ const stateOf = async (workflowId: string): Promise<string> =>
   (await stack.temporal.workflow.getHandle(workflowId).describe()).status.name;
 
 describe('a worker upgrade during runs', () => {
-  it(
-    'does not affect a run if the change is guarded, and otherwise requires --terminate [S5.51] [S5.59] [S6.21]',
-    { tags: ['nightly'] },
-    async () => {
-      const [brokenPlan, intactPlan] = [unique('torn'), unique('whole')];
-      await stack.workflow(`${brokenPlan}-call`, {
-        actions: [
-          http('done', `${recorder.url}/${brokenPlan}/done`),
-          http('hang', `${recorder.url}/${brokenPlan}/hang?delay=900000`, { timeout: '20m' }),
-        ],
-      });
-      await stack.workflow(`${brokenPlan}-wait`, {
-        actions: [wait, http('late', `${recorder.url}/${brokenPlan}/late`)],
-      });
-      await stack.plan(brokenPlan, {
-        stages: [
-          {
-            name: 'only',
-            parallel: true,
-            workflows: [
-              { workflowRef: { name: `${brokenPlan}-call` } },
-              { workflowRef: { name: `${brokenPlan}-wait` } },
-            ],
-          },
-        ],
-      });
-      await stack.simplePlan(intactPlan, [wait, http('after', `${recorder.url}/${intactPlan}/after`)]);
-      const [incompatible, patched] = await Promise.all([
-        stack.execute(brokenPlan),
-        stack.execute(intactPlan),
-      ]);
-      await Promise.all([
-        stack.until(incompatible, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running'),
-        stack.until(patched, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running'),
-      ]);
-      await upgrade('two', (code) => unguarded(guarded(code)));
+  it('does not affect a run if the change is guarded, and otherwise requires --terminate [S5.51] [S5.59] [S6.21]', async () => {
+    const [brokenPlan, intactPlan] = [unique('torn'), unique('whole')];
+    await stack.workflow(`${brokenPlan}-call`, {
+      actions: [
+        http('done', `${recorder.url}/${brokenPlan}/done`),
+        http('hang', `${recorder.url}/${brokenPlan}/hang?delay=900000`, { timeout: '20m' }),
+      ],
+    });
+    await stack.workflow(`${brokenPlan}-wait`, {
+      actions: [wait, http('late', `${recorder.url}/${brokenPlan}/late`)],
+    });
+    await stack.plan(brokenPlan, {
+      stages: [
+        {
+          name: 'only',
+          parallel: true,
+          workflows: [
+            { workflowRef: { name: `${brokenPlan}-call` } },
+            { workflowRef: { name: `${brokenPlan}-wait` } },
+          ],
+        },
+      ],
+    });
+    await stack.simplePlan(intactPlan, [wait, http('after', `${recorder.url}/${intactPlan}/after`)]);
+    const [incompatible, patched] = await Promise.all([stack.execute(brokenPlan), stack.execute(intactPlan)]);
+    await Promise.all([
+      stack.until(incompatible, (now) => actionAt(now, 0, 0, 1)?.phase === 'Running'),
+      stack.until(patched, (now) => actionAt(now, 0, 0, 0)?.phase === 'Running'),
+    ]);
+    await upgrade('two', (code) => unguarded(guarded(code)));
 
-      expect((await stack.ended(patched)).status).toMatchObject({ phase: 'Succeeded' });
-      const failing = await stack.until(
-        incompatible,
-        (now) => progressing(now)?.reason === 'WorkflowTaskFailing',
-      );
-      expect(progressing(failing)?.message).toMatch(
-        new RegExp(
-          `/s0".*no effect.*build that started the run, ".*drover cancel ${failing.metadata.name} .*--terminate`,
-        ),
-      );
-      const { code, out, err } = await drover(
-        'cancel',
-        failing.metadata.name,
-        '--terminate',
-        '--yes',
-        '-n',
-        stack.namespace,
-        '-o',
-        'json',
-      );
-      expect(code, err).toBe(0);
-      expect(err).toMatch(/settles .*Interrupted/);
+    expect((await stack.ended(patched)).status).toMatchObject({ phase: 'Succeeded' });
+    const failing = await stack.until(
+      incompatible,
+      (now) => progressing(now)?.reason === 'WorkflowTaskFailing',
+    );
+    expect(progressing(failing)?.message).toMatch(
+      new RegExp(
+        `/s0".*no effect.*build that started the run, ".*drover cancel ${failing.metadata.name} .*--terminate`,
+      ),
+    );
+    const { code, out, err } = await drover(
+      'cancel',
+      failing.metadata.name,
+      '--terminate',
+      '--yes',
+      '-n',
+      stack.namespace,
+      '-o',
+      'json',
+    );
+    expect(code, err).toBe(0);
+    expect(err).toMatch(/settles .*Interrupted/);
 
-      const ended = JSON.parse(out) as DRPlanExecution;
-      expect(ended.status).toMatchObject({
-        phase: 'Failed',
-        reason: 'RunTerminated',
-        message: expect.stringMatching(/was terminated at the request of .+;/) as string,
-        cancelRequest: { via: 'Annotation' },
-        summary: { failedStages: 1, runningStages: 0 },
-      });
-      expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Succeeded' });
-      expect(actionAt(ended, 0, 0, 1)).toMatchObject({
-        phase: 'Failed',
-        reason: 'Interrupted',
-        effect: 'Unknown',
-      });
-      expect(recorder.of(`/${brokenPlan}/hang`).every(({ aborted }) => aborted)).toBe(true);
-      expect(recorder.of(`/${brokenPlan}/late`)).toEqual([]);
-      const runId = workflowIdOf(ended);
-      expect(await Promise.all([runId, `${runId}/s0`, `${runId}/s0/settle`].map(stateOf))).toEqual([
-        'TERMINATED',
-        'TERMINATED',
-        'COMPLETED',
-      ]);
-      expect((await stack.getPlan(brokenPlan)).status?.currentExecution).toBeUndefined();
-      // The plan runs again, on the new code.
-      expect((await stack.ended(await stack.execute(intactPlan, { rerun: 'Allowed' }))).status?.phase).toBe(
-        'Succeeded',
-      );
-    },
-  );
+    const ended = JSON.parse(out) as DRPlanExecution;
+    expect(ended.status).toMatchObject({
+      phase: 'Failed',
+      reason: 'RunTerminated',
+      message: expect.stringMatching(/was terminated at the request of .+;/) as string,
+      cancelRequest: { via: 'Annotation' },
+      summary: { failedStages: 1, runningStages: 0 },
+    });
+    expect(actionAt(ended, 0, 0, 0)).toMatchObject({ phase: 'Succeeded' });
+    expect(actionAt(ended, 0, 0, 1)).toMatchObject({
+      phase: 'Failed',
+      reason: 'Interrupted',
+      effect: 'Unknown',
+    });
+    expect(recorder.of(`/${brokenPlan}/hang`).every(({ aborted }) => aborted)).toBe(true);
+    expect(recorder.of(`/${brokenPlan}/late`)).toEqual([]);
+    const runId = workflowIdOf(ended);
+    expect(await Promise.all([runId, `${runId}/s0`, `${runId}/s0/settle`].map(stateOf))).toEqual([
+      'TERMINATED',
+      'TERMINATED',
+      'COMPLETED',
+    ]);
+    expect((await stack.getPlan(brokenPlan)).status?.currentExecution).toBeUndefined();
+    // The plan runs again, on the new code.
+    expect((await stack.ended(await stack.execute(intactPlan, { rerun: 'Allowed' }))).status?.phase).toBe(
+      'Succeeded',
+    );
+  });
 });

@@ -128,6 +128,11 @@ export async function startMigrationTestEnvironment(
   };
 }
 
+const hasEnded = ({ metadata, status }: Migration): boolean =>
+  isMigrationEndPhase(status?.phase) &&
+  !metadata.finalizers?.length &&
+  !metadata.annotations?.[MIGRATION_ANNOTATIONS.request];
+
 function createMigrationHandle(hubs: HubControl, created: Migration) {
   const { global } = hubs;
   const { namespace, name, uid } = created.metadata;
@@ -147,14 +152,7 @@ function createMigrationHandle(hubs: HubControl, created: Migration) {
         { namespace, fieldSelector: `involvedObject.uid=${uid}` },
       )
     ).items;
-  const ended = () =>
-    poll(
-      read,
-      ({ metadata, status }) =>
-        isMigrationEndPhase(status?.phase) &&
-        !metadata.finalizers?.length &&
-        !metadata.annotations?.[MIGRATION_ANNOTATIONS.request],
-    );
+  const ended = () => poll(read, hasEnded);
   return {
     name,
     key,
@@ -166,7 +164,7 @@ function createMigrationHandle(hubs: HubControl, created: Migration) {
     ended,
     results: async () => parseClusterResults(await data()),
     waitForMessage: (type: string, text: string) =>
-      poll(read, (now) => findMigrationCondition(now, type)?.message.includes(text)),
+      poll(read, (now) => findMigrationCondition(now, type)?.message.includes(text), { isFinal: hasEnded }),
     cancel: () => annotate({ [ANNOTATIONS.cancel]: 'true' }),
     request: (what: string) => annotate({ [MIGRATION_ANNOTATIONS.request]: what }),
     gone: () =>

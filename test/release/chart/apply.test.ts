@@ -21,7 +21,7 @@ import {
   TEMPORAL_DEV_VALUES,
 } from '../../../scripts/chart/renders.js';
 import { servers } from '../../support/servers.js';
-import { poll } from '../../support/stack.js';
+import { poll } from '../../support/poll.js';
 
 const progress = (): void => undefined;
 const DEFINITION = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };

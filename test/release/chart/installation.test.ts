@@ -10,7 +10,7 @@ import { SEAL_SECRET } from '../../../kube/seal-secret.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { EVERYTHING_VALUES } from '../../../scripts/chart/renders.js';
 import { createAccount } from '../../support/accounts.js';
-import { poll } from '../../support/stack.js';
+import { poll } from '../../support/poll.js';
 import { startChartComponent } from './components.js';
 import { readManualBlocks, startChartCluster, getSealKeyringData } from './cluster.js';
 import type { ChartCluster } from './cluster.js';

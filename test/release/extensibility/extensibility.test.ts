@@ -13,7 +13,7 @@ import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { poll } from '../../support/stack.js';
+import { poll } from '../../support/poll.js';
 
 const exec = promisify(execFile);
 const TOY = 'test/release/extensibility/toy';

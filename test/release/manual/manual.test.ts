@@ -1,4 +1,4 @@
-/** Runs the commands on each page of the manual in order, as a reader would. Runs nightly. */
+/** Runs the commands on each page of the manual in order, as a reader would. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

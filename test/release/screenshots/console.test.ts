@@ -1,6 +1,6 @@
 /**
  * Takes screenshots of the console from fixed data. `DROVER_RECORD=1` writes the README's to docs/images, and
- * `DROVER_SCREENSHOTS=DIR` writes every page in every variant to a directory.
+ * `DROVER_SCREENSHOTS=DIR` keeps those of every page and variant in a directory.
  */
 import { mkdtemp, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -42,26 +42,23 @@ async function takeScreenshots(
 }
 
 it('takes the screenshot of the Run page', async () => {
-  const folder =
+  const images =
     process.env.DROVER_RECORD === '1' ? 'docs/images' : await mkdtemp(join(tmpdir(), 'console-'));
   // A blank page of this size compresses to a few kilobytes.
-  expect(await takeScreenshots({}, [[join(folder, 'console.png'), listSamplePages().run]])).toBeGreaterThan(
+  expect(await takeScreenshots({}, [[join(images, 'console.png'), listSamplePages().run]])).toBeGreaterThan(
     20_000,
   );
 });
 
-const folder = process.env.DROVER_SCREENSHOTS;
-it.runIf(folder !== undefined).each(Object.keys(VARIANTS))(
-  'takes a screenshot of every page: %s',
-  async (variant) => {
-    const files = Object.entries(listSamplePages()).map(([name, path]): [string, string] => [
-      join(folder, `${variant}-${name}.png`),
-      path,
-    ]);
-    expect(await takeScreenshots(VARIANTS[variant], files)).toBeGreaterThan(5000);
-  },
-);
-it.runIf(folder !== undefined).each(['light', 'phone-dark'])(
+const folder = process.env.DROVER_SCREENSHOTS ?? (await mkdtemp(join(tmpdir(), 'console-')));
+it.each(Object.keys(VARIANTS))('takes a screenshot of every page: %s', async (variant) => {
+  const files = Object.entries(listSamplePages()).map(([name, path]): [string, string] => [
+    join(folder, `${variant}-${name}.png`),
+    path,
+  ]);
+  expect(await takeScreenshots(VARIANTS[variant], files)).toBeGreaterThan(5000);
+});
+it.each(['light', 'phone-dark'])(
   'takes screenshots of sign-in, dialogs and failures: %s',
   async (variant) => {
     const page = await openPage(VARIANTS[variant]);

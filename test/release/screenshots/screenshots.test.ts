@@ -1,6 +1,6 @@
 /**
  * Takes the manual's screenshots from a running system. `DROVER_RECORD=1` writes them to docs/images. Otherwise they
- * are only checked, so that they stay reproducible. Runs nightly, because it needs a browser.
+ * are only checked, so that they stay reproducible.
  */
 import { execFile } from 'node:child_process';
 import { mkdir, mkdtemp, rm, stat, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Tests the documentation site in a browser, from disk and under a subpath of a web server. Runs nightly. */
+/** Tests the documentation site in a browser, from disk and under a subpath of a web server. */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';

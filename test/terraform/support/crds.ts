@@ -4,7 +4,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { buildCrd } from '../../../api/core/crd.js';
-import { poll } from '../../support/stack.js';
+import { poll } from '../../support/poll.js';
 
 /**
  * Creates the CRD of a kind unless it is already installed. @returns a function that removes the CRD if this call

@@ -63,7 +63,9 @@ export function createWorkspaceHelpers({
       return name;
     },
     until: (run, predicate) =>
-      poll(async () => (await objects.get<TerraformRun>('TerraformRun', run))?.status ?? {}, predicate),
+      poll(async () => (await objects.get<TerraformRun>('TerraformRun', run))?.status ?? {}, predicate, {
+        isFinal: ({ phase }) => isTerminalRunPhase(phase),
+      }),
     ended: (run) => self.until(run, ({ phase }) => isTerminalRunPhase(phase)),
     waitForProgressReason: (run, reason) =>
       self.until(run, (status) => condition({ status }, 'Progressing')?.reason === reason),

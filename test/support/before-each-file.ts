@@ -1,0 +1,16 @@
+import { relative } from 'node:path';
+import { expect, inject, vi } from 'vitest';
+import { groupOf } from '../../scripts/verify/test-files.js';
+import { resetServers } from './servers.js';
+import { usesPlanStack } from './uses-plan-stack.js';
+
+/** The timeout of tests and hooks, for groups whose tests take minutes. */
+const TIMEOUT_MINUTES: Partial<Record<string, number>> = { release: 20, load: 90 };
+
+const file = expect.getState().testPath ?? '';
+const minutes = TIMEOUT_MINUTES[groupOf(relative('.', file))];
+if (minutes !== undefined) vi.setConfig({ testTimeout: minutes * 60_000, hookTimeout: minutes * 60_000 });
+
+// Temporary files that tests create are removed with the run's directory.
+process.env.TMPDIR = inject('stacks').root;
+if (usesPlanStack(file)) await resetServers();

@@ -1,4 +1,0 @@
-/** Runs before every test file. */
-import { resetServers } from './servers.js';
-
-await resetServers();
