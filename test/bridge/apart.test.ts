@@ -38,7 +38,7 @@ beforeAll(async () => {
   parts = await up(options);
   const at = { kubeconfig: parts.kubeconfig, temporal: parts.endpoints.temporal };
   stack = await openStack('apart', { at });
-  replica = await startReplica({ ...at, controllerIdentity: false });
+  replica = await startReplica({ ...at, hasDefaultAccount: false });
 });
 afterAll(async () => {
   await replica?.stop();

@@ -29,6 +29,8 @@ let reads = 0;
 const replicas: Replica[] = [];
 const join = async (): Promise<Replica> => {
   const replica = await startReplica({
+    // The shipped RBAC does not cover the kind that this file defines.
+    kubeconfig: servers.kubeconfig,
     cluster,
     controllers: (services) => [createBeaconController(services)],
     kinds: [beaconKind],

@@ -21,6 +21,7 @@ import { readOptions } from '../../runtime/options/read-options.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import { stackSealer } from '../support/seals.js';
 import { servers } from '../support/servers.js';
+import { componentKubeconfig, PLAN_ACCOUNT } from '../support/shipped-rbac.js';
 
 export interface Replica {
   bridge: Bridge;
@@ -50,20 +51,20 @@ let installed = false;
  * @param options.temporal the address of a Temporal other than the stack's
  * @param options.kubeconfig the kubeconfig of a cluster other than the stack's
  * @param options.rows controllers to run instead of the default ones, together with their `kinds`
- * @param options.controllerIdentity if false, plans must specify a service account. Defaults to true.
+ * @param options.hasDefaultAccount if false, plans must specify a service account. Defaults to true.
  */
 export async function startReplica({
   flags = [],
   temporal = servers.temporal,
-  kubeconfig = servers.kubeconfig,
-  controllerIdentity = true,
+  kubeconfig = componentKubeconfig(servers.dataDir, 'bridge'),
+  hasDefaultAccount = true,
   cluster: given,
   ...table
 }: {
   flags?: readonly string[];
   temporal?: string;
   kubeconfig?: string;
-  controllerIdentity?: boolean;
+  hasDefaultAccount?: boolean;
   /** A made-up cluster id, which isolates the replica from the stack. */
   cluster?: string;
 } & Pick<BridgeOptions, 'controllers' | 'kinds'> = {}): Promise<Replica> {
@@ -79,7 +80,11 @@ export async function startReplica({
   const client = new Client({ connection, namespace });
   const runs = createRuns(client);
   const cluster = given ?? clusterId(await readClusterUid(kube));
-  const argv = [...FAST_FLAGS, ...(controllerIdentity ? ['--controller-identity'] : []), ...flags];
+  const argv = [
+    ...FAST_FLAGS,
+    ...(hasDefaultAccount ? [`--default-service-account=${PLAN_ACCOUNT}`] : []),
+    ...flags,
+  ];
   const read = readOptions(BRIDGE, argv, {});
   if (read.kind !== 'values') throw new Error(JSON.stringify(read));
   const metrics = createBridgeMetrics();

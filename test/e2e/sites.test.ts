@@ -13,6 +13,7 @@ import { freePort } from '../../runtime/free-port.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
+import { identitySettings } from '../support/shipped-rbac.js';
 import { actionAt, condition, http, openStack, poll, unique, type Stack } from '../support/stack.js';
 
 let stack: Stack;
@@ -36,12 +37,11 @@ async function startSiteWorker(site: string): Promise<() => void> {
     command: process.execPath,
     args: ['dist/programs/worker.js', '--site', site],
     env: {
-      DROVER_KUBECONFIG: join(paths.pki, 'worker.kubeconfig'),
+      ...identitySettings(servers.dataDir, 'worker'),
       TEMPORAL_ADDRESS: servers.temporal,
       TEMPORAL_NAMESPACE: servers.temporalNamespace,
       DROVER_HEALTH_PORT: String(port),
       DROVER_SEAL_RING: paths.sealKeyring,
-      DROVER_CONTROLLER_IDENTITY: 'true',
       DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
     },
     log: join(paths.logs, `${site}.log`),

@@ -9,7 +9,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
 import { droverIn } from '../support/drover-in.js';
-import { restrictToDeployedRbac } from './support/permissions.js';
 import { startMigrationTestEnvironment, type MigrationTestEnvironment } from './support/environment.js';
 
 const SHORT = { supportedConfigs: { stageTimeout: '8s' } };
@@ -21,7 +20,6 @@ describe('with short limits', () => {
       durable: true,
       bridge: { DROVER_MIGRATION_DELETE_WAIT: '3s', DROVER_MIGRATION_LAST_ATTEMPT: '15s' },
     });
-    await restrictToDeployedRbac(environment.global);
   }, 600_000);
   afterAll(() => environment.close());
 

@@ -37,10 +37,7 @@ let environment: MigrationTestEnvironment;
 
 beforeAll(async () => {
   environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'hubs-')));
-  await environment.global.create({
-    ...HUB_KINDS.namespace,
-    metadata: { name: NO_ADMISSION_NAMESPACE, labels: { [LABELS.admission]: 'disabled' } },
-  });
+  await environment.createNamespace(NO_ADMISSION_NAMESPACE, { [LABELS.admission]: 'disabled' });
 }, 600_000);
 afterAll(() => environment.close());
 
@@ -327,7 +324,7 @@ describe('deletion', () => {
 
   it('of the namespace rolls the migration back, then lets the namespace terminate [M6.2]', async () => {
     const namespace = { ...HUB_KINDS.namespace, name: DISPOSABLE_NAMESPACE };
-    await environment.global.create({ ...HUB_KINDS.namespace, metadata: { name: DISPOSABLE_NAMESPACE } });
+    await environment.createNamespace(DISPOSABLE_NAMESPACE);
     const { cluster, migration } = await startHeldMigration({ namespace: DISPOSABLE_NAMESPACE });
     await environment.global.delete(namespace);
     await poll(

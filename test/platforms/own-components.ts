@@ -11,6 +11,7 @@ import { systemNamespace } from '../../local/system-namespace.js';
 import { freePort } from '../../runtime/free-port.js';
 import { pollFor } from '../support/poll.js';
 import { servers } from '../support/servers.js';
+import { componentKubeconfig, identitySettings } from '../support/shipped-rbac.js';
 import { stop } from '../support/stack-processes.js';
 
 /**
@@ -25,17 +26,16 @@ export async function startOwnComponents(
 ) {
   await Promise.all([stop('bridge'), stop('worker')]);
   const inUrl = host.includes(':') ? `[${host}]` : host;
-  const start = async (name: string, role: string, own: Record<string, string>) => {
-    // Admission skips the bridge's own requests, so the bridge must not share the test's identity.
-    const kubeconfig = join(dataPaths(servers.dataDir).pki, `${role}.kubeconfig`);
+  const start = async (name: string, role: 'bridge' | 'worker', own: Record<string, string>) => {
+    const kubeconfig = componentKubeconfig(servers.dataDir, role);
     const port = await freePort();
     const child = spawn(process.execPath, [`dist/programs/${name}.js`], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
+        ...identitySettings(servers.dataDir, role),
         DROVER_KUBECONFIG: apiServer ? await writeKubeconfigVia(apiServer, kubeconfig) : kubeconfig,
         DROVER_NAMESPACE: systemNamespace,
         DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
-        DROVER_CONTROLLER_IDENTITY: 'true',
         DROVER_HEALTH_HOST: host,
         DROVER_HEALTH_PORT: String(port),
         TEMPORAL_ADDRESS: servers.temporal,

@@ -25,7 +25,9 @@ async function openBuilds(release: Release): Promise<{ released: Cli; current: C
   const dataDir = await mkdtemp(join(tmpdir(), 'upgrade-'));
   const progress = ({ message }: { message: string }) => void process.stderr.write(`${message}\n`);
   // A release does not know every source of binaries, and would spend minutes building its own copies.
-  const programs = await findPrograms({ names: [...programNames, 'rclone'], progress });
+  // The exception is kwok: releases rely on the built-in node stages of their own version.
+  const names = programNames.filter((name) => name !== 'kwok');
+  const programs = await findPrograms({ names: [...names, 'rclone'], progress });
   const folders = Object.values(programs).map(({ path }) => dirname(path));
   const env = { ...(await ensureEngine({ progress })), PATH: [process.env.PATH, ...folders].join(delimiter) };
   return { released: openCli(root, dataDir, env), current: openCli(packageRoot(), dataDir, env) };

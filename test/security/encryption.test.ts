@@ -16,13 +16,14 @@ import type { DRPlanExecution } from '../../api/plan/types.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
 import { loadKubeConfig } from '../../kube/config.js';
-import { down, up } from '../../local/index.js';
+import { down } from '../../local/index.js';
 import type { UpOptions, UpResult } from '../../local/index.js';
 import { freePort } from '../../runtime/free-port.js';
 import { historyTexts } from '../support/histories.js';
 import { startRecorder } from '../support/recorder.js';
 import type { Recorder } from '../support/recorder.js';
 import { poll } from '../support/poll.js';
+import { upWithShippedRbac } from '../support/shipped-rbac.js';
 
 const run = promisify(execFile);
 const CANARY = `canary${randomBytes(6).toString('hex')}`;
@@ -55,7 +56,7 @@ beforeAll(async () => {
     worker: { command: process.execPath, args: ['dist/programs/worker.js'], env },
     progress: () => undefined,
   };
-  [result, recorder] = await Promise.all([up(options), startRecorder()]);
+  [result, recorder] = await Promise.all([upWithShippedRbac(options), startRecorder()]);
   kube = createKubeClient(loadKubeConfig({ file: result.kubeconfig }));
   execution = await runPlan();
 });

@@ -5,11 +5,11 @@
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { up } from '../../local/index.js';
-import type { LocalProgress, UpResult } from '../../local/index.js';
+import type { UpResult } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { stopProcess } from '../../local/processes.js';
 import { isRecordedProcessAlive, readState } from '../../local/state.js';
+import { upWithShippedRbac } from './shipped-rbac.js';
 
 /** Environment variables that override the components' defaults. */
 export interface StackSettings {
@@ -33,9 +33,8 @@ const overrideMarker = (dataDir: string, component: (typeof COMPONENTS)[number])
 export async function bringUp(
   dataDir: string,
   { bridge = {}, worker = {} }: StackSettings = {},
-  progress: LocalProgress = () => undefined,
 ): Promise<UpResult> {
-  const result = await up({
+  const result = await upWithShippedRbac({
     dataDir,
     ephemeral: true,
     crdDir: 'deploy/crds',
@@ -46,7 +45,7 @@ export async function bringUp(
     },
     worker: { command: process.execPath, args: ['dist/programs/worker.js'], env: worker },
     server: { command: process.execPath, args: ['dist/programs/drover-server.js'] },
-    progress,
+    progress: () => undefined,
   });
   for (const [component, settings] of Object.entries({ bridge, worker }) as ['bridge' | 'worker', object][]) {
     if (!result.started.includes(component)) continue;

@@ -20,6 +20,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { compressingConverter } from '../../runtime/compression.js';
 import { PATIENCE_MS, poll } from './poll.js';
 import { servers } from './servers.js';
+import { servePlanNamespace } from './shipped-rbac.js';
 
 export { poll };
 
@@ -84,6 +85,7 @@ export async function openStack(
   const labels: Record<string, string> =
     options.admission === undefined ? {} : { [LABELS.admission]: options.admission };
   await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
+  await servePlanNamespace(kube, namespace);
 
   const create = async <T>(object: unknown): Promise<T> => kube.create<T>(object as KubeObject);
   const dr = (kind: string, name: string, spec: unknown): unknown => ({

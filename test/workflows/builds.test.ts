@@ -22,6 +22,7 @@ import { action, stages, startScriptedWorker, workflow } from '../support/script
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import { servers } from '../support/servers.js';
+import { identitySettings } from '../support/shipped-rbac.js';
 import { poll } from '../support/poll.js';
 
 const namespace = servers.temporalNamespace;
@@ -73,7 +74,7 @@ it('the worker reports its build and makes it current when DROVER_PIN_RUNS is se
     command: process.execPath,
     args: ['dist/programs/worker.js'],
     env: {
-      DROVER_KUBECONFIG: servers.kubeconfig,
+      ...identitySettings(servers.dataDir, 'worker'),
       DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
       TEMPORAL_ADDRESS: temporal.address,
       TEMPORAL_NAMESPACE: namespace,

@@ -15,10 +15,11 @@ import { findMigrationCondition } from '../../../api/migration/run-record.js';
 import type { Migration, MigrationSpec } from '../../../api/migration/schema.js';
 import { isMigrationEndPhase, type ClusterResults } from '../../../api/migration/stages.js';
 import type { KubeMeta } from '../../../kube/object.js';
+import { readObjects } from '../../../local/apply.js';
 import { openSimulatedHubs, type HubControl } from '../../../local/hubs/control.js';
 import { hubPaths } from '../../../local/hubs/records.js';
 import type { DelaySettings } from '../../../local/hubs/simulator/delays.js';
-import { down, up } from '../../../local/index.js';
+import { down } from '../../../local/index.js';
 import { dataPaths } from '../../../local/paths.js';
 import {
   isRecordedProcessAlive,
@@ -27,6 +28,7 @@ import {
   type ProcessName,
 } from '../../../local/state.js';
 import { compressingConverter } from '../../../runtime/compression.js';
+import { upWithShippedRbac } from '../../support/shipped-rbac.js';
 import { auditMigration } from './audit.js';
 
 export type MigrationTestEnvironment = Awaited<ReturnType<typeof startMigrationTestEnvironment>>;
@@ -54,7 +56,7 @@ export async function startMigrationTestEnvironment(
   const paths = dataPaths(dataDir);
   /** Starts the processes that are not running. */
   const restartDead = (hubs = options.hubs) =>
-    up({
+    upWithShippedRbac({
       dataDir,
       ephemeral: options.durable !== true,
       crdDir: 'deploy/crds',
@@ -84,6 +86,13 @@ export async function startMigrationTestEnvironment(
     restartDead,
     processOf,
     temporal: new Client({ connection, dataConverter: compressingConverter() }),
+    /** Creates a namespace for migrations, with the RoleBinding that deploy/migration/rbac.yaml asks for. */
+    async createNamespace(name: string, labels?: Record<string, string>): Promise<void> {
+      await hubs.global.create({ ...HUB_KINDS.namespace, metadata: { name, labels } });
+      for (const { metadata, ...object } of await readObjects('deploy/migration'))
+        if (metadata.namespace === GLOBAL_HUB_NAMESPACE)
+          await hubs.global.create({ ...object, metadata: { ...metadata, namespace: name } });
+    },
     /** Creates clusters and returns their names. */
     async clusters(
       count: number,

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import type { KubeClient } from '../../../kube/client.js';
-import { applyObject, readObjects } from '../../../local/apply.js';
-import { down, up } from '../../../local/index.js';
+import { applyObject } from '../../../local/apply.js';
+import { down } from '../../../local/index.js';
 import { openLocalCluster } from '../../../local/open-cluster.js';
 import { dataPaths } from '../../../local/paths.js';
 import { DEFAULT_SIM_SETTINGS, type SimSettings } from '../../../local/placement/settings.js';
@@ -26,6 +26,7 @@ export {
   type SimClusterName,
   type SimClusterProcess,
 } from '../../../local/placement/cluster-handle.js';
+import { upWithShippedRbac } from '../../support/shipped-rbac.js';
 
 export interface PlacementTestEnv {
   dataDir: string;
@@ -60,7 +61,7 @@ const BRIDGE_ENV = {
 };
 
 /**
- * Starts the test environment. The worker has only the permissions in `deploy/placement`.
+ * Starts the test environment.
  *
  * @param options.isDurable whether Temporal keeps its data when it is killed
  * @param options.bridge additional environment variables for the bridge
@@ -81,7 +82,7 @@ export async function startPlacementTestEnv(
     env,
   });
   const start = (crdDir?: string) =>
-    up({
+    upWithShippedRbac({
       dataDir,
       ephemeral: options.isDurable !== true,
       crdDir,
@@ -92,8 +93,7 @@ export async function startPlacementTestEnv(
     });
   const { endpoints, kubeconfig } = await start('deploy/crds');
   const hub = await openLocalCluster(kubeconfig);
-  for (const object of [...(await readObjects('deploy/placement')), ...samplePolicies()])
-    await applyObject(hub, object);
+  for (const object of samplePolicies()) await applyObject(hub, object);
   const [east, west] = [await openSimCluster(dataDir, 'east'), await openSimCluster(dataDir, 'west')];
   const connection = Connection.lazy({ address: endpoints.temporal });
   const temporal = new Client({ connection, dataConverter: compressingConverter() });
