@@ -55,7 +55,7 @@ export interface IacServer {
   operation(id: string, query?: Required<OperationQuery>): Promise<OperationView>;
   revoke(id: string, reason: string): Promise<RecordAnswer>;
   /** Marks the operation as lost, because its pods show that the runner is dead. */
-  markLost(id: string, job: string): Promise<RecordAnswer>;
+  markLost(id: string, proof: { job: string; cause: string }): Promise<RecordAnswer>;
   /**
    * Writes the latest final state to a file.
    *
@@ -122,10 +122,10 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
     operation: (id, { after, wait } = { after: -1, wait: 0 }) =>
       requests.json('GET', operationPath(id, `?after=${after}&wait=${wait}`)),
     revoke: (id, reason) => requests.json('POST', operationPath(id, '/revoke'), { kind: 'revoke', reason }),
-    markLost: (id, job) =>
+    markLost: (id, proof) =>
       requests.json('POST', operationPath(id, '/revoke'), {
         kind: 'lost',
-        proof: { kind: 'podsEnded', job },
+        proof: { kind: 'podsEnded', ...proof },
       }),
     fetchState: async (id, file) =>
       (await requests.fetchFile(operationPath(id, '/state'), file)) !== undefined,

@@ -1,19 +1,28 @@
 /** Starts and supervises the Jobs of operations, from the main task queue (T7.2, T7.5). */
 import type { Logger } from 'pino';
+import { isLivePod } from '../../api/core/pod-status.js';
 import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
 import { jobName } from '../../api/terraform/operation-terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
-import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
 import { OperationRefused } from '../../components/terraform/runner/refused.js';
 import type {
+  OperationUpdate,
   StartAnswer,
   TfExecutingActivities,
   TfHostActivities,
 } from '../../workflows/terraform/contract-activities.js';
 import { fromKubeError } from '../core/kube-errors.js';
+import {
+  createPodReader,
+  describeFailedRead,
+  explainFailedCreate,
+  explainPod,
+  explainUnstartedPods,
+} from '../core/pod-diagnosis.js';
+import type { Pod, PodReader } from '../core/pod-diagnosis.js';
 import { createWorkspaceKubeClient, type ClusterReader } from './fetch/account.js';
 import type { IacServer } from './iac-server.js';
 import { JOB_LABEL, RUNNER_CONTAINER, buildOperationJob, type JobServer } from './job.js';
@@ -55,7 +64,13 @@ export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHo
           });
         },
       });
-      if (update.end !== undefined && pin.executionMode === 'k8s')
+      if (pin.executionMode !== 'k8s') return update;
+      if (update.state === 'prepared' && update.revision <= task.revision)
+        return withHeartbeats(async () => ({
+          ...update,
+          ...(await superviseStart(deps, pin, task.operation)),
+        }));
+      if (update.end !== undefined)
         await deleteUnendingJob(deps, pin, { operation: task.operation, state: update.state });
       return update;
     },
@@ -65,21 +80,17 @@ export function createJobActivities(deps: JobDeps): TfExecutingActivities & TfHo
 /** Creates the operation's Job, or adopts it if it already exists. Rejections are returned, not thrown. */
 async function startJob(deps: JobDeps, { run, operation, place }: StartTask): Promise<StartAnswer> {
   assertOperationOfRun(run, operation);
-  const { server, times } = deps;
+  const { server } = deps;
   if (place.mode !== 'k8s')
     return refusedAnswer('BadRequest', `executionMode ${place.mode} does not run on this task queue`);
   const job = jobName(operation);
   try {
     const pin = await server.pin(run);
-    const object = await buildOperationJob(pin, operation, {
-      address: server.address,
-      ...(times && { times }),
-    });
-    const { kube, user } = createWorkspaceKubeClient(deps.cluster, pin, new AbortController().signal);
+    const object = await buildJob(deps, pin, operation);
     const { record } = await server.prepare(operation, { executionMode: 'k8s', hostId: job });
     const started: StartAnswer = { kind: 'started', hostId: job, host: `Job ${pin.namespace}/${job}` };
     if (isOperationFinished(record)) return started;
-    return (await createJob(kube, object, user)) ?? started;
+    return (await createJob(deps, pin, object)) ?? started;
   } catch (error) {
     if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
     if (error instanceof ServerRefused && START_REJECTION_REASONS.has(error.reason))
@@ -88,11 +99,15 @@ async function startJob(deps: JobDeps, { run, operation, place }: StartTask): Pr
   }
 }
 
+const buildJob = ({ server, times }: JobDeps, pin: RunPin, operation: string): Promise<KubeObject> =>
+  buildOperationJob(pin, operation, { address: server.address, ...(times && { times }) });
+
 async function createJob(
-  kube: KubeClient,
+  { cluster }: JobDeps,
+  pin: RunPin,
   object: KubeObject,
-  user: string,
 ): Promise<Extract<StartAnswer, { kind: 'refused' }> | undefined> {
+  const { kube, user } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
   try {
     await kube.create(object);
     return undefined;
@@ -119,12 +134,18 @@ async function deleteUnendingJob(
   const name = jobName(operation);
   // The runner of a lost operation may have been released while it is alive, and must not be interrupted from here.
   const isKeptAlive = (pod: Pod): boolean =>
-    pod.spec.containers.length > 1 && (state === 'ended' || hasRunnerExited(pod));
+    (pod.spec?.containers?.length ?? 0) > 1 && (state === 'ended' || hasRunnerExited(pod));
   try {
-    const { kube } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
-    if (state !== 'revoked' && !(await listPods(kube, namespace, operation)).some(isKeptAlive)) return;
+    const reader = openPodReader(cluster, pin);
+    const pods = await listPods(reader, operation).catch((error: unknown): Pod[] => {
+      if (state === 'revoked') return [];
+      throw error;
+    });
+    const isUnending =
+      state === 'revoked' ? pods.length === 0 || pods.some(isLivePod) : pods.some(isKeptAlive);
+    if (!isUnending) return;
     const key = { apiVersion: 'batch/v1', kind: 'Job', namespace, name };
-    await kube.delete(key, { propagationPolicy: 'Background' });
+    await reader.kube.delete(key, { propagationPolicy: 'Background' });
   } catch (error) {
     log.info(
       { err: error, operation, job: `${namespace}/${name}` },
@@ -133,18 +154,43 @@ async function deleteUnendingJob(
   }
 }
 
-type Pod = KubeObject & {
-  spec: { containers: unknown[] };
-  status?: { phase?: string; containerStatuses?: { name: string; state?: { terminated?: object } }[] };
-};
-
-const listPods = async (kube: KubeClient, namespace: string, operation: string): Promise<Pod[]> =>
+const listPods = async ({ kube, namespace, signal }: PodReader, operation: string): Promise<Pod[]> =>
   (
     await kube.list<Pod>(
       { apiVersion: 'v1', kind: 'Pod' },
-      { namespace, labelSelector: `${JOB_LABEL}=${operation}` },
+      { namespace, labelSelector: `${JOB_LABEL}=${operation}`, signal },
     )
   ).items;
+
+const openPodReader = (cluster: ClusterReader, pin: RunPin): PodReader =>
+  createPodReader(createWorkspaceKubeClient(cluster, pin, new AbortController().signal).kube, pin.namespace);
+
+/**
+ * Explains why an operation's runner has not started, unless its pod is starting normally. The workflow does not start
+ * an operation again while it has such a problem, so a Job that may have been deleted is created again here.
+ */
+async function superviseStart(
+  deps: JobDeps,
+  pin: RunPin,
+  operation: string,
+): Promise<Pick<OperationUpdate, 'podProblem'>> {
+  const reader = openPodReader(deps.cluster, pin);
+  const name = jobName(operation);
+  let pods: Pod[] = [];
+  let why: string | undefined;
+  try {
+    pods = await listPods(reader, operation);
+    why = await (pods.length === 0
+      ? explainFailedCreate(reader, { name }, pods)
+      : explainUnstartedPods(reader, pods));
+  } catch (error) {
+    why = describeFailedRead(reader, 'pods', error);
+  }
+  if (why === undefined) return {};
+  const refused =
+    pods.length === 0 ? await createJob(deps, pin, await buildJob(deps, pin, operation)) : undefined;
+  return { podProblem: `Job ${pin.namespace}/${name} has not started: ${refused?.message ?? why}` };
+}
 
 /** An injected sidecar keeps the pod Running, so the runner's container counts too. It is never restarted. */
 const hasRunnerExited = ({ status: { phase, containerStatuses = [] } = {} }: Pod): boolean =>
@@ -163,14 +209,16 @@ async function endIfPodsExited(
 ): Promise<void> {
   if (isOperationFinished(record)) return;
   const { id } = operation;
-  const { kube } = createWorkspaceKubeClient(cluster, pin, new AbortController().signal);
-  const pods = await listPods(kube, pin.namespace, id);
-  if (pods.length === 0 || !pods.every(hasRunnerExited)) return;
+  const reader = openPodReader(cluster, pin);
+  const pods = await listPods(reader, id);
+  const [pod] = pods;
+  if (pod === undefined || !pods.every(hasRunnerExited)) return;
+  const cause = await explainPod(reader, pod);
   // A result reported in the meantime takes precedence, because the server keeps the first outcome.
   try {
-    await server.revoke(id, 'its Job ended before the operation started');
+    await server.revoke(id, `its Job ended before the operation started: ${cause}`);
   } catch (error) {
     if (!(error instanceof ServerRefused) || error.reason !== 'Begun') throw error;
-    await server.markLost(id, jobName(id));
+    await server.markLost(id, { job: jobName(id), cause });
   }
 }

@@ -67,12 +67,13 @@ async function buildEndUpdate(
   if (!isOperationFinished(record)) return undefined;
   if (record.state === 'revoked') return { verdict: { kind: 'revoked', reason: record.reason }, ...none };
   const result = resultOf(record);
+  const cause = record.state === 'lost' && record.proof.kind === 'podsEnded' ? record.proof.cause : undefined;
   const found = {
     ...(result === undefined ? none : { inDoubt: result.inDoubt, inDoubtCount: result.inDoubtCount }),
     ...(result?.engine !== undefined && { engine: result.engine }),
   };
   if (kind === 'plan') {
-    const verdict = planVerdict(result);
+    const verdict = withCause(planVerdict(result), cause);
     const plan = verdict.phase === 'planned' ? await server.plan(run) : undefined;
     const made = plan === undefined ? {} : { plan: { digest: plan.planDigest, facts: plan.plan } };
     return { verdict: { kind: 'plan', verdict, ...made }, ...found };
@@ -82,7 +83,7 @@ async function buildEndUpdate(
   // The runner's directory has not been inspected, so its last report is all that is known.
   const lost = result === undefined ? await findInDoubtResources(server, id, moves) : undefined;
   return {
-    verdict: { kind: 'apply', verdict: applyVerdict(result, heartbeatAt) },
+    verdict: { kind: 'apply', verdict: withCause(applyVerdict(result, heartbeatAt), cause) },
     ...found,
     ...(lost !== undefined && { inDoubt: lost, inDoubtCount: lost.length }),
     ...(state !== undefined && {
@@ -104,6 +105,11 @@ async function findInDoubtResources(
   );
   return findInDoubtAfterLoss(moves, known ?? createInstanceCollector());
 }
+
+const withCause = <T extends PlanVerdict | ApplyVerdict>(verdict: T, cause: string | undefined): T =>
+  cause !== undefined && 'message' in verdict
+    ? { ...verdict, message: `${verdict.message}; ${cause}` }
+    : verdict;
 
 const planVerdict = (result: OperationResult | undefined): PlanVerdict =>
   result === undefined

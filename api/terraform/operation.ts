@@ -96,7 +96,8 @@ export type OperationRecord =
 export type DeathProof =
   | { kind: 'noProcess'; bootId: string }
   | { kind: 'otherBoot'; was: string; is: string }
-  | { kind: 'podsEnded'; job: string }
+  /** `cause` describes how the pod ended. */
+  | { kind: 'podsEnded'; job: string; cause?: string | undefined }
   | { kind: 'released'; by: string; reason: string };
 
 /** Sent by a worker before it hands an operation to a runner. */

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, it } from 'vitest';
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { hookId } from '../../activities/plan/attempt/clean-up.js';
-import type { Pod } from '../../activities/plan/actions/job/job-state.js';
+import type { Pod } from '../../activities/core/pod-diagnosis.js';
 import { fakePodAnnotations } from '../../local/fake-node/stages.js';
 import { createAccount } from '../support/accounts.js';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';

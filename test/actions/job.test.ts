@@ -360,3 +360,11 @@ it('a Job that cannot create pods reports the Event, while it waits and when it 
   expect(reports[0]).toMatch(cause);
   expect(result).toMatchObject({ reason: 'Timeout', message: expect.stringMatching(cause) });
 });
+
+it('a Job that exceeds its activeDeadlineSeconds reports the pod that Kubernetes deleted [S3.28]', async () => {
+  const result = await jobAction({ annotations: HANG, spec: { activeDeadlineSeconds: 3 } }).run();
+  expect(result).toMatchObject({
+    reason: 'JobFailed',
+    message: expect.stringMatching(/DeadlineExceeded .*; pod \S+/),
+  });
+});

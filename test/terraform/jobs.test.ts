@@ -273,7 +273,13 @@ describe('a Job', () => {
     );
     player.crash(jobName(apply));
     const { end } = await untilOver(run, apply);
-    expect(end?.verdict).toMatchObject({ verdict: { phase: 'apply_unknown', reason: 'RunnerLost' } });
+    expect(end?.verdict).toMatchObject({
+      verdict: {
+        phase: 'apply_unknown',
+        reason: 'RunnerLost',
+        message: expect.stringContaining(`; pod ${jobName(apply)}`),
+      },
+    });
     // The next plan starts from the stored state. Changes that started but did not finish are listed as in doubt.
     expect(end?.state).toMatchObject({ resourceCount: 1 });
     expect(end?.inDoubt).toEqual([{ address: 'terraform_data.slow', action: 'create', why: 'noEnd' }]);
@@ -327,12 +333,28 @@ describe('a Job', () => {
     expect(await callActivity(jobs.tfWatchOperation, watched)).toMatchObject({ state: 'prepared' });
   });
 
+  it('reports why its pod does not start [T7.2]', async () => {
+    const run = await makeK8sRun('', { job: { nodeSelector: { no: 'where' } } });
+    const operation = `${run}-plan-1`;
+    await start(run, operation);
+    const watched = { run, operation, revision: 100, place: PLACE, waitMs: 0 };
+    const problem = await pollFor('the problem of the pod', async () => {
+      const { podProblem } = await callActivity(jobs.tfWatchOperation, watched);
+      return podProblem?.includes(': pod ') ? podProblem : undefined;
+    });
+    expect(problem).toMatch(/has not started: pod \S+ is not scheduled \(Unschedulable/);
+  });
+
   it('that fails before the operation begins allows the plan to be retried [T16.2] [T7.5]', async () => {
     const run = await makeK8sRun('');
     const plan = `${run}-plan-1`;
     await start(run, plan);
     await player.fail(jobName(plan));
-    expect((await untilOver(run, plan)).end?.verdict).toMatchObject({ kind: 'revoked' });
+    expect((await untilOver(run, plan)).end?.verdict).toMatchObject({
+      kind: 'revoked',
+      reason: expect.stringContaining(`pod ${jobName(plan)}`),
+    });
+    expect(await readJob(plan)).toBeDefined();
     expect(await start(run, `${run}-plan-2`)).toMatchObject({ kind: 'started' });
   });
 });

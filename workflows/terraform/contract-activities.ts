@@ -54,6 +54,8 @@ export interface OperationUpdate {
   step?: OperationStep;
   /** What the runner is waiting for. */
   waiting?: WaitingReason;
+  /** Why the pod of an operation in executionMode k8s does not start. Only `tfWatchOperation` reports it. */
+  podProblem?: string;
   /** The progress of each started resource action, at most 200. */
   moves: ResourceMove[];
   /** The runner's last heartbeat. */

@@ -360,4 +360,4 @@ export interface TaskResult {
 }
 
 /** The problems that `attention_required` can report. */
-export const ATTENTION_REASONS = ['HostSilent', 'Stuck', 'Saving'] as const;
+export const ATTENTION_REASONS = ['HostSilent', 'PodNotStarted', 'Stuck', 'Saving'] as const;

@@ -16,6 +16,11 @@ const operationSignal = defineSignal<[OperationReport]>(TF_SIGNALS.operation);
 /** The minimum interval between reports. Changes in between are sent with the next report. */
 const MIN_REPORT_INTERVAL_MS = 300;
 
+export const REPORTS_POD_PROBLEMS = 'reports-pod-problems';
+
+export const isPodReason = (reason: string | undefined): boolean =>
+  reason === 'PodPending' || reason === 'PodNotStarted';
+
 /** Reports an operation's progress to its run. */
 export interface OperationReporter {
   update: (progress: OperationUpdate) => void;
@@ -68,7 +73,9 @@ export function createOperationReporter({ parent, operation }: TfOperationInput)
       send(false);
     },
     setWaiting: (waiting) => {
-      if (report.waiting?.reason === waiting?.reason) return;
+      // One problem of a pod can follow another, such as a missing image after a missing node.
+      const isOtherProblem = isPodReason(waiting?.reason) && report.waiting?.message !== waiting?.message;
+      if (report.waiting?.reason === waiting?.reason && !isOtherProblem) return;
       const { waiting: _, ...rest } = report;
       report = waiting === undefined ? rest : { ...rest, waiting: { ...waiting, since: now() } };
       lastMs = 0;

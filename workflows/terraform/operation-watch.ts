@@ -3,11 +3,13 @@ import {
   CancellationScope,
   condition,
   isCancellation,
+  patched,
   TimeoutFailure,
 } from '@temporalio/workflow';
 import { hostActivities, recordActivities } from './activities.js';
 import type { TfOperationInput, WaitingReason } from './contract.js';
 import type { OperationEndUpdate, OperationUpdate, WatchTask } from './contract-activities.js';
+import { REPORTS_POD_PROBLEMS } from './operation-reporter.js';
 import type { OperationReporter } from './operation-reporter.js';
 
 /** The result of watching an operation. */
@@ -38,6 +40,7 @@ export async function watchOperationOnHost(
   let { revision } = from;
   let latest: OperationUpdate | undefined;
   let answeredAt = startedAt;
+  let podProblem: string | undefined;
   let watches = 0;
   let result: OperationWatchResult | undefined;
   const graceMs = Math.min(times.hostSilent, times.hostQueue);
@@ -55,12 +58,15 @@ export async function watchOperationOnHost(
       ({ revision } = update);
       reporter.update(update);
     }
-    const silent = detectSilentHost(update, {
-      begunAt: startedAt,
-      from: from.hostId,
-      limitMs: times.hostSilent,
-    });
-    reporter.setWaiting(silent ?? latest?.waiting);
+    const unstarted = describeUnstartedPod(update, podProblem, Date.now() - startedAt >= times.hostSilent);
+    const silent = unstarted
+      ? undefined
+      : detectSilentHost(update, {
+          begunAt: startedAt,
+          from: from.hostId,
+          limitMs: times.hostSilent,
+        });
+    reporter.setWaiting(unstarted ?? silent ?? latest?.waiting);
     if (update.end !== undefined) result ??= { kind: 'ended', end: update.end };
     else if (silent !== undefined && update.state === 'prepared') result ??= { kind: 'elsewhere', revision };
     else if (watches >= MAX_WATCHES) result ??= { kind: 'long', revision };
@@ -77,6 +83,7 @@ export async function watchOperationOnHost(
       try {
         const update = await tfWatchOperation(task(waitMs));
         answeredAt = Date.now();
+        ({ podProblem } = update);
         handleUpdate(update);
       } catch (error) {
         if (!isQueueSilent(error)) throw error;
@@ -133,6 +140,16 @@ function detectSilentHost(
     reason: 'HostSilent',
     message: `host "${host ?? from}" has sent no heartbeat for ${operation} since ${new Date(last).toISOString()}. The engine may still be running, and the run resumes when the host is back. If the host is permanently gone, release the run`,
   };
+}
+
+/** A pod often waits briefly, for example for a new node, so only an overdue one needs a user's attention. */
+function describeUnstartedPod(
+  { state }: OperationUpdate,
+  message: string | undefined,
+  isOverdue: boolean,
+): WaitingReason | undefined {
+  if (state !== 'prepared' || message === undefined || !patched(REPORTS_POD_PROBLEMS)) return undefined;
+  return { reason: isOverdue ? 'PodNotStarted' : 'PodPending', message };
 }
 
 /** Whether no worker picked up the task from the host's queue. */

@@ -53,6 +53,7 @@ export async function runOperation(
     state.operation = undefined;
     run.status.setWaiting(undefined);
     run.problems.end('HostSilent');
+    run.problems.end('PodNotStarted');
   }
 }
 

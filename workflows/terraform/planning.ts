@@ -37,6 +37,7 @@ export async function fetchInputs(run: TfRunContext): Promise<RunEnd | undefined
 export async function runPlanWithRetries(run: TfRunContext): Promise<RunEnd | undefined> {
   run.status.enter('init');
   run.notify('task_planning');
+  let lastCause = '';
   for (let n = 1; n <= MAX_PLANS; n += 1) {
     const end = await runOperation(run, { kind: 'plan', n }, (update) => {
       if (update.step !== undefined) run.status.enter(stageOfStep('plan', update.step));
@@ -44,29 +45,33 @@ export async function runPlanWithRetries(run: TfRunContext): Promise<RunEnd | un
     });
     if (run.isCancelled()) return cancelledEnd(run);
     const next = evaluatePlanEnd(run, end);
-    if (next !== 'again') return next;
+    if (next?.phase !== 'lost') return next;
+    lastCause = next.message;
     run.status.note({
       key: `plan-lost-${n}`,
       type: 'Warning',
       reason: 'PlanLost',
-      message: `plan ${n} was lost with its runner${n < MAX_PLANS ? '; retrying' : ''}`,
+      message: `plan ${n} was lost with its runner (${lastCause})${n < MAX_PLANS ? '; retrying' : ''}`,
     });
   }
   return failedEnd({
     reason: 'PlanLost',
-    message: `the plan's runner died ${MAX_PLANS} times; find out what kills it on its host, then create a new run`,
+    message: `the plan's runner died ${MAX_PLANS} times (the last time: ${lastCause}); fix the cause, then create a new run`,
   });
 }
 
 /** Records a plan's result. Returns undefined if the run continues. */
-function evaluatePlanEnd(run: TfRunContext, end: OperationEndUpdate): RunEnd | undefined | 'again' {
+function evaluatePlanEnd(
+  run: TfRunContext,
+  end: OperationEndUpdate,
+): RunEnd | undefined | { phase: 'lost'; message: string } {
   const { verdict, engine } = end;
   if (engine !== undefined) run.status.progress({ engineVersion: `${engine.name} ${engine.version}` });
-  if (verdict.kind === 'revoked') return 'again';
+  if (verdict.kind === 'revoked') return { phase: 'lost', message: verdict.reason };
   if (verdict.kind === 'apply') throw new Error('expected the result of a plan, but got that of an apply');
   switch (verdict.verdict.phase) {
     case 'lost':
-      return 'again';
+      return verdict.verdict;
     case 'failed':
     case 'cancelled': {
       const { phase, reason, message } = verdict.verdict;

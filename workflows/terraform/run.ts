@@ -21,6 +21,7 @@ import { endRun } from './ending.js';
 import { areTaskResults, isOperationReport, isWaitingReason } from './signal-guards.js';
 import { createRunNotifier, createProblemReporter } from './notifier.js';
 import type { RunNotifier } from './notifier.js';
+import { isPodReason, REPORTS_POD_PROBLEMS } from './operation-reporter.js';
 import { endAfterPlan, fetchInputs, runPlanWithRetries } from './planning.js';
 import { listenForRequests } from './requests.js';
 import { cancelRun, reportCancelNeedsInterrupt } from './run-cancel.js';
@@ -164,11 +165,16 @@ function handleOperationReport(
   { news, waiting }: OperationReport,
 ): void {
   if (news !== undefined) state.operation?.onUpdate(news);
+  if (waiting?.reason !== 'PodNotStarted') problems.end('PodNotStarted');
   if (waiting?.reason === 'HostSilent') {
     problems.begin('HostSilent', waiting.message);
     return;
   }
   problems.end('HostSilent');
+  if (waiting?.reason === 'PodNotStarted' && patched(REPORTS_POD_PROBLEMS))
+    problems.begin('PodNotStarted', waiting.message);
+  if (waiting === undefined && isPodReason(status.waitingReason()) && patched(REPORTS_POD_PROBLEMS))
+    status.setWaiting(undefined);
   // Keep the run's own waiting reason for an engine that does not exit.
   if (waiting !== undefined) status.setWaiting(waiting);
   else if (['HostFull', 'NoHost', 'WorkdirBusy'].includes(status.waitingReason() ?? ''))

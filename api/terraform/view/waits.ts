@@ -23,7 +23,7 @@ export function findRunObstacle({ status }: TerraformRun): RunObstacle | undefin
 }
 
 /** Obstacles that only a user can remove, apart from approvals and run tasks. */
-const NEEDS_USER = new Set(['HostSilent', 'Stuck', 'Locked', 'NeedsReconcile']);
+const NEEDS_USER = new Set(['HostSilent', 'PodNotStarted', 'Stuck', 'Locked', 'NeedsReconcile']);
 
 /** `kind` is `Approval`, `Override`, or the reason of the Progressing condition. */
 export function listTfRunWaits(run: TerraformRun): ViewWait[] {

@@ -12,6 +12,7 @@ export { defineOperator } from '../../../api/task-flow/operator.js';
 export { runOperator } from './run-operator.js';
 
 export { failed, goTo, pending, TaskError, transient, unreachable } from '../../../api/task-flow/outcomes.js';
+export { describePodStatus } from '../../../api/core/pod-status.js';
 export { isGoing, refOf } from '../../../api/task-flow/context.js';
 export {
   ConfigMap,

@@ -75,6 +75,32 @@ describe.concurrent('an operation', () => {
     ]);
   });
 
+  it('reports each problem of its pod until the pod starts, and asks for attention once [T7.2]', async ({
+    expect,
+  }) => {
+    const run = await scripted.run({
+      held: ['plan-1'],
+      pin: { type: 'plan_only', notifications: [{ name: 'ops', events: ['attention_required'] }] },
+    });
+    const plan = await run.operation('plan-1');
+    for (const podProblem of ['Unschedulable', 'ImagePullBackOff']) {
+      plan.report({ podProblem, heartbeatAt: old() });
+      await run.until(
+        podProblem,
+        ({ progress }) =>
+          progress?.waiting?.reason === 'PodNotStarted' && progress.waiting.message === podProblem,
+      );
+    }
+    plan.report(begun());
+    await run.until('it has started', ({ progress }) => progress?.waiting === undefined);
+    plan.end(planned());
+    expect(await run.result()).toMatchObject({ phase: 'success' });
+    expect(run.recording.events.filter((event) => /^(start|tell) /.test(event))).toEqual([
+      'start plan-1',
+      'tell ops attention_required PodNotStarted',
+    ]);
+  });
+
   it('is started again on any host if it was only prepared on a silent host [T16.2]', async ({ expect }) => {
     const run = await scripted.run({ pin: { type: 'plan_only' }, held: ['plan-1'] });
     const plan = await run.operation('plan-1');

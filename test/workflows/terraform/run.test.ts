@@ -179,6 +179,7 @@ describe.concurrent('a run', () => {
     expect(twice.recording.events).toContain('start plan-3');
     const never = await scripted.run({ ends: { 'plan-1': lost, 'plan-2': lost, 'plan-3': lost } });
     expect(await never.result()).toMatchObject({ phase: 'failed', reason: 'PlanLost' });
+    expect(mergeRunUpdates(never.recording).progress?.message).toContain('the last time: dead');
     expect(never.recording.events).not.toContain('start plan-4');
   });
 

@@ -1,7 +1,9 @@
 /** Builds the result of a finished Job and sets its TTL. */
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { jobEndOf, explainPodFailure, keyOfJob } from './job-state.js';
+import { explainPodFailure } from './job-diagnosis.js';
+import type { RecordedPod } from './job-recorder.js';
+import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import { readJobResult } from './job-result.js';
@@ -25,6 +27,7 @@ export async function concludeJob(
   end: JobEnd,
   ttlSeconds: number | undefined,
   attempt: Attempt,
+  recorded?: RecordedPod,
 ): Promise<Concluded> {
   const outputs = jobOutputs(job);
   const shown = describeJob(job);
@@ -36,14 +39,11 @@ export async function concludeJob(
     if (result?.kind === 'failed') return { ...result, outputs };
     return { kind: 'succeeded', outputs, message: `${shown} completed`, ...result };
   }
-  const pods = await explainPodFailure(attempt.kube, job);
+  const pods = await explainPodFailure(attempt.kube, job, recorded);
   await setTtl(job, ttlSeconds, attempt);
-  const why = [`${end.reason}${end.message === '' ? '' : ` (${end.message})`}`, pods].filter(
-    (part) => part !== '',
-  );
   const failure = {
     reason: 'JobFailed',
-    message: `${shown} failed: ${why.join('; ')}`,
+    message: `${shown} failed: ${end.reason}${end.message === '' ? '' : ` (${end.message})`}; ${pods}`,
     outputs,
     effect: 'Done',
   } as const;

@@ -5,8 +5,10 @@ import type { ObjectReference } from '../../../../api/core/schema.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { undoneUid } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
-import { isLivePod, listJobPods } from './job-state.js';
-import type { Job, Pod } from './job-state.js';
+import { isLivePod } from '../../../../api/core/pod-status.js';
+import { listJobPods } from './job-state.js';
+import type { Job } from './job-state.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
 import { renderJobNamespace, planJob } from './job-template.js';
 import { isMarkedBy } from '../../objects/marks.js';
 

@@ -3,7 +3,7 @@ import { KubeError } from '../../../../kube/error.js';
 import { waitForPodsToStop, describeJobFate, gracePeriodMs } from './job-pods.js';
 import type { PodsWait, StopCause } from './job-pods.js';
 import type { PodsStopState } from '../../attempt/handler.js';
-import type { Pod } from './job-state.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
 
 const pod = (name: string, phase: string, deletedSecondsAgo?: number): Pod => ({
   metadata: {

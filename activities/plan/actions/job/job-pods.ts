@@ -3,8 +3,8 @@ import type { PodsStopState } from '../../attempt/handler.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
-import { isLivePod } from './job-state.js';
-import type { Pod } from './job-state.js';
+import { isLivePod } from '../../../../api/core/pod-status.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
 
 const POD_POLL_MS = 500;
 /** The Kubernetes default for terminationGracePeriodSeconds. */

@@ -4,7 +4,8 @@ import { isRetryable, KubeError } from '../../../../kube/error.js';
 import type { PermanentFailure, RetryableFailure } from '../../../core/attempt-failure.js';
 import type { Attempt, OutputSource } from '../../attempt/handler.js';
 import { listJobPods } from './job-state.js';
-import type { Job, Pod } from './job-state.js';
+import type { Job } from './job-state.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
 
 const READ_TIMEOUT_MS = 10_000;
 /** The kubelet keeps only this much of one container's message, and less if the pod has more than three. */

@@ -15,8 +15,11 @@ import {
 } from './job-find.js';
 import { waitForPodsToStop, describeJobFate, gracePeriodMs, STOP_WAIT_MS } from './job-pods.js';
 import type { StopCause } from './job-pods.js';
-import { jobEndOf, explainPodFailure, keyOfJob, listJobPods } from './job-state.js';
-import type { Job, Pod } from './job-state.js';
+import { explainPodFailure } from './job-diagnosis.js';
+import type { RecordedPod } from './job-recorder.js';
+import { jobEndOf, keyOfJob, listJobPods } from './job-state.js';
+import type { Job } from './job-state.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
 import { deleteJob, JOB_SUSPENDED_MESSAGE } from './job-wait.js';
 import type { JobDeletion } from './job-wait.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
@@ -95,6 +98,7 @@ export async function stopJob(
   job: Job,
   attempt: Attempt,
   ttlSeconds: number | undefined,
+  recorded?: RecordedPod,
 ): Promise<Exclude<AttemptResult, { kind: 'skipped' }>> {
   const signal = AbortSignal.timeout(STOP_MS);
   const now = await attempt.kube.get<Job>(keyOfJob(job), { signal }).catch(() => undefined);
@@ -106,7 +110,7 @@ export async function stopJob(
     ? ''
     : now?.spec?.suspend === true
       ? JOB_SUSPENDED_MESSAGE
-      : await explainPodFailure(attempt.kube, job);
+      : await explainPodFailure(attempt.kube, job, recorded);
   const cause: StopCause = timedOut
     ? { kind: 'timedOut', timeoutMs: attempt.task.timeoutMs }
     : { kind: 'cancelled' };

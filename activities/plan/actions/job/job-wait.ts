@@ -3,7 +3,8 @@ import { backoffMs } from '../../../../api/core/backoff.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { isResourceVersionExpired, listAndWatch } from '../../../../kube/list-and-watch.js';
-import { jobEndOf, keyOfJob, explainBlockedPods } from './job-state.js';
+import { explainBlockedPods } from './job-diagnosis.js';
+import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
 
 /** Delay before retrying a failed API call. */

@@ -12,6 +12,7 @@ import type {
 import { mustStopEffect } from '../../../core/abort.js';
 import { concludeJob, jobOutputs, describeJob } from './job-conclude.js';
 import { findJobsOfLivePods } from './job-find.js';
+import { recordJobPods } from './job-recorder.js';
 import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job } from './job-state.js';
 import { waitForPodsOfDeletedJob, settleJob, stopJob, undoJob, withUnconfirmedPods } from './job-stop.js';
@@ -88,18 +89,19 @@ async function run(attempt: Attempt): Promise<AttemptResult> {
     report: (message) => attempt.reportProgress(message),
     signal: waiting.signal,
   });
+  const getRecordedPod = recordJobPods(attempt.kube, job, waiting.signal);
   const waited = await waitForJob(attempt.kube, job, attempt.signal).finally(() => {
     attempt.signal.removeEventListener('abort', endWaiting);
     endWaiting();
   });
   switch (waited.kind) {
     case 'ended':
-      return concludeJob(waited.job, waited.end, plan.ttlSeconds, attempt);
+      return concludeJob(waited.job, waited.end, plan.ttlSeconds, attempt, getRecordedPod());
     case 'gone':
       return handleDeletedJob(job, attempt, plan.ttlSeconds);
     case 'aborted':
       if (!mustStopEffect(attempt.signal)) return { kind: 'interrupted', outputs, effect: 'Unknown' };
-      return stopJob(job, attempt, plan.ttlSeconds);
+      return stopJob(job, attempt, plan.ttlSeconds, getRecordedPod());
   }
 }
 

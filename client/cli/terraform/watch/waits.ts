@@ -31,6 +31,8 @@ export function findRequiredUserAction(run: TerraformRun): RequiredUserAction | 
         what: "its engine's host is not responding",
         next: [`tf describe ${name}`, `tf release ${name} --reason "the host is permanently gone"`],
       };
+    case 'PodNotStarted':
+      return { what: 'its pod has not started', next: [`tf describe ${name}`, `tf cancel ${name}`] };
     case 'Stuck':
       return {
         what: 'its engine was interrupted but has not stopped',

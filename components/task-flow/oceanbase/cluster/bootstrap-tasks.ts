@@ -2,10 +2,12 @@
 import { createHash, randomBytes } from 'node:crypto';
 import {
   builders,
+  describePodStatus,
   failed,
   Job,
   pending,
   PersistentVolumeClaim,
+  Pod,
   refOf,
   Secret,
   Service,
@@ -48,7 +50,10 @@ async function runCheckJob(
   const pod = {
     restartPolicy: 'Never',
     serviceAccountName: c.spec.serviceAccount,
-    containers: [{ name: 'check', image, command, volumeMounts }],
+    // This policy puts the end of the log into the pod's status, so the operator needs no access to logs.
+    containers: [
+      { name: 'check', image, command, volumeMounts, terminationMessagePolicy: 'FallbackToLogsOnError' },
+    ],
     volumes: volumeMounts.map((mount) => ({ name: mount.name, persistentVolumeClaim: { claimName: name } })),
   };
   const job = await c.ensure(Job, {
@@ -58,18 +63,19 @@ async function runCheckJob(
   const end = job.status?.conditions?.find(
     ({ type, status }) => status === 'True' && ['Complete', 'Failed'].includes(type),
   );
+  const [jobPod] = await c.list(Pod, { 'batch.kubernetes.io/job-name': name });
+  const state = jobPod === undefined ? 'it has no pod; see its Events' : describePodStatus(jobPod);
   if (end === undefined) {
     if (mountPath !== undefined)
       await c.ensure(PersistentVolumeClaim, {
         metadata: { name, labels },
         spec: claimSpec(storage.redoLogStorage.storageClass, '100Mi'),
       });
-    return pending(`Job ${name} has not finished`);
+    return pending(`Job ${name} has not finished: ${state}`);
   }
   for (const claim of await c.children(PersistentVolumeClaim))
     await c.remove(PersistentVolumeClaim, refOf(claim));
-  if (end.type === 'Failed')
-    throw failed('CheckFailed', `Job ${name} with image ${image} failed; see its logs`);
+  if (end.type === 'Failed') throw failed('CheckFailed', `Job ${name} with image ${image} failed: ${state}`);
   return undefined;
 }
 

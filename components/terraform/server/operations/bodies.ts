@@ -88,7 +88,7 @@ export const revokeBody: z.ZodType<RevokeRequest> = z.discriminatedUnion('kind',
     proof: z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('noProcess'), bootId: text }),
       z.object({ kind: z.literal('otherBoot'), was: text, is: text }),
-      z.object({ kind: z.literal('podsEnded'), job: text }),
+      z.object({ kind: z.literal('podsEnded'), job: text, cause: text.optional() }),
       z.object({ kind: z.literal('released'), by: text, reason: text }),
     ]),
     found: resultBody.optional(),

@@ -223,6 +223,7 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - pods
       - secrets
     verbs:
       - get

@@ -1,8 +1,15 @@
+import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
-import { explainPodFailure, isLivePod, listJobPods, explainBlockedPods } from './job-state.js';
-import type { Job, Pod } from './job-state.js';
+import { isLivePod } from '../../../../api/core/pod-status.js';
+import { createSecretRedactor } from '../../../../api/core/redact.js';
+import { truncateAttemptMessage } from '../../attempt/series.js';
+import { explainBlockedPods, explainPodFailure } from './job-diagnosis.js';
+import { recordJobPods } from './job-recorder.js';
+import { listJobPods } from './job-state.js';
+import type { Job } from './job-state.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
 
 const job: Job = { metadata: { name: 'j', namespace: 'shop', uid: 'u' } };
 const podOf = (status: Pod['status']): Pod => ({
@@ -11,13 +18,21 @@ const podOf = (status: Pod['status']): Pod => ({
 });
 
 /** A mock client that lists the given pods or rejects the list. A fake node cannot produce real kubelet statuses. */
-const api = (pods: Pod[] | KubeError, events: object[] | KubeError = []): KubeClient =>
+const api = (
+  pods: Pod[] | KubeError,
+  events: object[] | KubeError = [],
+  log: string | KubeError = '',
+): KubeClient =>
   ({
     list: ({ kind }: { kind: string }) => {
       const items = kind === 'Pod' ? pods : events;
       return items instanceof KubeError ? Promise.reject(items) : Promise.resolve({ items });
     },
-    text: () => Promise.resolve(''),
+    text: ({ query }: { query: { tailLines: number } }, limit: number) =>
+      log instanceof KubeError
+        ? Promise.reject(log)
+        : Promise.resolve(log.split('\n').slice(-query.tailLines).join('\n').slice(0, limit)),
+    now: Date.now,
   }) as unknown as KubeClient;
 
 const waiting = (reason: string, message?: string) => ({
@@ -130,4 +145,104 @@ it('finds a running pod that is listed after 100 terminated pods', async () => {
   } as unknown as KubeClient;
   const found = await listJobPods(kube, job, { signal: AbortSignal.timeout(1000) });
   expect(found.filter(isLivePod)).toHaveLength(1);
+});
+
+const denied = new KubeError('no', { code: 403, reason: 'Forbidden' });
+const podIn = (phase: string, container: object, more: Pod['status'] = {}): Pod =>
+  podOf({ phase, containerStatuses: [{ name: 'c', ...container }], ...more });
+const exit = (exitCode: number, reason = 'Error') => ({ terminated: { exitCode, reason } });
+const running = podIn('Running', { state: { running: {} } });
+const creating = podIn('Pending', waiting('ContainerCreating'));
+const failedMount = {
+  metadata: {},
+  reason: 'FailedMount',
+  message: 'secret "absent" not found',
+  lastTimestamp: '2026-01-01T00:00:05Z',
+};
+
+describe('the cause of a failure or timeout [S3.28]', () => {
+  it('has the log of a container that hangs', async () => {
+    expect(await explainPodFailure(api([running], [], 'waiting for a lock'), job)).toBe(
+      'pod j-1: Running; last log lines: waiting for a lock',
+    );
+  });
+
+  it('has the Event of a volume that cannot be mounted, also while waiting', async () => {
+    for (const explain of [explainPodFailure, explainBlockedPods])
+      expect(await explain(api([creating], [failedMount]), job)).toContain(
+        'ContainerCreating; last warning: FailedMount: secret "absent" not found',
+      );
+  });
+
+  it('is the eviction, and not the exit code that the kubelet makes up', async () => {
+    const pod = podIn(
+      'Failed',
+      { state: exit(137, 'ContainerStatusUnknown') },
+      { reason: 'Evicted', message: 'over the limit' },
+    );
+    expect(await explainPodFailure(api([pod]), job)).toBe('pod j-1: Evicted: over the limit');
+  });
+
+  it.each([900, 100_000])('ends with the last line after lines of %i characters', async (length) => {
+    const log = `${'0'.repeat(length)}\n`.repeat(30) + 'disk full';
+    const message = await explainPodFailure(api([podIn('Failed', { state: exit(1) })], [], log), job);
+    expect(truncateAttemptMessage(message)).toMatch(/exited 1 .* disk full$/);
+  });
+
+  it('can be redacted wherever a line is cut', async () => {
+    const secrets = createSecretRedactor();
+    secrets.add('abcdWXYZWXYZ');
+    for (let before = 0; before < 800; before += 1) {
+      const line = `${'.'.repeat(before)}abcdWXYZWXYZ`;
+      expect(
+        secrets.redact(await explainPodFailure(api([running], [], `${line}\n${line}`), job)),
+      ).not.toMatch(/[W-Z]/);
+    }
+  });
+
+  it.each([
+    ['list on pods', api(denied)],
+    ['get on pods/log', api([running], [], denied)],
+    ['list on events', api([creating], denied)],
+  ])('names the missing permission %s', async (permission, kube) => {
+    expect(await explainPodFailure(kube, job)).toContain(
+      `could not be read (grant ${permission} in namespace shop)`,
+    );
+  });
+});
+
+describe('a pod that Kubernetes deletes before its Job fails [S3.28]', () => {
+  const deleted = (pod: Pod): Pod => ({
+    ...pod,
+    metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:09Z' },
+  });
+  const killed = deleted(podIn('Failed', { state: exit(137) }));
+
+  it.each([
+    ['a deadline', [running, deleted(running), killed], 'exited 137 (Error); last log lines: cause'],
+    [
+      'a restart',
+      [podIn('Running', { state: { running: {} }, lastState: exit(6) }), killed],
+      'last exited 6 (Error); last log lines: cause',
+    ],
+    ['a failed mount', [deleted(creating), killed], 'last warning: FailedMount'],
+  ])('keeps its cause after %s', async (_, versions, expected) => {
+    const stop = new AbortController();
+    const logs = ['cause'];
+    const kube = {
+      list: () => Promise.resolve({ items: [], metadata: { resourceVersion: '0' } }),
+      text: () => Promise.resolve(logs.shift() ?? 'unable to retrieve container logs for containerd://1'),
+      *watch() {
+        for (const [index, pod] of versions.entries())
+          yield {
+            type: 'MODIFIED',
+            object: { ...pod, metadata: { ...pod.metadata, resourceVersion: `${index}` } },
+          };
+        stop.abort();
+      },
+    } as unknown as KubeClient;
+    const getRecordedPod = recordJobPods(kube, job, stop.signal);
+    await setImmediate();
+    expect(await explainPodFailure(api([], [failedMount]), job, getRecordedPod())).toContain(expected);
+  });
 });

@@ -1,0 +1,79 @@
+/** Explains why a Job failed or is not running (S3.28). */
+import { describeLingeringPod, findFailedRun, isLivePod } from '../../../../api/core/pod-status.js';
+import type { KubeClient } from '../../../../kube/client.js';
+import {
+  createPodReader,
+  describeFailedRead,
+  explainFailedCreate,
+  explainPod,
+  explainUnstartedPods,
+} from '../../../core/pod-diagnosis.js';
+import type { Pod } from '../../../core/pod-diagnosis.js';
+import type { RecordedPod } from './job-recorder.js';
+import { listJobPods } from './job-state.js';
+import type { Job } from './job-state.js';
+
+/** Enough pods to diagnose a Job. */
+const POD_SAMPLE_SIZE = 100;
+
+/**
+ * Explains in one line why a Job's pods failed or did not finish. Takes at most a few seconds, and never throws.
+ *
+ * @param recorded a pod that Kubernetes may have deleted by now
+ */
+export async function explainPodFailure(kube: KubeClient, job: Job, recorded?: RecordedPod): Promise<string> {
+  const reader = createPodReader(kube, job.metadata.namespace);
+  let pods: Pod[] = [];
+  try {
+    pods = await listJobPods(kube, job, { signal: reader.signal, limit: POD_SAMPLE_SIZE });
+  } catch (error) {
+    if (recorded === undefined) return describeFailedRead(reader, 'pods', error);
+  }
+  if (recorded !== undefined) pods = withRecordedPod(pods, recorded.pod);
+  const pod = selectPod(pods);
+  const causes = await Promise.all([
+    pod && explainPod(reader, pod, pod === recorded?.pod ? await recorded.log : undefined),
+    explainFailedCreate(reader, job.metadata, pods),
+  ]);
+  return causes.filter(Boolean).join('; ') || 'it has no pod left to inspect';
+}
+
+/** The record stands in for a pod that is terminating or gone. */
+function withRecordedPod(pods: Pod[], recorded: Pod): Pod[] {
+  const current = pods.find(({ metadata }) => metadata.uid === recorded.metadata.uid);
+  if (current !== undefined && current.metadata.deletionTimestamp === undefined) return pods;
+  return [recorded, ...pods.filter((pod) => pod !== current)];
+}
+
+/** Once a Job has failed, its controller deletes the other pods, so their exit codes are not the cause. */
+function selectPod(pods: readonly Pod[]): Pod | undefined {
+  const newestFirst = pods.toSorted((a, b) =>
+    (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
+  );
+  const failed = newestFirst.filter((pod) => pod.status?.phase === 'Failed' || findFailedRun(pod));
+  return (
+    failed.find(({ metadata }) => metadata.deletionTimestamp === undefined) ??
+    newestFirst.find(isLivePod) ??
+    failed[0] ??
+    newestFirst[0]
+  );
+}
+
+/**
+ * Explains why a Job's pods are not running, quoting the Job controller, the scheduler or the kubelet. Best effort:
+ * returns an empty string if nothing is found.
+ */
+export async function explainBlockedPods(kube: KubeClient, job: Job): Promise<string> {
+  const reader = createPodReader(kube, job.metadata.namespace);
+  const pods = await listJobPods(kube, job, { signal: reader.signal, limit: POD_SAMPLE_SIZE }).catch(
+    () => undefined,
+  );
+  if (pods === undefined) return '';
+  const live = pods.filter(isLivePod);
+  return (
+    (await explainUnstartedPods(reader, live)) ??
+    live.map(describeLingeringPod).find(Boolean) ??
+    (await explainFailedCreate(reader, job.metadata, pods)) ??
+    ''
+  );
+}
