@@ -71,7 +71,7 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-  # Needed only for valueFrom parameters, which the bridge resolves as this ServiceAccount before a run starts.
+  # Needed only for valueFrom parameters and objectives.lastSyncFrom, which the bridge reads as this ServiceAccount.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system

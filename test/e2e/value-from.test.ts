@@ -1,4 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { lookUpValue } from '../../crd-bridge/plan/start/look-up-value.js';
+import { loadKubeConfig } from '../../kube/config.js';
+import { createKubeClient } from '../../kube/kubeconfig-client.js';
+import { clusterToken } from '../support/tokens.js';
+import { servers } from '../support/servers.js';
 import type { Parameter } from '../../api/plan/types.js';
 import { http, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
@@ -137,6 +142,26 @@ describe('a value from an object', () => {
       reason: 'ValueForbidden',
       message: expect.stringContaining(`system:serviceaccount:${stack.namespace}:nobody`) as string,
     });
+  });
+
+  it("names the chart's value if the bridge may not impersonate the account [S1.23] [O6.1]", async () => {
+    const { namespace } = stack;
+    const config = loadKubeConfig({ file: servers.kubeconfig });
+    const { token } = await clusterToken(stack, ['/healthz']);
+    config.users = config.users.map(({ name }) => ({ name, token }));
+    const identity = `system:serviceaccount:${namespace}:default`;
+    const kube = createKubeClient(config).as({ user: identity });
+    const ref = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      namespace,
+      name: 'sync',
+      labelSelector: '',
+      jsonPath: '{.data.at}',
+    };
+    await expect(lookUpValue(ref, { kube, identity, namespace }, 'lastSyncFrom')).rejects.toThrow(
+      /cannot impersonate.*parameterValues: true/,
+    );
   });
 
   it('is never read from a Secret [S1.23]', async () => {

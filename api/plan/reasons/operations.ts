@@ -73,7 +73,7 @@ export const CONDITIONS: ReasonGroup = {
     RPOMissed: ['The replication lag exceeded the recovery point objective.', 'Check the replication.'],
     RPOUnknown: [
       'The replication lag could not be read.',
-      'Check `objectives.lastSyncFrom` and the permission to read its object.',
+      'Check `objectives.lastSyncFrom` and the permission to read its object. With the chart, set `parameterValues` for the namespace.',
     ],
     RTOMissed: [
       'The recovery took longer than the recovery time objective.',
@@ -92,7 +92,10 @@ export const CONDITIONS: ReasonGroup = {
       'The report is too large to store.',
       'Split the plan. `drover report get` renders an unsigned report.',
     ],
-    Warnings: ['An optional readiness check fails.', 'Read the checks with `drover ready PLAN`.'],
+    Warnings: [
+      'An optional readiness check fails or has no result.',
+      'Read the checks with `drover ready PLAN`.',
+    ],
   },
 };
 

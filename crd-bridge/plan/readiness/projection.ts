@@ -79,7 +79,7 @@ function decideVerdict(plan: DRPlan, now: number): Verdict {
   const open = (readiness.checks ?? []).filter(({ status }) => status !== 'True');
   return {
     status: 'True',
-    reason: open.some(({ status }) => status === 'False') ? 'Warnings' : 'ChecksPassed',
+    reason: open.length === 0 ? 'ChecksPassed' : 'Warnings',
     message: open.length === 0 ? 'all checks passed' : `the required checks passed; ${describeChecks(open)}`,
   };
 }

@@ -9,6 +9,7 @@ import { buildTestWorkflow, createPlanTestWorld, seedPlanAndExecution } from '..
 import { buildReadinessChecks } from './checks.js';
 import { checkReadinessGate } from './gate.js';
 import { createReadinessReconciler } from './reconciler.js';
+import { projectReadiness } from './projection.js';
 import { findDueTime } from './schedule.js';
 
 const T0 = Date.parse('2026-03-01T02:00:00Z');
@@ -166,6 +167,15 @@ describe('RecoveryReady [O5.3]', () => {
 });
 
 describe('the optional checks [O5.2]', () => {
+  it('do not count as passed while they are unknown [O5.3]', () => {
+    const plan = { metadata: { name: 'p' }, spec: { stages: [], readiness: {} }, status: {} };
+    const checks = [
+      { name: 'DataWithinRPO', status: 'Unknown' as const, required: false, message: 'not read' },
+    ];
+    const status = projectReadiness(plan, T0, { evaluatedAt: new Date(T0).toISOString(), checks });
+    expect(findRecoveryReady({ status })).toMatchObject({ status: 'True', reason: 'Warnings' });
+  });
+
   const drill = (hoursAgo: number, more: object = {}) => ({
     ...{ name: 'd', operationType: 'Execute', phase: 'Succeeded' },
     ...{ completionTime: new Date(T0 - hoursAgo * 60 * MINUTE).toISOString(), ...more },

@@ -10,6 +10,9 @@ import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 import { rejectStart } from './start-rejected.js';
 
+const LET_BRIDGE_IMPERSONATE =
+  "grant the bridge permission to impersonate it, with parameterValues: true for this namespace in the chart's planNamespaces, or as in deploy/rbac/plan-namespace.yaml";
+
 /** Maximum number of objects that a selector may match. More is most likely a mistake. */
 const MAX_MATCHES = 5000;
 /** Maximum number of names listed when several objects match but only one is expected. */
@@ -107,10 +110,10 @@ async function findObject(ref: ManifestRef, context: LookupContext, paramLabel: 
         : error.reason === 'KindNotFound'
           ? 'ValueNotFound'
           : 'ValueInvalid';
-    const hint =
-      error.code === 403
-        ? `; looked up as ${context.identity}: grant it permission to ${name === '' ? 'list' : 'get'} them, and grant the bridge permission to impersonate it`
-        : '';
+    const fix = error.message.includes('cannot impersonate')
+      ? LET_BRIDGE_IMPERSONATE
+      : `grant it permission to ${name === '' ? 'list' : 'get'} them`;
+    const hint = error.code === 403 ? `; looked up as ${context.identity}: ${fix}` : '';
     return rejectStart(reason, `${paramLabel}: ${error.message}${hint}`);
   }
 }
