@@ -72,6 +72,7 @@ export const CHINESE: Dictionary = {
   allReady: '所有预案均无问题。',
   noDrills: '尚未安排演练。可用 DRTrigger 安排。',
   incomplete: (kinds) => `无法读取以下内容，结果可能不完整：${kinds}。`,
+  notKnown: '部分列表无法读取，因此无法确定。',
   proposals: '待批准的执行',
   approvalActions: '审批动作',
   terraformPlans: 'Terraform 计划',

@@ -107,6 +107,7 @@ export const ENGLISH = {
   allReady: 'No plan has a problem.',
   noDrills: 'No drill is scheduled. A DRTrigger schedules one.',
   incomplete: (kinds: string): string => `This may be incomplete, because these could not be read: ${kinds}.`,
+  notKnown: 'Unknown, because some lists could not be read.',
   proposals: 'Proposed runs',
   approvalActions: 'Approval actions',
   terraformPlans: 'Terraform plans',

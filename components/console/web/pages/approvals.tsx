@@ -12,10 +12,10 @@ export function ApprovalsPage(): ReactNode {
     ({ kind }) => kind === 'DRPlanExecution' || kind === 'TerraformRun',
   );
   const { rows, isLoading, refused } = useCombinedRows(kinds);
-  const card = (title: string, column: string, value: string): ReactNode => (
+  const card = (title: string, source: string, column: string, value: string): ReactNode => (
     <RowCard
       title={title}
-      empty={t.nothingToApprove}
+      empty={refused.some(({ kind }) => kind.kind === source) ? t.notKnown : t.nothingToApprove}
       isLoading={isLoading}
       rows={rows.filter(({ cells }) => cells[column] === value)}
     />
@@ -24,9 +24,10 @@ export function ApprovalsPage(): ReactNode {
     <>
       <PageTitle title={t.approvals} />
       <IncompleteNotice refused={refused} />
-      {card(t.proposals, 'Waiting', 'Proposal')}
-      {card(t.approvalActions, 'Waiting', 'Approval')}
-      {kinds.some(({ kind }) => kind === 'TerraformRun') && card(t.terraformPlans, 'Phase', 'apply_pending')}
+      {card(t.proposals, 'DRPlanExecution', 'Waiting', 'Proposal')}
+      {card(t.approvalActions, 'DRPlanExecution', 'Waiting', 'Approval')}
+      {kinds.some(({ kind }) => kind === 'TerraformRun') &&
+        card(t.terraformPlans, 'TerraformRun', 'Phase', 'apply_pending')}
     </>
   );
 }

@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react';
+import type { ConsoleKind } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { IncompleteNotice } from '../lists/refusal.js';
 import { RowCard } from '../lists/row-card.js';
@@ -9,7 +10,7 @@ import { PageTitle } from '../ui/layout.js';
 
 const RUN_KINDS = ['DRPlanExecution', 'TerraformRun', 'DRPlacementControl', 'ManagedClusterMigration'];
 
-const isRun = ({ kind }: Row): boolean => kind.isTaskFlow || RUN_KINDS.includes(kind.kind);
+const isRun = (kind: ConsoleKind): boolean => kind.isTaskFlow || RUN_KINDS.includes(kind.kind);
 const isLive = ({ tone, phase }: Row): boolean => tone === 'running' || /^pending$/i.test(phase);
 const isScheduledDrill = ({ cells }: Row): boolean =>
   cells['Run-Mode'] === 'Drill' && cells.Next !== undefined;
@@ -20,6 +21,9 @@ export function OverviewPage(): ReactNode {
     isTaskFlow ? !isRescue : [...RUN_KINDS, 'DRPlan', 'DRTrigger'].includes(kind),
   );
   const { rows, isLoading, refused } = useCombinedRows(kinds);
+  /** An empty card claims that there is nothing only if all its lists were read. */
+  const ifRead = (text: string, shows: (kind: ConsoleKind) => boolean): string =>
+    refused.some(({ kind }) => shows(kind)) ? t.notKnown : text;
   const drills = rows
     .filter(isScheduledDrill)
     .sort((a, b) => compare(a.cells.Next ?? '', b.cells.Next ?? ''));
@@ -30,23 +34,28 @@ export function OverviewPage(): ReactNode {
       <div className="columns">
         <RowCard
           title={t.waitingForPeople}
-          empty={t.nothingWaits}
+          empty={ifRead(t.nothingWaits, () => true)}
           isLoading={isLoading}
           rows={rows.filter(({ tone }) => tone === 'waiting')}
         />
         <RowCard
           title={t.inProgress}
-          empty={t.nothingRuns}
+          empty={ifRead(t.nothingRuns, isRun)}
           isLoading={isLoading}
-          rows={rows.filter((row) => isRun(row) && isLive(row))}
+          rows={rows.filter((row) => isRun(row.kind) && isLive(row))}
         />
         <RowCard
           title={t.notReady}
-          empty={t.allReady}
+          empty={ifRead(t.allReady, ({ kind }) => kind === 'DRPlan')}
           isLoading={isLoading}
           rows={rows.filter(({ kind, tone }) => kind.kind === 'DRPlan' && tone === 'failure')}
         />
-        <RowCard title={t.nextDrills} empty={t.noDrills} isLoading={isLoading} rows={drills} />
+        <RowCard
+          title={t.nextDrills}
+          empty={ifRead(t.noDrills, ({ kind }) => kind === 'DRTrigger')}
+          isLoading={isLoading}
+          rows={drills}
+        />
       </div>
     </>
   );
