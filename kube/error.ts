@@ -67,3 +67,5 @@ export const isConflict = (error: unknown): error is KubeError =>
 /** Whether a response exceeded the caller's size limit. */
 export const isTooLarge = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.reason === 'AnswerTooLarge';
+
+export const isForbidden = (error: unknown): boolean => error instanceof KubeError && error.code === 403;

@@ -32,6 +32,12 @@ export function createKubeClient(config: KubeConfig, options?: TransportOptions)
   return createEndpointClient(createKubeconfigEndpoint(config), options);
 }
 
+/** Returns the bearer token of a kubeconfig's current context, running its credential plugin if it has one. */
+export async function readBearerToken(config: KubeConfig): Promise<string | undefined> {
+  const { headers } = await createKubeconfigEndpoint(config).authenticate(false);
+  return /^Bearer (.+)$/.exec(new Headers(headers).get('authorization') ?? '')?.[1];
+}
+
 /**
  * Creates an endpoint for the current context of a kubeconfig. Credentials are loaded on first use, when they expire,
  * and after a 401. Concurrent requests share one load, so only one credential plugin runs at a time.

@@ -18,19 +18,22 @@ export const fieldManager = 'drover-local';
 export async function readObjects(folder: string): Promise<TypedObject[]> {
   const objects: TypedObject[] = [];
   for (const name of (await readdir(folder)).sort()) {
-    if (!/\.(ya?ml|json)$/.test(name)) continue;
-    const file = join(folder, name);
-    for (const document of parseAllDocuments(await readFile(file, 'utf8'))) {
-      if (document.errors.length > 0) throw new Error(`${file}: ${document.errors[0]!.message}`);
-      const value = document.toJS() as TypedObject | null;
-      if (value === null) continue;
-      if (!value.apiVersion || !value.kind || !value.metadata?.name) {
-        throw new Error(`${file}: a document lacks apiVersion, kind or metadata.name`);
-      }
-      objects.push(value);
-    }
+    if (/\.(ya?ml|json)$/.test(name)) objects.push(...(await readObjectsFile(join(folder, name))));
   }
   return objects;
+}
+
+/** {@link readObjects} for one file. */
+export async function readObjectsFile(file: string): Promise<TypedObject[]> {
+  return parseAllDocuments(await readFile(file, 'utf8')).flatMap((document) => {
+    if (document.errors.length > 0) throw new Error(`${file}: ${document.errors[0]!.message}`);
+    const value = document.toJS() as TypedObject | null;
+    if (value === null) return [];
+    if (!value.apiVersion || !value.kind || !value.metadata?.name) {
+      throw new Error(`${file}: a document lacks apiVersion, kind or metadata.name`);
+    }
+    return [value];
+  });
 }
 
 /**

@@ -1,7 +1,9 @@
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
-import { applyCrds, applyObject, fieldManager, readObjects } from './apply.js';
+import { packageRoot } from '../runtime/package-root.js';
+import { applyCrds, applyObject, fieldManager, readObjects, readObjectsFile } from './apply.js';
 import { loadClusternetCrds, clusternetSites, simulatorSpec } from './clusternet/sites.js';
 import type { ControlPlane } from './control-plane.js';
 import { fakeNode, fakeNodeName, fakeNodeStatus } from './fake-node/node.js';
@@ -49,7 +51,10 @@ export async function startControlPlane(
 
 async function applySystemNamespace(admin: KubeClient): Promise<void> {
   await applyObject(admin, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: systemNamespace } });
-  await Promise.all(localUserObjects(systemNamespace).map((object) => applyObject(admin, object)));
+  const userRoles = await readObjectsFile(join(packageRoot(), 'deploy/rbac/users.yaml'));
+  await Promise.all(
+    [...localUserObjects(systemNamespace), ...userRoles].map((object) => applyObject(admin, object)),
+  );
 }
 
 async function applyCustomResources(options: UpOptions, admin: KubeClient): Promise<void> {

@@ -105,7 +105,7 @@ export const DR_KINDS = [
       {
         role: 'bridge',
         verbs: ['patch'],
-        why: 'Sets labels on plans, and labels, annotations and the finalizer on executions.',
+        why: 'Sets labels and annotations on plans and executions, and the finalizer on executions.',
       },
       ...(['edit', 'operator'] as const).map((role) => ({ role, verbs: PLAN_VERBS })),
       { role: 'driller', verbs: ['drill', 'cancel'] },
@@ -192,7 +192,7 @@ export const DR_KINDS = [
       {
         role: 'bridge',
         verbs: ['patch'],
-        why: 'Sets labels on plans, and labels, annotations and the finalizer on executions.',
+        why: 'Sets labels and annotations on plans and executions, and the finalizer on executions.',
       },
       {
         role: 'bridge',

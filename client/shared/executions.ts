@@ -25,10 +25,19 @@ const PAUSE_MS = 500;
  */
 export async function submitExecution(
   kube: KubeClient,
-  { namespace, name, spec }: ExecutionKey & { spec: DRPlanExecutionSpec },
+  {
+    namespace,
+    name,
+    spec,
+    annotations,
+  }: ExecutionKey & { spec: DRPlanExecutionSpec; annotations?: Record<string, string> },
   call: CallOptions = {},
 ): Promise<DRPlanExecution> {
-  const object = { ...EXECUTION_TYPE, metadata: { name, namespace }, spec };
+  const object = {
+    ...EXECUTION_TYPE,
+    metadata: { name, namespace, ...(annotations && { annotations }) },
+    spec,
+  };
   for (let attempt = 1; ; attempt++) {
     try {
       return await kube.create<DRPlanExecution>(object, { ...call, fieldManager: FIELD_MANAGER });

@@ -100,6 +100,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # For users who only run drills and clean up after them.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -119,6 +123,10 @@ rules:
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # For users who plan workspaces but do not apply them. They also need the verb "use" on the ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -147,6 +155,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # For reviewers, who approve, reject and override other users' runs but cannot start runs.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -175,3 +187,34 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
+---
+# What the CLI must know about the installation: the public keys of reports, the address of drover-server, and the
+# version. None of it is secret. A RoleBinding in a team's namespace cannot grant it, so every user may read it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-public-info
+  namespace: drover-system
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-report-keys, drover-server, drover-version]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-public-info
+  namespace: drover-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: drover-public-info
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated

@@ -19,7 +19,6 @@ import { button, operate, see, seePhase, signInWithToken, useBrowser } from './s
 import { startConsole, type ConsoleProcess } from '../../scripts/console-process.js';
 import { signInWithOidc, startIssuer } from './support/issuer.js';
 import { pathOf } from './support/samples.js';
-import { installUserRoles } from '../support/user-roles.js';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const openPage = useBrowser();
@@ -49,7 +48,6 @@ beforeAll(async () => {
   await stopApiServer();
   await repairStack();
   [stack, recorder] = await Promise.all([openStack('console'), startRecorder()]);
-  await installUserRoles(stack.kube);
   site = await startConsole(servers.kubeconfig, { port, 'sign-in': 'oidc,token', ...issuer.flags });
   await bind(
     'drover-operator',

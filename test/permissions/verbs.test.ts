@@ -11,7 +11,6 @@ import { createAccount, grant } from '../support/accounts.js';
 import type { RbacRule } from '../support/accounts.js';
 import { actionAt, openStack, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
-import { installUserRoles } from '../support/user-roles.js';
 
 const { approve, approvals, authorizedAs, cancel, cancelRequestedBy, requestedBy, requester } = ANNOTATIONS;
 const DR = [GROUP];
@@ -28,7 +27,6 @@ let stack: Stack;
 beforeAll(async () => {
   stack = await openStack('verbs');
   const { kube, namespace } = stack;
-  await installUserRoles(kube);
   await createAccount(kube, { namespace, name: 'acts' }, []);
   await createAccount(kube, { namespace, name: 'mighty' }, []);
   const users: Record<string, RbacRule[]> = {

@@ -5,7 +5,7 @@ import type { DRPlan } from '../types.js';
 /** The condition that summarizes a plan's readiness checks (O5.3). */
 export const RECOVERY_READY = 'RecoveryReady';
 
-/** On a plan: every new value requests an evaluation (O5.4). */
+/** On a plan: every new value requests an evaluation (O5.4). The bridge copies it from a preview to its plan. */
 export const CHECK_READINESS_ANNOTATION = `${GROUP}/check-readiness`;
 
 export const findRecoveryReady = ({ status }: Pick<DRPlan, 'status'>): Condition | undefined =>

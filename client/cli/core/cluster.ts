@@ -24,6 +24,8 @@ export interface ClusterConnection {
   kube: KubeClient;
   context: string;
   namespace: string;
+  /** Returns the kubeconfig's bearer token, or undefined if it has another kind of credential. */
+  readToken?: () => Promise<string | undefined>;
   /** The data directory in which `up` runs Drover for this cluster, if the flags select one. */
   local: { paths: DataPaths; endpoints: Endpoints } | undefined;
 }
@@ -60,7 +62,7 @@ export async function openCluster(
 ): Promise<ClusterConnection> {
   const source = await chooseKubeconfig(choice, environment);
   // Imported lazily because loading these modules takes longer than the rest of a short command.
-  const [config, { createKubeClient }] = await Promise.all([
+  const [config, { createKubeClient, readBearerToken }] = await Promise.all([
     loadKubeconfig(source, choice.context, environment.env),
     import('../../../kube/kubeconfig-client.js'),
   ]);
@@ -69,6 +71,7 @@ export async function openCluster(
   return {
     kube,
     context,
+    readToken: () => readBearerToken(config),
     namespace: choice.namespace ?? config.getContextObject(context)?.namespace ?? 'default',
     local:
       source.kind === 'embedded'

@@ -34,6 +34,9 @@ export interface PreflightReport {
   untried: number;
 }
 
+/** The user cannot act as the plan's ServiceAccount, although a worker may be able to. */
+export class AccountUnavailableError extends CliError {}
+
 /**
  * Tests a plan with a server-side dry run, impersonating the ServiceAccount that its actions run as.
  *
@@ -159,7 +162,7 @@ async function impersonatePlanAccount(
   if (name === undefined) {
     // In the local environment such plans run as the controller, which has the administrator's permissions.
     if (runsControlPlane(cluster.local)) return { kube: cluster.kube, identity: 'the controller' };
-    throw new CliError(`plan "${plan.metadata.name}" does not specify a ServiceAccount`, {
+    throw new AccountUnavailableError(`plan "${plan.metadata.name}" does not specify a ServiceAccount`, {
       hints: ["pass the installation's --default-service-account with --service-account NAME"],
     });
   }
@@ -196,9 +199,10 @@ async function impersonatePlanAccount(
     }
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 403) throw error;
-    throw new CliError(`you are not allowed to impersonate ${identity}: ${error.message}`, {
+    throw new AccountUnavailableError(`you are not allowed to impersonate ${identity}: ${error.message}`, {
       hints: [
         `preflight requires the "impersonate" verb on serviceaccounts/${name} in namespace ${namespace}, which the edit and admin ClusterRoles grant`,
+        'without it, only a stored plan can be checked, as a Planned or Emergency run, and without -f, -o, --render or --service-account',
       ],
     });
   }

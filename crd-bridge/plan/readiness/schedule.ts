@@ -34,7 +34,7 @@ export function digestReadinessInputs(plan: DRPlan, deps: Pick<DrDeps, 'caches' 
 }
 
 /** The annotation's value. A longer one is cut, because status repeats it. */
-export const readRequest = ({ metadata }: DRPlan): string | undefined =>
+export const readRequest = ({ metadata }: Pick<DRPlan, 'metadata'>): string | undefined =>
   metadata.annotations?.[CHECK_READINESS_ANNOTATION]?.slice(0, 256);
 
 /**

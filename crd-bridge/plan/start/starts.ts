@@ -34,6 +34,7 @@ import { executionIdentityOf } from './identity.js';
 import { checkPlanPhase, planNotFound } from './plan-checks.js';
 import { prepareRun } from './prepared-run.js';
 import { StartRejectedError, problemsToRefusal, throwIfRejected } from './start-rejected.js';
+import { relayReadinessRequest } from '../readiness/relay-request.js';
 import { resolveParameterValues } from './resolve-values.js';
 import { buildRunIdentity } from './run-identity.js';
 import { readVerifiedMemo } from './run-memo.js';
@@ -129,6 +130,7 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   throwIfRejected(checkDeadline(execution, serverNow(deps)));
   const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
+  if (isPreview(execution)) await relayReadinessRequest(deps.kube, execution, plan);
   throwIfRejected(checkPlanPhase(execution, plan, identity));
   throwIfRejected(await checkRunMode(deps, execution, plan));
   const { snapshot: found, target } = await findWorkSource(deps, execution, plan, undefined);

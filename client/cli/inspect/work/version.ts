@@ -1,6 +1,8 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
+import { ownNamespace } from '../../../../kube/own-namespace.js';
+import { readBridgeVersion, VERSION_CONFIG_MAP } from '../../../../kube/published-version.js';
 import { NoClusterError, type ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -51,13 +53,29 @@ export async function printVersions(
   return code;
 }
 
-async function findComponents(context: CommandContext): Promise<FoundComponent[]> {
+type ComponentVersion = Pick<FoundComponent, 'program' | 'version' | 'where'>;
+
+async function findComponents(context: CommandContext): Promise<ComponentVersion[]> {
   const cluster = await context.openCluster();
   // Processes that "up" started have no Deployment.
   if (cluster.local !== undefined) return listPollingComponents(context, cluster);
-  const deployed = await listDeployedComponents(cluster.kube);
-  if (deployed === undefined) throw new Error('you may not list Deployments in all namespaces');
-  return deployed;
+  return (await listDeployedComponents(cluster.kube)) ?? [await findPublishedBridge(context, cluster)];
+}
+
+async function findPublishedBridge(
+  { environment, terminal }: CommandContext,
+  { kube }: ClusterConnection,
+): Promise<ComponentVersion> {
+  const namespace = await ownNamespace(environment.env['DROVER_NAMESPACE'] || undefined);
+  const where = `ConfigMap ${namespace}/${VERSION_CONFIG_MAP}`;
+  const version = await readBridgeVersion(kube, namespace);
+  const refusal = 'you may not list Deployments in all namespaces';
+  if (version === undefined)
+    throw new Error(
+      `${refusal}, and ${where} is missing or not readable; if Drover is installed in another namespace, set DROVER_NAMESPACE`,
+    );
+  terminal.note(`${refusal}, so this shows the bridge that started last, and no workers`);
+  return { program: 'bridge', version, where };
 }
 
 async function listPollingComponents(

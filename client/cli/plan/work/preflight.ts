@@ -11,6 +11,7 @@ import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
 import { preflightPlan, type PreflightReport } from '../preflight.js';
+import { fallBackToPreview } from '../preview.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { getObject } from '../resources.js';
@@ -42,14 +43,40 @@ export async function runPreflightCommand(
     fromFiles.plans.find(
       ({ metadata }) => metadata.name === name && metadata.namespace === cluster.namespace,
     ) ?? (await getObject(cluster.kube, 'DRPlan', cluster.namespace, name, context.formatCommand));
-  const report = await preflightPlan(cluster, {
+  const { runMode, serviceAccount } = options;
+  const request = {
     plan,
     workflows: fromFiles.workflows,
     params,
+    runMode,
+    serviceAccount,
     temporal: temporalAddress(context),
-    ...(options.runMode !== undefined && { runMode: options.runMode }),
-    ...(options.serviceAccount !== undefined && { serviceAccount: options.serviceAccount }),
-  });
+  };
+  const report = await preflightPlan(cluster, request).then(
+    (found) => printReport(context, found, options).then(() => found),
+    (error: unknown) => {
+      if (needsLocalPreflight(options)) throw error;
+      return fallBackToPreview(context, cluster, request, { error, print: terminal.out });
+    },
+  );
+  const failsStrict = options.strict === true && report.warnings + report.untried > 0;
+  return report.problems > 0 || failsStrict ? EXIT.invalid : EXIT.ok;
+}
+
+/** A preview checks only stored objects, and returns only its findings. */
+const needsLocalPreflight = ({
+  file = [],
+  render = false,
+  output,
+  serviceAccount,
+}: PreflightOptions): boolean =>
+  file.length > 0 || render || output !== undefined || serviceAccount !== undefined;
+
+async function printReport(
+  { terminal }: CommandContext,
+  report: PreflightReport,
+  options: PreflightOptions,
+): Promise<void> {
   if (options.output === undefined) {
     for (const line of formatPreflightFindings(report, terminal.outStyle)) terminal.out(line);
     if (options.render === true) for (const text of formatRenderedWrites(report)) terminal.out(text);
@@ -61,8 +88,6 @@ export async function runPreflightCommand(
       options.output,
     );
   }
-  const failsStrict = options.strict === true && report.warnings + report.untried > 0;
-  return report.problems > 0 || failsStrict ? EXIT.invalid : EXIT.ok;
 }
 
 async function readPlanFiles(

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
+import { isForbidden } from '../../../../kube/error.js';
 import { READINESS_TIMEOUT_MS } from '../../../../workflows/plan/contract-readiness.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
@@ -11,6 +12,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { parsePlanArgument } from '../name-argument.js';
+import { describePreviewEnd, runPreview } from '../preview.js';
 import { describeReadiness } from '../render/readiness.js';
 import { getObject, keyFor } from '../resources.js';
 
@@ -63,15 +65,15 @@ async function readCheckedPlan(
 
 /** Requests an evaluation, and returns the plan once it has the result or is executed. */
 async function evaluateNow(
-  { terminal, now, formatCommand }: CommandContext,
-  { kube, namespace }: ClusterConnection,
+  context: CommandContext,
+  cluster: ClusterConnection,
   { plan: first, read }: { plan: DRPlan; read: () => Promise<DRPlan> },
 ): Promise<DRPlan> {
+  const { terminal, now, formatCommand } = context;
   const { name } = first.metadata;
   assertNotLocked(first);
-  const patch = { metadata: { annotations: { [CHECK_READINESS_ANNOTATION]: randomUUID() } } };
-  let plan = await kube.patch<DRPlan>(keyFor('DRPlan', namespace, name), patch, { kind: 'merge' });
-  terminal.note(`checking plan ${namespace}/${name}`);
+  terminal.note(`checking plan ${cluster.namespace}/${name}`);
+  let plan = await requestEvaluation(context, cluster, first);
   const began = now();
   let reported = began;
   while (!isAnswered(plan)) {
@@ -91,10 +93,46 @@ async function evaluateNow(
   return plan;
 }
 
+/** Sets the plan's annotation, or has the bridge copy it from a preview if the user may not patch the plan. */
+async function requestEvaluation(
+  context: CommandContext,
+  cluster: ClusterConnection,
+  plan: DRPlan,
+): Promise<DRPlan> {
+  const { kube, namespace } = cluster;
+  const { name } = plan.metadata;
+  const annotations = { [CHECK_READINESS_ANNOTATION]: randomUUID() };
+  try {
+    return await kube.patch<DRPlan>(
+      keyFor('DRPlan', namespace, name),
+      { metadata: { annotations } },
+      { kind: 'merge' },
+    );
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+  }
+  if (plan.status?.phase === 'Invalid') {
+    // Admission rejects a preview of such a plan.
+    throw new CliError(`plan "${name}" is Invalid, so it is not ready`, {
+      hints: [`see why: ${context.formatCommand(`describe plan/${name}`)}`],
+      exitCode: EXIT.invalid,
+    });
+  }
+  const spec = { planRef: name, params: plan.spec.readiness?.params, reason: 'readiness check' };
+  const preview = await runPreview(context, cluster, { spec, annotations });
+  const requested = await readCheckedPlan(context, cluster, name);
+  if (requestOf(requested) !== requestOf(plan)) return requested;
+  throw new CliError(`the bridge did not start a check of plan "${name}"; ${describePreviewEnd(preview)}`, {
+    hints: ['with a bridge older than 0.3.0, --now needs the verb "patch" on the plan'],
+  });
+}
+
+const requestOf = ({ metadata }: DRPlan): string | undefined =>
+  metadata.annotations?.[CHECK_READINESS_ANNOTATION];
+
 /** If another user has replaced the request, the answer to theirs is new enough. */
 const isAnswered = (plan: DRPlan): boolean =>
-  plan.status?.readiness?.request === plan.metadata.annotations?.[CHECK_READINESS_ANNOTATION] ||
-  findRecoveryReady(plan)?.reason === 'PlanExecuted';
+  plan.status?.readiness?.request === requestOf(plan) || findRecoveryReady(plan)?.reason === 'PlanExecuted';
 
 function assertNotLocked({ metadata, status }: DRPlan): void {
   if (status?.currentExecution === undefined) return;

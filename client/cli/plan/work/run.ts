@@ -13,6 +13,7 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { parseParams } from '../params.js';
 import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js';
 import { preflightPlan } from '../preflight.js';
+import { fallBackToPreview } from '../preview.js';
 import { getObject, keyFor } from '../resources.js';
 import { reportCreatedExecution, createExecution } from '../start-execution.js';
 import { findUnusedParams } from '../../../../api/plan/unused-params.js';
@@ -128,16 +129,17 @@ async function runPreflightCheck(
   options: RunOptions,
 ): Promise<void> {
   const runMode = options.runMode === 'Preview' ? options.previewOf : options.runMode;
-  const report = await preflightPlan(cluster, {
-    plan,
-    params,
-    temporal: temporalAddress(context),
-    ...(runMode !== undefined && { runMode }),
-  });
+  const request = { plan, params, runMode, temporal: temporalAddress(context) };
   const { note, noteStyle } = context.terminal;
-  for (const line of formatPreflightFindings(report, noteStyle)) note(line);
-  note(formatPreflightSummary(report));
-  if (report.problems === 0) return;
+  const { problems } = await preflightPlan(cluster, request).then(
+    (report) => {
+      for (const line of formatPreflightFindings(report, noteStyle)) note(line);
+      note(formatPreflightSummary(report));
+      return report;
+    },
+    (error: unknown) => fallBackToPreview(context, cluster, request, { error, print: note }),
+  );
+  if (problems === 0) return;
   throw new CliError(`plan "${plan.metadata.name}" failed the preflight check; nothing was started`, {
     hints: ['fix the problems above, or run it without --preflight'],
     exitCode: EXIT.invalid,

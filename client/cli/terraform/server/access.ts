@@ -2,7 +2,8 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { SERVER_AUDIENCE } from '../../../../api/terraform/run-pin.js';
-import { KubeError } from '../../../../kube/error.js';
+import { isForbidden, KubeError } from '../../../../kube/error.js';
+import { isLoopbackHost } from '../../../../runtime/loopback.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
@@ -31,7 +32,7 @@ export interface ServerAccess {
   identity: string;
 }
 
-/** The ConfigMap that publishes the server's address: `url` and optionally `ca.crt`. */
+/** The ConfigMap that publishes the server's address: `url`, and optionally `ca.crt` and `logApiTokens`. */
 const SERVER_CONFIG_MAP = { namespace: 'drover-system', name: 'drover-server' };
 /**
  * The default ServiceAccount in the local environment, where anyone with access to the data dir has full permissions.
@@ -61,6 +62,53 @@ export async function resolveServerAccess(
   return { ...endpoint, ...token };
 }
 
+/** The user has named neither a ServiceAccount nor a token file. */
+class NoServerTokenError extends CliError {}
+
+/**
+ * {@link resolveServerAccess} for logs and plan text, which the server may also serve for the user's own API token
+ * (O10.12). That token is good for the whole cluster, so it is sent only if the installation has opted in, and only to
+ * the published address or a port-forward.
+ */
+export async function resolveLogAccess(
+  context: CommandContext,
+  cluster: ClusterConnection,
+  options: ServerOptions,
+): Promise<ServerAccess> {
+  try {
+    return await resolveServerAccess(context, cluster, options);
+  } catch (error) {
+    if (!(error instanceof NoServerTokenError)) throw error;
+    const refuse = (hint: string): CliError => new CliError(error.message, { hints: [...error.hints, hint] });
+    const published = await readPublishedSettings(cluster);
+    if (published.logApiTokens !== 'true')
+      throw refuse(
+        "or have an administrator set the chart value server.logApiTokens, so that your kubeconfig's token can read logs and plans",
+      );
+    const endpoint = await resolveEndpoint(context, cluster, options);
+    const isForwarded = URL.canParse(endpoint.url) && isLoopbackHost(new URL(endpoint.url).hostname);
+    if (endpoint.url !== published.url && !isForwarded)
+      throw refuse(
+        `or use the address ${published.url}, because your kubeconfig's token is sent to no other host`,
+      );
+    const token = await cluster.readToken?.();
+    if (token === undefined)
+      throw refuse('or use a kubeconfig with a token; the server does not accept client certificates');
+    return { ...endpoint, token, identity: "your kubeconfig's token" };
+  }
+}
+
+async function readPublishedSettings({ kube }: ClusterConnection): Promise<Record<string, string>> {
+  try {
+    return (
+      (await kube.get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', ...SERVER_CONFIG_MAP }))?.data ?? {}
+    );
+  } catch (error) {
+    if (isForbidden(error)) return {};
+    throw error;
+  }
+}
+
 async function resolveEndpoint(
   { environment }: CommandContext,
   cluster: ClusterConnection,
@@ -76,13 +124,7 @@ async function resolveEndpoint(
       hints: ['start it with "drover up", which does not restart running components'],
     });
   }
-  const configMap = await cluster.kube
-    .get<ConfigMap>({ apiVersion: 'v1', kind: 'ConfigMap', ...SERVER_CONFIG_MAP })
-    .catch((error: unknown) => {
-      if (error instanceof KubeError && error.code === 403) return undefined;
-      throw error;
-    });
-  const { url, 'ca.crt': installed } = configMap?.data ?? {};
+  const { url, 'ca.crt': installed } = await readPublishedSettings(cluster);
   if (url !== undefined) return { url, ...(installed !== undefined && { ca: installed }), ...ca };
   throw new CliError('cannot determine the address of drover-server', {
     hints: [
@@ -110,7 +152,7 @@ async function resolveToken(
     (environment.env.DROVER_TF_ACCOUNT || undefined) ??
     ((cluster.local?.endpoints.server ?? null) === null ? undefined : LOCAL_ACCOUNT);
   if (account === undefined) {
-    throw new CliError('drover-server requires a token issued specifically for it', {
+    throw new NoServerTokenError('drover-server requires a token issued specifically for it', {
       hints: [
         `pass a ServiceAccount with --account [NAMESPACE/]NAME (or DROVER_TF_ACCOUNT); ${program} requests a token for it from the cluster`,
         'or pass --token-file FILE with a token that has audience drover-server',

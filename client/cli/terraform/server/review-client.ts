@@ -7,7 +7,7 @@ import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { oneLine } from '../../core/render/text.js';
-import { resolveServerAccess, type ServerOptions } from './access.js';
+import { resolveLogAccess, type ServerOptions } from './access.js';
 import {
   createTfServerClient,
   requireServerSuccess,
@@ -23,6 +23,14 @@ export async function fetchPlanText(client: TfServerClient, { metadata }: Terraf
       `the plan text of run "${metadata.name}" is not available: ${serverErrorMessage(response)}`,
     );
   return requireServerSuccess(response).bytes.toString('utf8');
+}
+
+async function fetchTaskOutcomes(
+  client: TfServerClient,
+  run: TerraformRun,
+): Promise<RunTaskOutcomes['tasks']> {
+  const response = await client.request('GET', `${RUNS_PATH}/${run.metadata.uid}/task-outcomes`);
+  return (requireServerSuccess(response).body as unknown as RunTaskOutcomes).tasks;
 }
 
 export interface ReviewDetails {
@@ -48,13 +56,18 @@ export async function fetchReviewDetails(
   let missing = [...(hasTasks ? ['task outcomes'] : []), ...(withPlanText ? ['plan text'] : [])];
   let client: TfServerClient | undefined;
   try {
-    client = createTfServerClient(await resolveServerAccess(context, cluster, options), DETAILS_TIMEOUT_MS);
-    if (hasTasks) {
-      const response = await client.request('GET', `${RUNS_PATH}/${run.metadata.uid}/task-outcomes`);
-      details.outcomes = (requireServerSuccess(response).body as unknown as RunTaskOutcomes).tasks;
-      missing = missing.slice(1);
-    }
-    if (withPlanText) details.planText = await fetchPlanText(client, run);
+    client = createTfServerClient(await resolveLogAccess(context, cluster, options), DETAILS_TIMEOUT_MS);
+    // Each is shown even if the other is refused, as task outcomes are for a kubeconfig's token.
+    const [outcomes, planText] = await Promise.allSettled([
+      hasTasks ? fetchTaskOutcomes(client, run) : [],
+      withPlanText ? fetchPlanText(client, run) : undefined,
+    ]);
+    missing = [];
+    if (outcomes.status === 'fulfilled') details.outcomes = outcomes.value;
+    else missing.push('task outcomes');
+    if (planText.status === 'fulfilled') details.planText = planText.value;
+    else missing.push('plan text');
+    for (const result of [outcomes, planText]) if (result.status === 'rejected') throw result.reason;
   } catch (error) {
     const { note, noteStyle } = context.terminal;
     note(

@@ -8,7 +8,7 @@ import { createServerLogReader } from '../logs/log-reader.js';
 import { formatEngineLine } from '../logs/engine-line.js';
 import { getTf, parseTfName } from '../objects.js';
 import { hasTfRunEnded } from '../plan-summary.js';
-import { resolveServerAccess, type ServerOptions } from '../server/access.js';
+import { resolveLogAccess, type ServerOptions } from '../server/access.js';
 import { createTfServerClient } from '../server/client.js';
 
 /** Options of `drover tf logs`. */
@@ -33,7 +33,7 @@ export async function printTfLogs(
   const cluster = await context.openCluster();
   const scope = { kube: cluster.kube, namespace: cluster.namespace, formatCommand: context.formatCommand };
   const first = await getTf(scope, 'TerraformRun', name);
-  const client = createTfServerClient(await resolveServerAccess(context, cluster, options));
+  const client = createTfServerClient(await resolveLogAccess(context, cluster, options));
   const { uid = '' } = first.metadata;
   const reader = createServerLogReader(client, uid, operation === undefined ? OPERATION_NAMES : [operation]);
   const interrupt = onInterrupt();

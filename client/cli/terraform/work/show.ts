@@ -4,7 +4,7 @@ import { EXIT } from '../../core/exit-codes.js';
 import { getTf, parseTfName } from '../objects.js';
 import { formatTfRunPhase, hasTfRunEnded } from '../plan-summary.js';
 import { planTextLines } from '../render/plan-text.js';
-import { resolveServerAccess, type ServerOptions } from '../server/access.js';
+import { resolveLogAccess, type ServerOptions } from '../server/access.js';
 import { createTfServerClient } from '../server/client.js';
 import { fetchPlanText } from '../server/review-client.js';
 
@@ -28,7 +28,7 @@ export async function showTfPlan(
       : `wait for it: ${formatCommand(`tf watch ${name}`)}`;
     throw new CliError(`run "${name}" has no plan (${formatTfRunPhase(run)})`, { hints: [hint] });
   }
-  const client = createTfServerClient(await resolveServerAccess(context, cluster, options));
+  const client = createTfServerClient(await resolveLogAccess(context, cluster, options));
   try {
     terminal.out(planTextLines(await fetchPlanText(client, run), terminal.outStyle).join('\n'));
     return EXIT.ok;
