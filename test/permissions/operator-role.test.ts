@@ -176,7 +176,7 @@ it("reads Terraform logs and plans with the kubeconfig's token, only if the inst
     driftCheckEnabled: false,
     configuration: { files: { 'main.tf': 'resource "terraform_data" "a" {}' } },
   });
-  await cli('tf plan network --name planned --watch');
+  await cli('tf plan network --name planned --yes --watch');
   expect(await cli('tf logs planned', 3)).toContain('server.logApiTokens');
 
   await stack.kube.patch(key, { data: { logApiTokens: 'true' } }, { kind: 'merge' });

@@ -11,7 +11,7 @@ import { listPages } from '../../../kube/pages.js';
 import { rejectStart } from './start-rejected.js';
 
 const LET_BRIDGE_IMPERSONATE =
-  "grant the bridge permission to impersonate it, with parameterValues: true for this namespace in the chart's planNamespaces, or as in deploy/rbac/plan-namespace.yaml";
+  "grant the bridge permission to impersonate it, with parameterValues: true for this namespace in the chart's planNamespaces, or as in deploy/rbac/plan-namespace.yaml of the Drover package";
 
 /** Maximum number of objects that a selector may match. More is most likely a mistake. */
 const MAX_MATCHES = 5000;
