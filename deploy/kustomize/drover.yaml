@@ -87,7 +87,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, annotations and the finalizer on executions.
+  # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -271,6 +271,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # For users who only run drills and clean up after them.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -295,6 +299,10 @@ rules:
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # For users who plan workspaces but do not apply them. They also need the verb "use" on the ServiceAccounts.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -328,6 +336,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # For reviewers, who approve, reject and override other users' runs but cannot start runs.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -361,7 +373,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -517,10 +532,32 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-version]
+    verbs: [patch]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
+---
+# What the CLI must know about the installation: the public keys of reports, the address of drover-server, and the
+# version. None of it is secret. A RoleBinding in a team's namespace cannot grant it, so every user may read it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-public-info
+  labels:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/part-of: drover
+  namespace: drover-system
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-report-keys, drover-server, drover-version]
+    verbs: [get]
 ---
 # The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -582,6 +619,26 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
+
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-public-info
+  labels:
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/part-of: drover
+  namespace: drover-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: drover-public-info
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated
 
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -720,6 +720,7 @@ rules:
   - apiGroups:
       - ""
     resources:
+      - pods
       - secrets
     verbs:
       - get
@@ -784,7 +785,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, annotations and the finalizer on executions.
+  # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -1068,6 +1069,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For users who only run drills and clean up after them.
@@ -1096,6 +1101,10 @@ rules:
     resources: [drplanexecutions]
     verbs: [create, patch]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For users who plan workspaces but do not apply them. They also need the verb "use" on the ServiceAccounts.
@@ -1133,6 +1142,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # Source: drover/templates/generated/rbac-users.yaml
 # For reviewers, who approve, reject and override other users' runs but cannot start runs.
@@ -1170,7 +1183,10 @@ rules:
     resources: [terraformruns/log]
     verbs: [get]
   # end of kinds
-
+  # For "drover logs" and the console's Events tab.
+  - apiGroups: ['', events.k8s.io]
+    resources: [events]
+    verbs: [list, watch]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1583,10 +1599,36 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-version]
+    verbs: [patch]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create, delete, list, patch]
+---
+# Source: drover/templates/generated/rbac-users.yaml
+# What the CLI must know about the installation: the public keys of reports, the address of drover-server, and the
+# version. None of it is secret. A RoleBinding in a team's namespace cannot grant it, so every user may read it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: drover-public-info
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+  namespace: drover-system
+rules:
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-report-keys, drover-server, drover-version]
+    verbs: [get]
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 # The seal keys, which the worker uses to reject forged payloads, and this installation's claim on its cluster ID.
@@ -1768,6 +1810,30 @@ subjects:
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
+---
+# Source: drover/templates/generated/rbac-users.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: drover-public-info
+  labels:
+    helm.sh/chart: drover-0.2.0
+    app.kubernetes.io/name: drover
+    app.kubernetes.io/instance: drover
+    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: drover
+    team: resilience
+  namespace: drover-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: drover-public-info
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated
+
 ---
 # Source: drover/templates/generated/rbac-worker.yaml
 apiVersion: rbac.authorization.k8s.io/v1

@@ -379,7 +379,7 @@ rules:
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drworkflows/status, drplans/status, drplanexecutions/status, drtriggers/status]
     verbs: [patch]
-  # Sets labels on plans, and labels, annotations and the finalizer on executions.
+  # Sets labels and annotations on plans and executions, and the finalizer on executions.
   - apiGroups: [dr.bkbcs.tencent.com]
     resources: [drplans, drplanexecutions]
     verbs: [patch]
@@ -658,6 +658,10 @@ rules:
     resources: [configmaps]
     resourceNames: [drover-claim, drover-report-keys]
     verbs: [get, update]
+  - apiGroups: ['']
+    resources: [configmaps]
+    resourceNames: [drover-version]
+    verbs: [patch]
   # Bridge replicas discover each other through Leases.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
