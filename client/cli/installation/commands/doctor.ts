@@ -17,6 +17,6 @@ export function addDoctor(program: Command, perform: CommandRunner): void {
     );
   addExamples(command, [
     ['doctor', 'Check this machine before the first "up", or to troubleshoot'],
-    ['doctor --use-current-cluster', 'Check that your own cluster is reachable and has the CRDs'],
+    ['doctor --use-current-cluster', 'Check the CRDs, bridge, worker and Temporal of your own cluster'],
   ]);
 }

@@ -24,6 +24,8 @@ import { findGlobalHubManager } from '../../../../components/migration/shared/gl
 import { formatTerminateRunsCommand, findOtherClusterRuns } from '../other-runs.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../../core/temporal.js';
 import { findDroverWebhooks } from '../uninstall.js';
+import { gatherEvidence } from '../component-evidence.js';
+import { evaluateComponents } from '../component-health.js';
 import { CRD_DIR } from './status.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 
@@ -48,7 +50,8 @@ export async function runDoctorCommand(
 async function clusterFindings(context: CommandContext): Promise<DoctorFinding[]> {
   const subject = 'your cluster';
   try {
-    const { kube, context: name } = await context.openCluster();
+    const cluster = await context.openCluster();
+    const { kube, context: name } = cluster;
     const version = await kube.raw<{ gitVersion: string }>({
       method: 'GET',
       path: '/version',
@@ -79,6 +82,7 @@ async function clusterFindings(context: CommandContext): Promise<DoctorFinding[]
     return [
       found,
       ...missingCrds.flat(),
+      ...evaluateComponents(await gatherEvidence(context, cluster)),
       ...(await crdFindings(kube)),
       ...(await webhookFindings(kube)),
       ...(await previousControllerFindings(kube)),
@@ -133,8 +137,10 @@ async function otherRunsFindings(context: CommandContext): Promise<DoctorFinding
       await access.close();
     }
   } catch (error) {
-    const message = errorMessage(error);
-    return [{ subject: 'runs of other clusters', level: 'warning', message: `cannot check: ${message}` }];
+    const advice = 'check the connection to Temporal';
+    return [
+      { subject: 'runs of other clusters', level: 'not-checked', message: errorMessage(error), advice },
+    ];
   }
 }
 
@@ -146,8 +152,7 @@ async function webhookFindings(kube: KubeClient): Promise<DoctorFinding[]> {
     if (error instanceof KubeError && error.code === 403) return undefined;
     throw error;
   });
-  if (webhooks === undefined) return [];
-  if (webhooks.length > 0) return unreachableFindings(kube);
+  if (webhooks === undefined || webhooks.length > 0) return unreachableFindings(kube);
   return [
     {
       subject: 'webhooks',
@@ -162,7 +167,16 @@ async function webhookFindings(kube: KubeClient): Promise<DoctorFinding[]> {
 /** Unreachable webhooks block the creation of all Drover objects. */
 async function unreachableFindings(kube: KubeClient): Promise<DoctorFinding[]> {
   const answer = await probeWebhooks(kube);
-  if (answer.kind !== 'unreachable') return [];
+  if (answer.kind === 'answered') return [];
+  if (answer.kind === 'unknown')
+    return [
+      {
+        subject: 'webhooks',
+        level: 'not-checked',
+        message: 'a dry-run request did not reach them',
+        advice: 'retry with an account that can create DRWorkflows in the namespace "default"',
+      },
+    ];
   return [
     {
       subject: 'webhooks',
@@ -232,8 +246,8 @@ async function previousControllerFindings(kube: KubeClient): Promise<DoctorFindi
     return [
       {
         subject,
-        level: 'warning',
-        message: `cannot determine whether it is running: ${errorMessage(error)}`,
+        level: 'not-checked',
+        message: errorMessage(error),
         advice: 'retry with an account that can list Deployments, Leases and webhook configurations',
       },
     ];
@@ -243,10 +257,14 @@ async function previousControllerFindings(kube: KubeClient): Promise<DoctorFindi
 /** Renders a finding on one line, with its advice below. */
 export function renderFinding({ subject, level, message, advice }: DoctorFinding, style: Style): string[] {
   const SUBJECT_WIDTH = 24;
-  const sign = { ok: style.sign('Succeeded'), warning: style.warn('!'), problem: style.sign('Failed') }[
-    level
-  ];
-  const lines = [`${sign} ${subject.padEnd(SUBJECT_WIDTH)} ${oneLine(message)}`];
+  const sign = {
+    ok: style.sign('Succeeded'),
+    warning: style.warn('!'),
+    problem: style.sign('Failed'),
+    'not-checked': style.warn('?'),
+  }[level];
+  const text = level === 'not-checked' ? `not checked: ${message}` : message;
+  const lines = [`${sign} ${subject.padEnd(SUBJECT_WIDTH)} ${oneLine(text)}`];
   if (advice !== undefined) lines.push(`  ${' '.repeat(SUBJECT_WIDTH)} ${style.dim(oneLine(advice))}`);
   return lines;
 }
