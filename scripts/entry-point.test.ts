@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -36,4 +36,29 @@ it('a read-only checkout that needs a build reports an error and writes nothing'
   );
   expect(status).toBe(3);
   expect(readdirSync(root, { recursive: true })).toEqual(before);
+});
+
+it.each([
+  ['exec', ''],
+  ['pack', 'declarations'],
+])('in a built checkout, the prepare script of "npm %s" compiles %j', (command, compiled) => {
+  const root = mkdtempSync(join(tmpdir(), 'drover-prepare-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const path of [
+    'bin',
+    'scripts/ensure-built.js',
+    'scripts/prepare.js',
+    'package.json',
+    'tsconfig.build.json',
+  ])
+    cpSync(path, join(root, path), { recursive: true });
+  for (const folder of ['node_modules/typescript', 'dist/programs', 'dist/scripts'])
+    mkdirSync(join(root, folder), { recursive: true });
+  writeFileSync(join(root, 'dist/scripts/declarations.js'), 'process.stdout.write("declarations")');
+  writeFileSync(join(root, 'dist/programs/drover.js'), '');
+  const options = { encoding: 'utf8', cwd: root, env: { npm_command: command } } as const;
+  expect(spawnSync(process.execPath, ['bin/prepare.js'], options)).toMatchObject({
+    status: 0,
+    stderr: compiled,
+  });
 });

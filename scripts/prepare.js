@@ -28,6 +28,8 @@ const npm = (cwd, ...args) =>
   );
 
 const isGitInstall = basename(root).startsWith('git-clone');
+// npm 10 also runs this script for every `npx drover` in a checkout, where bin/drover.js builds what it needs.
+if (!isGitInstall && hasBuildTools() && process.env.npm_command === 'exec') process.exit(0);
 // `npm ci --omit=dev` in a checkout: the user has asked not to have the build tools.
 if (!isGitInstall && !hasBuildTools() && ['ci', 'install'].includes(process.env.npm_command)) process.exit(0);
 
