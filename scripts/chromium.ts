@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Browser } from 'playwright-core';
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
+/** Chrome is first, because AppArmor on Ubuntu 24.04 lets it create its sandbox, unlike an unpackaged Chromium. */
+const NAMES = ['google-chrome', 'google-chrome-stable', 'chromium', 'chromium-browser'];
 
 export const CHROMIUM_MISSING = 'Chromium is needed: "apt-get install chromium", or Chrome on the PATH';
 
