@@ -4,6 +4,14 @@
 #
 # The kubeconfig must hold its credentials inline and name an API server that containers can reach (not 127.0.0.1).
 # Install the CRDs and Drover's namespace first: kubectl apply -f deploy/crds -f deploy/rbac/bridge.yaml
+#
+# The admission webhooks are OFF here, because they need a route from the API server to the bridge. Without them:
+#   - Permissions are not checked: any user who can create an execution can run a plan as the plan's ServiceAccount.
+#   - Answers to approvals are ignored, so an Approval action never succeeds. Proposals and triggers do not work.
+#   - Requesters are not recorded, and retries and skips are unverified.
+#   - Invalid objects are accepted and report their errors only in their status. A workflow in use can be deleted.
+# To turn them on, apply deploy/webhook/rbac.yaml and enable the commented lines of the service "bridge".
+# See docs/plans/admission.md.
 name: drover
 
 x-postgres: &postgres
@@ -139,8 +147,12 @@ services:
     command: [dist/programs/crd-bridge.js]
     environment:
       <<: *drover-environment
+      # DROVER_WEBHOOK_PORT: '9443'
+      # DROVER_WEBHOOK_HOST: 0.0.0.0
+      # DROVER_WEBHOOK_URL: https://this-host.example:9443 # as the API server reaches this machine
     ports:
       - 127.0.0.1:9390:9090
+      # - 9443:9443
 
   worker:
     <<: *drover

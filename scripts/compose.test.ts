@@ -76,6 +76,18 @@ test('the bridge and the worker accept their environment variables', () => {
   expect(readOptions(WORKER, [], settings('worker'))).toMatchObject(understood);
 });
 
+test('the commented lines turn the webhooks on', () => {
+  const enabled = parse(text.replaceAll(/# (?=DROVER_WEBHOOK_|- 9443)/g, ''), { merge: true }) as {
+    services: { bridge: Service };
+  };
+  const { environment = {}, ports } = enabled.services.bridge;
+  expect(readOptions(BRIDGE, [], environment)).toMatchObject({
+    values: { 'webhook-port': 9443, 'webhook-host': '0.0.0.0' },
+    warnings: [],
+  });
+  expect(ports).toContain('9443:9443');
+});
+
 test('the commands point to files that the build produces', () => {
   for (const name of ['bridge', 'worker']) {
     const [program = ''] = services[name]?.command ?? [];
