@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { packageRoot } from '../runtime/package-root.js';
 import { choosePorts } from '../local/ports.js';
-import { processIdentity } from '../runtime/process-identity.js';
+import { hasIdentity, processIdentity } from '../runtime/process-identity.js';
 
 export interface TrafficProcess {
   url: string;
@@ -70,7 +70,7 @@ async function stopTrafficProcess(dataDir: string, name: TrafficManagerName): Pr
   if (text === undefined) return;
   const { pid, identity } = JSON.parse(text) as TrafficProcessRecord;
   // PIDs are reused, so verify that this is the process that was started.
-  if (identity !== undefined && (await processIdentity(pid)) === identity) process.kill(pid, 'SIGTERM');
+  if (await hasIdentity(pid, identity)) process.kill(pid, 'SIGTERM');
   await rm(recordFile(dataDir, name), { force: true });
 }
 

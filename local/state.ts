@@ -1,7 +1,7 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
-import { processIdentity } from '../runtime/process-identity.js';
+import { hasIdentity } from '../runtime/process-identity.js';
 import { DATA_DIR_ADVICE, describeSystemError } from './data-dir.js';
 
 /** Every process that the local environment may run, in start order. */
@@ -161,5 +161,5 @@ export async function writePrivateFileAtomically(path: string, content: string):
 
 /** True if the recorded process is still running, and its PID has not been reused by another process. */
 export async function isRecordedProcessAlive(record: ProcessRecord | undefined): Promise<boolean> {
-  return record !== undefined && (await processIdentity(record.pid)) === record.identity;
+  return record !== undefined && (await hasIdentity(record.pid, record.identity));
 }

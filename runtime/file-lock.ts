@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { link, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { processIdentity } from './process-identity.js';
+import { hasIdentity, processIdentity } from './process-identity.js';
 
 /** How to wait for a lock that another process holds. */
 export interface LockOptions {
@@ -31,7 +31,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
     const held = await read(path);
     if (held === undefined) continue;
     const holder = parseHolder(held);
-    if (holder === undefined || (await processIdentity(holder.pid)) !== holder.identity) {
+    if (holder === undefined || !(await hasIdentity(holder.pid, holder.identity))) {
       await removeStale(path, held);
       continue;
     }

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
-import { describe, expect, it } from 'vitest';
-import { parseProcStat, processIdentity } from './process-identity.js';
+import { execFileSync, spawn } from 'node:child_process';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { hasIdentity, parseProcStat, processIdentity } from './process-identity.js';
 
 describe('processIdentity', () => {
   it('is stable for one process and differs between processes', async () => {
@@ -20,10 +20,37 @@ describe('processIdentity', () => {
       state: 'S',
       session: 6,
       startTicks: '22',
+      cpuMs: 290,
     });
   });
 
   it('returns undefined for an invalid stat line', () => {
     expect(parseProcStat('nonsense')).toBeUndefined();
+  });
+});
+
+describe('without /proc', () => {
+  beforeEach(() => {
+    const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
+    vi.stubEnv('TZ', 'JST-9');
+    return () => {
+      platform.mockRestore();
+      vi.unstubAllEnvs();
+    };
+  });
+
+  it('recognizes a process after the time zone has changed', async () => {
+    const identity = await processIdentity(process.pid);
+    vi.stubEnv('TZ', 'EST5');
+    expect(await hasIdentity(process.pid, identity)).toBe(true);
+    expect(await hasIdentity(process.pid, 'Thu Jan  1 00:00:00 1970')).toBe(false);
+  });
+
+  it('recognizes a process that an earlier release recorded in local time', async () => {
+    const local = execFileSync('ps', ['-o', 'lstart=', '-p', String(process.pid)])
+      .toString()
+      .trim();
+    expect(await processIdentity(process.pid)).not.toBe(local);
+    expect(await hasIdentity(process.pid, local)).toBe(true);
   });
 });

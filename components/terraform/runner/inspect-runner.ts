@@ -1,7 +1,7 @@
 /** Determines the status of a runner by comparing its lock file with the running processes (T7.4, T7.5). */
 import type { DeathProof } from '../../../api/terraform/operation.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
-import { bootId, processStart } from '../../../runtime/process-identity.js';
+import { bootId, hasStartTime, processStart } from '../../../runtime/process-identity.js';
 import { listSessionProcesses } from './process-session.js';
 import { readOperationFolder, type FolderContent, type FolderPaths } from './folder.js';
 
@@ -24,7 +24,7 @@ export async function inspectRunner(paths: FolderPaths): Promise<RunnerLiveness>
     const proof: DeathProof = { kind: 'otherBoot', was: runner.bootId, is };
     return { kind: 'dead', runner, proof, content: await readOperationFolder(paths) };
   }
-  if ((await processStart(runner.pid)) === runner.startTime) return { kind: 'running', runner };
+  if (await hasStartTime(runner.pid, runner.startTime)) return { kind: 'running', runner };
   // The kernel does not reuse a session ID as a PID while the session still has a process.
   const processes =
     (await processStart(runner.pid)) === undefined ? await listSessionProcesses(runner.pid) : [];

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { processStart } from '../../../runtime/process-identity.js';
+import { hasStartTime } from '../../../runtime/process-identity.js';
 import { listSessionProcesses } from './process-session.js';
 import type { Interruption } from './interruption.js';
 
@@ -45,7 +45,7 @@ export async function waitForOrphanedEngine(options: OrphanedEngine): Promise<vo
 
 async function findLiveProcesses(engine: OrphanedEngine['engine'], leader: number): Promise<number[]> {
   if (engine === undefined) return listSessionProcesses(leader);
-  return (await processStart(engine.pid)) === engine.startTime ? [engine.pid] : [];
+  return (await hasStartTime(engine.pid, engine.startTime)) ? [engine.pid] : [];
 }
 
 function signal(pids: readonly number[], name: NodeJS.Signals): void {

@@ -8,7 +8,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { writeOnce } from '../../shared/durable-files.js';
-import { bootId, processStart } from '../../../../runtime/process-identity.js';
+import { bootId, hasStartTime, processStart } from '../../../../runtime/process-identity.js';
 
 /** Another process holds the folder's lock. */
 export class FolderTaken extends Error {
@@ -134,7 +134,7 @@ async function isAlive(
   { own, times }: { own: Holder; times: FolderLockTimes },
 ): Promise<boolean> {
   const isVisible = holder.bootId === own.bootId && holder.pids === own.pids;
-  if (isVisible) return (await processStart(holder.pid)) === holder.startTime;
+  if (isVisible) return hasStartTime(holder.pid, holder.startTime);
   // Use only this machine's clock, because the holder's may be wrong.
   const began = Date.now();
   const first = await readHeartbeat(path);
