@@ -69,7 +69,7 @@ export async function wouldApplyChange(
 /**
  * Applies CRDs and waits until they are served.
  *
- * @throws Error if a CRD is not served after 30 s, with the server's reason
+ * @throws Error if a CRD is not served after ${SERVED_TIMEOUT_MS / 1000} s, with the server's reason
  */
 export async function applyCrds(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
   await Promise.all(objects.map((object) => applyObject(kube, object)));
@@ -90,9 +90,12 @@ interface Crd extends TypedObject {
   status?: { conditions?: { type: string; status: string; message?: string }[] };
 }
 
+/** Long enough for an API server on a busy machine. */
+const SERVED_TIMEOUT_MS = 120_000;
+
 async function waitServed(kube: KubeClient, crd: TypedObject): Promise<void> {
   const { name } = crd.metadata;
-  const deadline = Date.now() + 30_000;
+  const deadline = Date.now() + SERVED_TIMEOUT_MS;
   for (;;) {
     const found = await withErrorContext(`reading ${name}`, () => kube.get<Crd>(objectKeyOf(crd)));
     const conditions = found?.status?.conditions ?? [];

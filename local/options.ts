@@ -11,7 +11,7 @@ export interface ChildCommand {
   args: string[];
   /** Added to the environment that `up` provides. Undefined removes a variable. */
   env?: Record<string, string | undefined>;
-  /** For the bridge and the worker: the readiness timeout in milliseconds. Defaults to 150,000. */
+  /** For the bridge and the worker: how long a start may go without progress, in milliseconds. Defaults to 150,000. */
   readyTimeoutMs?: number;
 }
 
@@ -66,6 +66,8 @@ export interface UpOptions {
    * {@link UpInterrupted} is thrown.
    */
   signal?: AbortSignal;
+  /** Leaves the processes that became ready running if another one fails. By default they are stopped. */
+  keepOnFailure?: boolean;
   /** The environment to read PATH, KUBECONFIG and XDG_CACHE_HOME from. Defaults to `process.env`. */
   env?: NodeJS.ProcessEnv;
   /**

@@ -3,6 +3,7 @@ import { open, readFile, rename, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
 import { processIdentity } from '../runtime/process-identity.js';
+import { createStartDeadline } from './start-deadline.js';
 import { isRecordedProcessAlive, type ProcessName, type ProcessRecord } from './state.js';
 
 /** A process to run in the background. */
@@ -16,7 +17,7 @@ export interface ProcessSpec {
   log: string;
   /** Returns true once the process is ready. An error counts as not ready. */
   ready: () => Promise<boolean>;
-  /** The readiness timeout in milliseconds. */
+  /** How long the process may go without progress before it is ready, in milliseconds. */
   readyTimeoutMs: number;
 }
 
@@ -72,14 +73,14 @@ export async function startDetached(
 /**
  * Waits until a started process is ready.
  *
- * @throws Error with the last lines of its log if it exits or times out; the signal's reason if aborted
+ * @throws Error with the last lines of its log if it exits or stalls; the signal's reason if aborted
  */
 export async function waitReady(
   spec: ProcessSpec,
   record: ProcessRecord,
   signal?: AbortSignal,
 ): Promise<void> {
-  const deadline = Date.now() + spec.readyTimeoutMs;
+  const checkDeadline = createStartDeadline([record], spec.readyTimeoutMs);
   let last: string | undefined;
   for (let pause = 20; ; pause = Math.min(pause * 1.5, 250)) {
     signal?.throwIfAborted();
@@ -91,10 +92,10 @@ export async function waitReady(
     if (!(await isRecordedProcessAlive(record))) {
       throw new Error(`${spec.name} exited before it was ready${await logTail(spec.log, record.logFrom)}`);
     }
-    if (Date.now() > deadline) {
-      const seconds = Math.round(spec.readyTimeoutMs / 1000);
+    const expired = await checkDeadline();
+    if (expired !== undefined) {
       throw new Error(
-        `${spec.name} was not ready after ${seconds} s${last ?? ''}${await logTail(spec.log, record.logFrom)}`,
+        `${spec.name} was not ready ${expired}${last ?? ''}${await logTail(spec.log, record.logFrom)}`,
       );
     }
     await sleep(pause);

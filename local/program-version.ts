@@ -24,11 +24,11 @@ export function formatVersion(version: Version): string {
 /**
  * Runs a binary to read its version.
  *
- * @returns undefined if it fails, takes longer than 10 s or prints no version
+ * @returns undefined if it fails, takes longer than a minute or prints no version
  */
 export function programVersion(path: string, args: string[] = ['--version']): Promise<Version | undefined> {
   return new Promise((resolve) => {
-    execFile(path, args, { timeout: 10_000 }, (error, stdout, stderr) =>
+    execFile(path, args, { timeout: 60_000 }, (error, stdout, stderr) =>
       resolve(error ? undefined : parseVersion(`${stdout}\n${stderr}`)),
     );
   });

@@ -1,5 +1,4 @@
 import { mkdir } from 'node:fs/promises';
-import { stopInOrder } from './down.js';
 import type { DataPaths } from './paths.js';
 import { startDetached, stopProcess, waitReady, type ProcessSpec } from './processes.js';
 import { withProgress, type LocalProgress } from './progress.js';
@@ -54,26 +53,15 @@ export class ProcessRunner {
           await waitReady(spec, record, this.#signal);
         } catch (error) {
           await stopProcess(record, 2000);
-          delete this.state.processes[spec.name];
+          // The record of a process that had died makes `supervise` try again.
+          if (died) this.state.processes[spec.name] = recorded;
+          else delete this.state.processes[spec.name];
           await this.save();
           throw error;
         }
       },
       () => `ready (log ${spec.log})`,
     );
-  }
-
-  /**
-   * Stops the processes that {@link ensure} started and removes their records.
-   * @returns their names, in start order
-   */
-  async stopStarted(): Promise<ProcessName[]> {
-    const { processes } = this.state;
-    const startedRecords = Object.fromEntries(this.started.map((name) => [name, processes[name]]));
-    await stopInOrder(startedRecords, { progress: this.#progress });
-    for (const name of this.started) delete processes[name];
-    await this.save();
-    return this.started;
   }
 
   /** Writes the state file, one write at a time. */

@@ -12,6 +12,8 @@ import type { DataPaths } from './paths.js';
 import { awaitAllOrThrow } from './progress.js';
 import { localUserObjects, localRbac } from './rbac.js';
 import type { ProcessRunner } from './runner.js';
+import { createStartDeadline } from './start-deadline.js';
+import { isRecordedProcessAlive, type ProcessRecord } from './state.js';
 import { removeWebhooks, systemNamespace } from './system-namespace.js';
 
 /**
@@ -43,10 +45,13 @@ export async function startControlPlane(
       runner.ensure(simulatorSpec(paths, plane.kubeconfigs.clusternet, admin)),
     ),
   ]);
-  await Promise.all([
-    waitForNode(admin, options.signal),
-    waitForDefaultServiceAccount(admin, options.signal),
-  ]);
+  const { controllerManager, kwok } = runner.state.processes;
+  const wait = {
+    signal: options.signal,
+    records: [controllerManager, kwok].filter((one) => one !== undefined),
+  };
+  await waitForNode(admin, wait);
+  await waitForDefaultServiceAccount(admin, wait);
 }
 
 async function applySystemNamespace(admin: KubeClient): Promise<void> {
@@ -81,36 +86,43 @@ interface Node extends KubeObject {
 }
 
 /** Pods can be scheduled once the node is Ready and the controllers have removed its taints. */
-async function waitForNode(admin: KubeClient, signal: AbortSignal | undefined): Promise<void> {
-  await until(`node ${fakeNodeName} to be ready for pods`, signal, async () => {
+async function waitForNode(admin: KubeClient, wait: ControllerWait): Promise<void> {
+  await until(`node ${fakeNodeName} to be ready for pods`, wait, async () => {
     const node = await admin.get<Node>(nodeKey);
     const isReady = node?.status?.conditions?.some((c) => c.type === 'Ready' && c.status === 'True');
     return isReady === true && (node?.spec?.taints ?? []).length === 0;
   });
 }
 
-async function waitForDefaultServiceAccount(
-  admin: KubeClient,
-  signal: AbortSignal | undefined,
-): Promise<void> {
+async function waitForDefaultServiceAccount(admin: KubeClient, wait: ControllerWait): Promise<void> {
   const key = { apiVersion: 'v1', kind: 'ServiceAccount', namespace: 'default', name: 'default' };
-  await until('the default service account', signal, async () => (await admin.get(key)) !== undefined);
+  await until('the default service account', wait, async () => (await admin.get(key)) !== undefined);
 }
+
+interface ControllerWait {
+  /** The controllers whose work is awaited. */
+  records: ProcessRecord[];
+  signal: AbortSignal | undefined;
+}
+
+const MAX_IDLE_MS = 60_000;
 
 async function until(
   what: string,
-  signal: AbortSignal | undefined,
+  { records, signal }: ControllerWait,
   reached: () => Promise<boolean>,
-  timeoutMs = 60_000,
 ): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
+  const checkDeadline = createStartDeadline(records, MAX_IDLE_MS);
   while (!(await reached())) {
     signal?.throwIfAborted();
-    if (Date.now() > deadline) {
+    for (const record of records)
+      if (!(await isRecordedProcessAlive(record)))
+        throw new Error(`stopped waiting for ${what}: ${record.command[0]} exited; see ${record.log}`);
+    const expired = await checkDeadline();
+    if (expired !== undefined)
       throw new Error(
-        `waited ${timeoutMs / 1000} s for ${what}; check the logs of controllerManager, scheduler and kwok`,
+        `stopped waiting for ${what} ${expired}; see ${records.map(({ log }) => log).join(' and ')}`,
       );
-    }
     await sleep(100);
   }
 }

@@ -40,7 +40,7 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
     }
     try {
       // The user confirmed the changes to their own cluster at the first start.
-      await up({ ...options, confirm: undefined });
+      await up({ ...options, confirm: undefined, keepOnFailure: true });
       failures = 0;
     } catch (error) {
       failures += 1;

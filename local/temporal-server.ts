@@ -105,10 +105,10 @@ export async function prepareNamespace(
   const connection = await Connection.connect({
     address,
     channelArgs: configureGrpcProxy(address),
-    connectTimeout: 5000,
+    connectTimeout: 30_000,
   });
   try {
-    return await connection.withDeadline(Date.now() + 20_000, async () => {
+    return await connection.withDeadline(Date.now() + 120_000, async () => {
       const known = await connection.operatorService.listSearchAttributes({ namespace });
       const missing = searchAttributes.filter((name) => known.customAttributes[name] === undefined);
       if (missing.length > 0) {

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { errorMessage } from '../api/core/errors.js';
 import { findPrograms } from './binaries.js';
 import { lookupPrograms, type ProgramName } from './binaries-lookup.js';
 import { childSpec, type ChildContext } from './children.js';
@@ -7,7 +8,6 @@ import { prepareControlPlane, type ControlPlane } from './control-plane.js';
 import { createDataDir } from './data-dir.js';
 import { readDataVersions, recordDataVersions } from './data-versions.js';
 import { ensureServerFiles, serverSpec } from './drover-server.js';
-import { stopInOrder } from './down.js';
 import { buildEndpoints } from './endpoints.js';
 import { withCachedEngines } from './engines.js';
 import { withLock } from '../runtime/file-lock.js';
@@ -17,7 +17,7 @@ import { UpInterrupted, type ChildCommand, type UpOptions, type UpResult } from 
 import { findStartedOperator, startOperator } from './operator.js';
 import { stopProcess } from './processes.js';
 import { dataPaths, type DataPaths } from './paths.js';
-import { hasSimClusters, listSimClusterAddresses, stopSimClusters } from './placement/records.js';
+import { hasSimClusters, listSimClusterAddresses } from './placement/records.js';
 import { startSimClusters } from './placement/environment.js';
 import { choosePorts } from './ports.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
@@ -37,6 +37,7 @@ import {
   type LocalState,
 } from './state.js';
 import { checkTemporal, prepareNamespace, temporalSpec } from './temporal-server.js';
+import { prepareUndo } from './undo-start.js';
 import { openUserCluster, type UserCluster } from './user-cluster.js';
 
 const controlPlanePrograms = [
@@ -88,7 +89,8 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
 
 /**
  * Starts Kubernetes, Temporal, the bridge and the worker, and returns when all of them are ready. Running processes are
- * left alone. Processes that have died are restarted with their previous ports and data.
+ * left alone. Processes that have died are restarted with their previous ports and data. If the start fails, the
+ * processes that this call started are stopped.
  *
  * @throws Error with a user-facing message: what is missing or did not start, and how to fix it
  * @throws {@link UpInterrupted} if the signal aborts
@@ -109,8 +111,20 @@ export async function up(options: UpOptions): Promise<UpResult> {
       message: `process ${pid} is working on this data dir; waiting for it`,
     });
   return withLock(paths.lock, { timeoutMs: lockTimeoutMs, onWait }, async () => {
-    const result = await startEnvironment(options, paths);
-    return { ...result, elapsedSeconds: Math.round((Date.now() - started) / 100) / 10 };
+    const undo = await prepareUndo(paths, options.progress);
+    try {
+      const result = await startEnvironment(options, paths);
+      return { ...result, elapsedSeconds: Math.round((Date.now() - started) / 100) / 10 };
+    } catch (error) {
+      if (options.signal?.aborted === true) throw new UpInterrupted(await undo());
+      // The cause of the failure matters more than a failed cleanup.
+      if (options.keepOnFailure !== true)
+        await undo().catch((cause: unknown) => {
+          const message = `cannot stop the started processes: ${errorMessage(cause)}; run "drover down"`;
+          options.progress({ kind: 'notice', subject: paths.root, message });
+        });
+      throw error;
+    }
   });
 }
 
@@ -199,11 +213,6 @@ async function startEnvironment(
     }
     const operator = options.operator ?? (await findStartedOperator(state));
     await startChildren({ ...options, operator }, runner, { cluster, temporal, namespace, paths, ports });
-  } catch (error) {
-    if (options.signal?.aborted !== true) throw error;
-    if (placementPrograms !== undefined || runner.started.includes('etcd'))
-      await stopSimClusters(paths, (processes) => stopInOrder(processes, { progress }));
-    throw new UpInterrupted(await runner.stopStarted());
   } finally {
     await runner.save();
   }

@@ -102,12 +102,7 @@ export async function startLocalHub(
 
 function withFlags(spec: ProcessSpec, flags: Record<string, string>): ProcessSpec {
   const kept = spec.args.filter((arg, index) => !(arg in flags) && !((spec.args[index - 1] ?? '') in flags));
-  // Triple the timeout, because several API servers start at once.
-  return {
-    ...spec,
-    args: [...kept, ...Object.entries(flags).flat()],
-    readyTimeoutMs: 3 * spec.readyTimeoutMs,
-  };
+  return { ...spec, args: [...kept, ...Object.entries(flags).flat()] };
 }
 
 /**

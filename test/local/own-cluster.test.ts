@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { buildCrd } from '../../api/core/crd.js';
 import { down, up } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
+import { isPortFree } from '../../local/ports.js';
 import { readState } from '../../local/state.js';
 import { beaconKind } from '../support/beacon/kind.js';
 import { servers } from '../support/servers.js';
@@ -35,6 +36,16 @@ it('starts nothing before confirmation, or after it is declined', async () => {
     up({ dataDir, kubeconfig: servers.kubeconfig, ephemeral: true, crdDir, confirm, progress }),
   ).rejects.toThrow('not confirmed: applying the CRDs beacons.refused.drover.dev');
   expect((await readState(dataPaths(dataDir).state))?.processes).toEqual({});
+});
+
+it('stops the Temporal server that it started if the worker fails', async () => {
+  const worker = { command: process.execPath, args: ['-e', 'console.log("no license")'] };
+  await expect(
+    up({ dataDir, kubeconfig: servers.kubeconfig, ephemeral: true, worker, progress }),
+  ).rejects.toThrow(/worker .*no license/s);
+  const state = await readState(dataPaths(dataDir).state);
+  expect(state?.processes).toEqual({});
+  expect(await isPortFree(state!.ports.temporal!)).toBe(true);
 });
 
 it.for([undefined, 'true'])(
