@@ -69,7 +69,7 @@ it.each(['micromamba', 'mamba', 'conda'])(
       '1.34.3',
       '1.34.3',
       '3.6.14',
-      '0.7.0',
+      '0.8.0',
     ]);
     expect(await readFile(join(folder, 'asked'), 'utf8')).toContain(
       '--override-channels --channel conda-forge',
@@ -117,7 +117,7 @@ it('names every source that failed when nothing works', async () => {
   await script('conda', 'echo "CondaHTTPError: HTTP 000" >&2; exit 1');
   await rm(join(folder, 'bin', 'go'));
   await expect(install(['helm'])).rejects.toThrow(
-    /^helm cannot be installed \(official release: no network; .*conda failed \(CondaHTTPError: HTTP 000\); build: Go is not installed .*\); install Go/,
+    /^helm cannot be installed \(release: no network; .*conda failed \(CondaHTTPError: HTTP 000\); build: Go is not installed\); fix the download/,
   );
   expect(await readdir(cacheDir(env))).toEqual([]);
 });

@@ -10,23 +10,20 @@ import {
   builtVersion,
   condaPackageOf,
   downloadFolder,
-  isKubernetesProgram,
+  findOnPath,
+  isExecutable,
   lookupPrograms,
   meetsMinimum,
   type MinimumVersions,
-  pinnedVersion,
   type ProgramName,
   recipesOf,
+  releaseVersion,
 } from './binaries-lookup.js';
-import {
-  type BinaryFetcher,
-  githubAsset,
-  githubRelease,
-  helmRelease,
-  kubernetesRelease,
-} from './binaries-release.js';
+import { findReleaseAsset } from './binaries-assets.js';
+import { downloadRelease } from './binaries-release.js';
 import { programFromWheel } from './binaries-wheel.js';
-import type { Downloader } from '../runtime/download.js';
+import { type Downloader, withoutCredentials } from '../runtime/download.js';
+import { type DownloadSettings, readDownloadSettings } from './download-settings.js';
 import { cacheDir } from './paths.js';
 import { awaitAllOrThrow, type LocalProgress, withProgress } from './progress.js';
 import { wheelPackages } from './versions.js';
@@ -40,6 +37,9 @@ export interface InstallContext {
   atLeast: MinimumVersions;
 }
 
+/** Downloads one binary. */
+type BinaryFetcher = (onBytes: (received: number) => void) => Promise<Buffer>;
+
 /** A binary that is still missing, and why each source tried so far failed. */
 interface Missing {
   name: ProgramName;
@@ -47,12 +47,17 @@ interface Missing {
 }
 
 /**
- * Tries the official release, conda-forge, a Python wheel and a Go build, in that order. The caller holds the cache lock.
+ * Tries the release, conda-forge, a Python wheel and a Go build, in that order. The caller holds the cache lock.
  *
  * @throws Error that explains why each source failed and what to install
  */
 export async function installPrograms(names: readonly ProgramName[], context: InstallContext): Promise<void> {
-  const unreleased = (await Promise.all(names.map((name) => tryRelease(name, context)))).flat();
+  const settings = await readDownloadSettings(context.env);
+  if (settings.mirror !== undefined) {
+    const message = `releases and their checksum files come from the mirror ${withoutCredentials(settings.mirror)}`;
+    context.progress({ kind: 'notice', subject: 'binaries', message });
+  }
+  const unreleased = (await Promise.all(names.map((name) => tryRelease(name, settings, context)))).flat();
   // kwok can only be built, so its build starts while conda is still downloading.
   const kwok = unreleased.filter(({ name }) => name === 'kwok');
   const installOthers = async (others: Missing[]): Promise<void> => {
@@ -66,25 +71,27 @@ export async function installPrograms(names: readonly ProgramName[], context: In
   ]);
 }
 
-async function tryRelease(name: ProgramName, context: InstallContext): Promise<Missing[]> {
-  const { downloader, progress } = context;
+async function tryRelease(
+  name: ProgramName,
+  settings: DownloadSettings,
+  context: InstallContext,
+): Promise<Missing[]> {
+  const { downloader, progress, env, atLeast } = context;
+  const notify = (message: string): void => progress({ kind: 'notice', subject: name, message });
   try {
-    await download(name, releaseFetcher(name, downloader), 'the official release', context);
+    if (!meetsMinimum(name, releaseVersion(name), atLeast))
+      throw new Error(`${releaseVersion(name)} is older than the version that wrote this data directory`);
+    // All three servers count as missing after an attempt that downloaded only some of them.
+    if (await isExecutable(join(downloadFolder(name, env), name))) return [];
+    const asset = findReleaseAsset(name, goTarget());
+    const source = { ...settings, downloader, notify };
+    const from = settings.mirror === undefined ? asset.folder : 'the mirror';
+    await download(name, (onBytes) => downloadRelease(asset, source, onBytes), from, context);
     return [];
   } catch (error) {
-    const { message } = error as Error;
-    progress({ kind: 'notice', subject: name, message: `no official release: ${message}` });
-    return [{ name, failures: [`official release: ${message}`] }];
+    notify(`the release of ${name} is not available: ${errorMessage(error)}`);
+    return [{ name, failures: [`release: ${errorMessage(error)}`] }];
   }
-}
-
-function releaseFetcher(name: ProgramName, downloader: Downloader): BinaryFetcher {
-  const target = goTarget();
-  if (name === 'helm') return helmRelease(downloader, target);
-  if (!isKubernetesProgram(name)) return githubRelease(downloader, githubAsset(name, target));
-  const release = kubernetesRelease(downloader, name, target);
-  if (release === undefined) throw new Error(`no ${name} is published for ${target.os}`);
-  return release;
 }
 
 async function tryConda(missing: Missing[], { progress, env, atLeast }: InstallContext): Promise<Missing[]> {
@@ -157,13 +164,17 @@ async function buildMissing(missing: readonly Missing[], context: InstallContext
         throw new Error(
           `Go builds ${builtVersion(tooOld)}, older than the version that wrote this data directory`,
         );
+      if ((await findOnPath('go', context.env)) === undefined) throw new Error('Go is not installed');
       await buildRecipe(recipe, names, context);
     };
     await build().catch((error: unknown) => {
-      const failures = [...(built[0]?.failures ?? []), `build: ${errorMessage(error)}`];
+      const failures = [
+        ...new Set(built.flatMap((program) => program.failures)),
+        `build: ${errorMessage(error)}`,
+      ];
       throw new Error(
         `${names.join(', ')} cannot be installed (${failures.join('; ')}); ` +
-          'install Go 1.26 or newer (https://go.dev/dl), or put the binaries on the PATH, and try again',
+          'fix the download, put the binaries on the PATH, or install Go 1.26 or newer (https://go.dev/dl)',
         { cause: error },
       );
     });
@@ -187,7 +198,7 @@ async function download(
   await withProgress(
     withSize,
     name,
-    `fetching ${name} ${pinnedVersion(name)} from ${from}`,
+    `fetching ${name} ${releaseVersion(name)} from ${from}`,
     async () => {
       const content = await fetcher((bytes) => (received = bytes));
       await fillCacheFolder(folder, (draft) => writeFile(join(draft, name), content, { mode: 0o755 }));

@@ -60,7 +60,7 @@ export function recipesOf(name: ProgramName): [BuildRecipe['name'], ...BuildReci
 }
 
 /** Whether a binary is part of a Kubernetes release. */
-export const isKubernetesProgram = (name: ProgramName): name is Extract<ProgramName, `kube${string}`> =>
+const isKubernetesProgram = (name: ProgramName): name is Extract<ProgramName, `kube${string}`> =>
   name.startsWith('kube');
 
 /** The three binaries that must have the same minor version, as the Kubernetes version skew policy requires. */
@@ -68,6 +68,13 @@ const controlPlane: readonly ProgramName[] = ['kube-apiserver', 'kube-controller
 
 export function pinnedVersion(name: ProgramName): string {
   return name === 'temporal' ? versions.temporal : builtVersion(name);
+}
+
+/** The version of a binary's release for this machine. */
+export function releaseVersion(name: ProgramName): string {
+  return process.platform === 'darwin' && controlPlane.includes(name)
+    ? versions.kubernetesOnMac
+    : pinnedVersion(name);
 }
 
 /** The version that a binary's Go recipe builds. */
@@ -108,7 +115,7 @@ export function findVersionProblem(name: ProgramName, version: Version | undefin
 
 /** The cache directory of a downloaded binary. */
 export function downloadFolder(name: ProgramName, env: NodeJS.ProcessEnv = process.env): string {
-  return join(cacheDir(env), `${name}-${pinnedVersion(name)}`);
+  return join(cacheDir(env), `${name}-${releaseVersion(name)}`);
 }
 
 /** The cache directory of a binary built from a Go module. Its name contains the module's digest. */
@@ -212,7 +219,7 @@ export async function cachedCopies(
   );
   const conda = condaPackageOf(name);
   const copies = [
-    { folder: downloadFolder(name, env), version: pinnedVersion(name) },
+    { folder: downloadFolder(name, env), version: releaseVersion(name) },
     ...built,
     ...(conda === undefined ? [] : [{ folder: condaFolder(conda, env), version: conda.version }]),
   ].map(({ folder, version }) => ({ name, path: join(folder, name), version }));

@@ -1,165 +1,132 @@
-import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { checkDigest, type Downloader } from '../runtime/download.js';
-import { versions } from './versions.js';
+/** Downloads a binary from its release. Nothing is downloaded without a digest to verify it against. */
+import { Readable, type Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { extract } from 'tar-stream';
+import {
+  checkDigest,
+  DownloadError,
+  type Downloader,
+  type FetchOptions,
+  findListedDigest,
+  withoutCredentials,
+} from '../runtime/download.js';
 import { unzipEntry } from '../runtime/zip.js';
-import type { GoTarget } from '../runtime/go-target.js';
+import type { ReleaseAsset } from './binaries-assets.js';
+import type { DownloadSettings } from './download-settings.js';
 
-/** Where official releases are published. */
-export interface ReleaseSources {
-  kubernetes: string;
-  helm: string;
-  github: string;
-  githubApi: string;
+export interface ReleaseSource extends DownloadSettings {
+  downloader: Downloader;
+  notify: (message: string) => void;
 }
 
-export const officialSources: ReleaseSources = {
-  kubernetes: 'https://dl.k8s.io',
-  helm: 'https://get.helm.sh',
-  github: 'https://github.com',
-  githubApi: 'https://api.github.com',
+const MIRROR_FIX = 'set DROVER_DOWNLOAD_MIRROR to a mirror that has the file';
+const DIGEST_FIX = 'list its SHA-256 in a file and set DROVER_DOWNLOAD_CHECKSUMS to that file';
+const FIXES: Readonly<Record<DownloadError['kind'], string>> = {
+  unreachable: `check the network, HTTPS_PROXY and NODE_EXTRA_CA_CERTS, or ${MIRROR_FIX}`,
+  interrupted: `check the network and try again, or ${MIRROR_FIX}`,
+  'rate-limited': `try again later, or ${MIRROR_FIX}`,
+  refused: `check your access to that server, or ${MIRROR_FIX}`,
+  'not-found': MIRROR_FIX,
 };
 
-/** Downloads one binary. */
-export type BinaryFetcher = (onBytes: (received: number) => void) => Promise<Buffer>;
-
-/**
- * Downloads a Kubernetes binary from the release bucket and verifies it against the published digest.
- *
- * @returns undefined if none is published (the server binaries exist only for Linux)
- */
-export function kubernetesRelease(
-  downloader: Downloader,
-  program: string,
-  target: GoTarget,
-  sources: ReleaseSources = officialSources,
-): BinaryFetcher | undefined {
-  if (target.os !== 'linux' && program !== 'kubectl') return undefined;
-  const url = `${sources.kubernetes}/release/v${versions.kubernetes}/bin/${target.os}/${target.arch}/${program}`;
-  return async (onBytes) => {
-    const digest = (await downloader.fetch(`${url}.sha256`)).toString('utf8').trim().split(/\s/)[0] ?? '';
-    const content = await downloader.fetch(url, { onBytes });
-    checkDigest(content, digest, url);
-    return content;
-  };
-}
-
-/** Downloads Helm's release archive and verifies it against the published digest. */
-export function helmRelease(
-  downloader: Downloader,
-  { os, arch }: GoTarget,
-  sources: ReleaseSources = officialSources,
-): BinaryFetcher {
-  const file = `helm-v${versions.helm}-${os}-${arch}.tar.gz`;
-  return async (onBytes) => {
-    const url = `${sources.helm}/${file}`;
-    const digest = (await downloader.fetch(`${url}.sha256sum`)).toString('utf8').trim().split(/\s/)[0] ?? '';
-    const content = await downloader.fetch(url, { onBytes });
-    checkDigest(content, digest, url);
-    return extract(content, file, `${os}-${arch}/helm`);
-  };
-}
-
-/** A file attached to a GitHub release. */
-export interface GithubAsset {
-  repository: string;
-  tag: string;
-  file: string;
-  /** The path of the binary in the archive, if the file is an archive. */
-  inside?: string;
-}
-
-/** Returns the release asset that contains a binary for a platform. */
-export function githubAsset(
-  program: 'etcd' | 'kwok' | 'promtool' | 'rclone' | 'temporal' | 'tofu',
-  target: GoTarget,
-): GithubAsset {
-  const { os, arch } = target;
-  switch (program) {
-    case 'etcd': {
-      const folder = `etcd-v${versions.etcd}-${os}-${arch}`;
-      return {
-        repository: 'etcd-io/etcd',
-        tag: `v${versions.etcd}`,
-        file: `${folder}.${os === 'linux' ? 'tar.gz' : 'zip'}`,
-        inside: `${folder}/etcd`,
-      };
-    }
-    case 'kwok':
-      return { repository: 'kubernetes-sigs/kwok', tag: `v${versions.kwok}`, file: `kwok-${os}-${arch}` };
-    case 'promtool': {
-      const folder = `prometheus-${versions.prometheus}.${os}-${arch}`;
-      return {
-        repository: 'prometheus/prometheus',
-        tag: `v${versions.prometheus}`,
-        file: `${folder}.tar.gz`,
-        inside: `${folder}/promtool`,
-      };
-    }
-    case 'temporal':
-      return {
-        repository: 'temporalio/cli',
-        tag: `v${versions.temporal}`,
-        file: `temporal_cli_${versions.temporal}_${os}_${arch}.tar.gz`,
-        inside: 'temporal',
-      };
-    case 'rclone': {
-      const folder = `rclone-v${versions.rclone}-${os === 'darwin' ? 'osx' : os}-${arch}`;
-      return {
-        repository: 'rclone/rclone',
-        tag: `v${versions.rclone}`,
-        file: `${folder}.zip`,
-        inside: `${folder}/rclone`,
-      };
-    }
-    case 'tofu':
-      return {
-        repository: 'opentofu/opentofu',
-        tag: `v${versions.opentofu}`,
-        file: `tofu_${versions.opentofu}_${os}_${arch}.tar.gz`,
-        inside: 'tofu',
-      };
-  }
-}
-
-/** Downloads a binary from a GitHub release and verifies it against the digest that GitHub computed on upload. */
-export function githubRelease(
-  downloader: Downloader,
-  asset: GithubAsset,
-  sources: ReleaseSources = officialSources,
-): BinaryFetcher {
-  return async (onBytes) => {
-    const api = `${sources.githubApi}/repos/${asset.repository}/releases/tags/${asset.tag}`;
-    const release = JSON.parse((await downloader.fetch(api)).toString('utf8')) as {
-      assets?: { name: string; digest?: string | null }[];
-    };
-    const digest = release.assets?.find((a) => a.name === asset.file)?.digest;
-    if (!digest?.startsWith('sha256:')) {
-      throw new Error(`${api} publishes no SHA-256 for ${asset.file}; the download cannot be verified`);
-    }
-    const url = `${sources.github}/${asset.repository}/releases/download/${asset.tag}/${asset.file}`;
-    const content = await downloader.fetch(url, { onBytes });
-    checkDigest(content, digest.slice('sha256:'.length), url);
-    return asset.inside === undefined ? content : extract(content, asset.file, asset.inside);
-  };
-}
-
-async function extract(archive: Buffer, file: string, inside: string): Promise<Buffer> {
-  if (file.endsWith('.zip')) {
-    const program = unzipEntry(archive, (name) => name === inside);
-    if (program === undefined) throw new Error(`${file} does not contain ${inside}`);
-    return program;
-  }
-  const folder = await mkdtemp(join(tmpdir(), 'drover-'));
+/** @throws Error with the cause and the fix */
+export async function downloadRelease(
+  asset: ReleaseAsset,
+  source: ReleaseSource,
+  onBytes?: FetchOptions['onBytes'],
+): Promise<Buffer> {
+  const location = `${asset.folder}/${asset.file}`;
   try {
-    const path = join(folder, file);
-    await writeFile(path, archive);
-    await promisify(execFile)('tar', ['-xf', path, '-C', folder, inside]);
-    return await readFile(join(folder, inside));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
+    const digest = await findDigest(asset, source);
+    const content = await fetchFrom(source, location, { onBytes });
+    checkDigest(content, digest, withoutCredentials(resolveUrl(source, location)));
+    return await unpack(content, asset);
+  } catch (error) {
+    if (!(error instanceof DownloadError)) throw error;
+    throw new Error(`${error.message}; ${FIXES[error.kind]}`, { cause: error });
   }
+}
+
+const resolveUrl = ({ mirror }: DownloadSettings, location: string): string =>
+  mirror === undefined ? `https://${location}` : `${mirror}/${location}`;
+
+function fetchFrom(source: ReleaseSource, location: string, options: FetchOptions = {}): Promise<Buffer> {
+  const onRetry = (cause: string): void => source.notify(`${cause}; retrying`);
+  return source.downloader.fetch(resolveUrl(source, location), { ...options, onRetry });
+}
+
+/** GitHub's API is last, because it limits anonymous calls and has no digests for older uploads. */
+async function findDigest(asset: ReleaseAsset, source: ReleaseSource): Promise<string> {
+  const own = findListedDigest(source.checksums ?? '', asset.file);
+  if (own !== undefined) {
+    const replaced = asset.sha256 === undefined ? 'published' : 'pinned';
+    source.notify(
+      `${asset.file} is verified against DROVER_DOWNLOAD_CHECKSUMS instead of its ${replaced} digest`,
+    );
+    return own;
+  }
+  const digest =
+    asset.sha256 ?? (await readChecksumFile(asset, source)) ?? (await readGithubDigest(asset, source));
+  if (digest !== undefined) return digest;
+  const places = [asset.checksums, asset.api].filter((place) => place !== undefined).join(' or ');
+  throw new Error(
+    `${asset.file} cannot be verified, because no SHA-256 for it was found in ${places}; ${DIGEST_FIX}`,
+  );
+}
+
+async function readChecksumFile(
+  { folder, file, checksums }: ReleaseAsset,
+  source: ReleaseSource,
+): Promise<string | undefined> {
+  if (checksums === undefined) return undefined;
+  try {
+    const text = (await fetchFrom(source, `${folder}/${checksums}`)).toString().trim();
+    // Kubernetes publishes each digest alone, without a file name.
+    return /^[\da-f]{64}$/i.test(text) ? text : findListedDigest(text, file);
+  } catch (error) {
+    if (!(error instanceof DownloadError) || error.kind !== 'not-found') throw error;
+    source.notify(error.message);
+    return undefined;
+  }
+}
+
+async function readGithubDigest(
+  { api, file }: ReleaseAsset,
+  source: ReleaseSource,
+): Promise<string | undefined> {
+  if (api === undefined) return undefined;
+  try {
+    const body = await fetchFrom(source, api, { token: source.githubToken });
+    const release = JSON.parse(body.toString()) as { assets?: { name: string; digest?: string | null }[] };
+    return /^sha256:(.+)$/.exec(release.assets?.find(({ name }) => name === file)?.digest ?? '')?.[1];
+  } catch (error) {
+    const why = error instanceof DownloadError ? error.message : `${api} did not return a release`;
+    const fix = source.mirror === undefined ? 'set GITHUB_TOKEN to a valid token' : 'check the mirror';
+    throw new Error(`${file} cannot be verified, because ${why}; try again later, ${fix}, or ${DIGEST_FIX}`, {
+      cause: error,
+    });
+  }
+}
+
+async function unpack(content: Buffer, { file, inside }: ReleaseAsset): Promise<Buffer> {
+  if (inside === undefined) return content;
+  const binary = file.endsWith('.zip')
+    ? unzipEntry(content, (name) => name === inside)
+    : await untarEntry(content, inside);
+  if (binary === undefined) throw new Error(`${file} does not contain ${inside}`);
+  return binary;
+}
+
+async function untarEntry(archive: Buffer, path: string): Promise<Buffer | undefined> {
+  const entries = extract();
+  // An error destroys `entries`, so the loop below throws it.
+  pipeline(Readable.from(archive), createGunzip(), entries as unknown as Writable).catch(() => undefined);
+  let content: Buffer | undefined;
+  for await (const entry of entries) {
+    if (entry.header.name.replace(/^\.\//, '') === path) content = await buffer(entry);
+    else entry.resume();
+  }
+  return content;
 }

@@ -12,6 +12,7 @@ import {
   pinnedVersion,
   programNames,
   type ProgramName,
+  releaseVersion,
 } from './binaries-lookup.js';
 import { goTarget } from '../runtime/go-target.js';
 import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
@@ -99,7 +100,7 @@ function programFindings(
     subject: name,
     level: 'warning',
     message: `${path} is not used: ${reason}`,
-    advice: `no action needed: version ${pinnedVersion(name)} is used instead; a binary on the PATH must be ${oldestVersion(name)} or newer`,
+    advice: `no action needed: version ${releaseVersion(name)} is used instead; a binary on the PATH must be ${oldestVersion(name)} or newer`,
   }));
   return [...found, ...rejected, ...missing.map((name) => missingFinding(name, atLeast))];
 }
@@ -110,7 +111,7 @@ function missingFinding(name: ProgramName, atLeast: MinimumVersions): DoctorFind
       subject: name,
       level: 'warning',
       message: 'neither on the PATH nor in the cache',
-      advice: `"drover up" fetches or builds version ${pinnedVersion(name)}`,
+      advice: `"drover up" downloads version ${releaseVersion(name)}, or uses another source if that fails`,
     };
   return {
     subject: name,
@@ -132,16 +133,7 @@ async function installerFindings(
   );
   const findings: DoctorFinding[] = [];
   if (goVersion === undefined) {
-    findings.push({
-      subject: 'go',
-      level: buildable ? 'warning' : 'ok',
-      message: 'not installed',
-      ...(buildable
-        ? {
-            advice: 'needed only if a download fails: install Go 1.26 or newer (https://go.dev/dl)',
-          }
-        : {}),
-    });
+    findings.push({ subject: 'go', level: 'ok', message: 'not installed; needed only if a download fails' });
   } else if (goVersion[1] < 21) {
     findings.push({
       subject: 'go',

@@ -2,39 +2,33 @@ import { createHash } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import {
-  githubAsset,
-  githubRelease,
-  helmRelease,
-  kubernetesRelease,
-  type ReleaseSources,
-} from './binaries-release.js';
 import { programFromWheel } from './binaries-wheel.js';
 import { checkDigest, createDownloader, type Downloader } from '../runtime/download.js';
-import { versions } from './versions.js';
 import { goTarget } from '../runtime/go-target.js';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
-const linux = { os: 'linux', arch: 'amd64' } as const;
 
 let server: Server;
 let files: Record<string, string>;
 let requests: string[];
-let sources: ReleaseSources;
+let base: string;
+/** The next requests fail in these ways: with a status, or with a reset connection. */
+let faults: (number | 'reset')[];
 let downloader: Downloader;
 beforeEach(async () => {
   files = {};
   requests = [];
+  faults = [];
   server = createServer((request, response) => {
     requests.push(request.url!);
     const content = files[request.url!];
-    response.statusCode = content === undefined ? 404 : 200;
-    response.end(content);
+    const status = faults.shift() ?? (content === undefined ? 404 : 200);
+    if (status === 'reset') response.destroy();
+    else response.writeHead(status).end(content);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  sources = { kubernetes: base, helm: base, github: base, githubApi: base };
-  downloader = createDownloader({});
+  base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  downloader = createDownloader({}, [0, 0, 0]);
 });
 afterEach(async () => {
   await downloader.close();
@@ -59,15 +53,15 @@ describe('a Python wheel when pip is unavailable', () => {
   it('is fetched from the configured index and must match its digest', async () => {
     const listing = { files: [{ filename: wheel.file, url: `../../files/${wheel.file}` }] };
     files = { '/simple/tool/': JSON.stringify(listing), [`/files/${wheel.file}`]: 'another' };
-    await expect(get({ PIP_INDEX_URL: `${sources.github}/simple/` })).rejects.toThrow(sha256('another'));
+    await expect(get({ PIP_INDEX_URL: `${base}/simple/` })).rejects.toThrow(sha256('another'));
   });
 
   it('sends the password in the index URL and keeps it out of errors', async () => {
     const authorizations: unknown[] = [];
     server.on('request', ({ headers }) => authorizations.push(headers.authorization));
-    const index = sources.github.replace('//', '//me:s%40cret@');
+    const index = base.replace('//', '//me:s%40cret@');
     const failure = await get({ PIP_INDEX_URL: index }).catch((error: unknown) => String(error));
-    expect(failure).toContain(`; ${sources.github}/tool/ returned 404`);
+    expect(failure).toContain(`; ${base}/tool/ returned 404`);
     expect(authorizations).toEqual([`Basic ${btoa('me:s@cret')}`]);
   });
 
@@ -77,67 +71,29 @@ describe('a Python wheel when pip is unavailable', () => {
   });
 });
 
-describe('a Kubernetes release', () => {
-  const path = `/release/v${versions.kubernetes}/bin/linux/amd64/kube-scheduler`;
-  const get = (): Promise<Buffer> =>
-    kubernetesRelease(downloader, 'kube-scheduler', linux, sources)!(() => undefined);
-
-  it('is accepted when it matches its published digest', async () => {
-    files = { [path]: 'program', [`${path}.sha256`]: `${sha256('program')}\n` };
-    expect((await get()).toString()).toBe('program');
-  });
-
-  it('is rejected when its digest does not match', async () => {
-    files = { [path]: 'tampered', [`${path}.sha256`]: sha256('program') };
-    await expect(get()).rejects.toThrow(/has SHA-256 .* was published, so it was not used/);
-  });
-
-  it('is rejected when no digest is published', async () => {
-    files = { [path]: 'program' };
-    await expect(get()).rejects.toThrow(/\.sha256 returned 404/);
-    expect(requests).toEqual([`${path}.sha256`]);
-  });
-
-  it('does not exist for the server binaries on macOS', () => {
-    const mac = { os: 'darwin', arch: 'arm64' } as const;
-    expect(kubernetesRelease(downloader, 'kube-apiserver', mac, sources)).toBeUndefined();
-    expect(kubernetesRelease(downloader, 'kubectl', mac, sources)).toBeDefined();
-  });
-});
-
-describe('a GitHub release', () => {
-  const asset = githubAsset('kwok', linux);
-  const api = `/repos/${asset.repository}/releases/tags/${asset.tag}`;
-  const file = `/${asset.repository}/releases/download/${asset.tag}/${asset.file}`;
-  const get = (): Promise<Buffer> => githubRelease(downloader, asset, sources)(() => undefined);
-
-  it('is accepted when it matches the digest from GitHub', async () => {
-    const assets = [{ name: asset.file, digest: `sha256:${sha256('kwok')}` }];
-    files = { [api]: JSON.stringify({ assets }), [file]: 'kwok' };
-    expect((await get()).toString()).toBe('kwok');
-  });
-
-  it('is not downloaded when GitHub has no digest for it', async () => {
-    files = { [api]: JSON.stringify({ assets: [{ name: asset.file, digest: null }] }), [file]: 'kwok' };
-    await expect(get()).rejects.toThrow(/publishes no SHA-256 for kwok-linux-amd64/);
-    expect(requests).toEqual([api]);
-  });
-});
-
-it('rejects a Helm archive that does not match its published digest', async () => {
-  const archive = `/helm-v${versions.helm}-linux-amd64.tar.gz`;
-  files = { [archive]: 'tampered', [`${archive}.sha256sum`]: `${sha256('archive')}  helm.tar.gz\n` };
-  await expect(helmRelease(downloader, linux, sources)(() => undefined)).rejects.toThrow(
-    /has SHA-256 .* was published, so it was not used/,
-  );
-});
-
 describe('the downloader', () => {
-  it('tries an unreachable host only once', async () => {
+  it('retries a lost connection, a server error and throttling, but not a refusal', async () => {
+    files = { '/x': 'x' };
+    faults = ['reset', 503, 429];
+    expect(String(await downloader.fetch(`${base}/x`))).toBe('x');
+    faults = [403];
+    await expect(downloader.fetch(`${base}/x`)).rejects.toThrow(/returned 403$/);
+  });
+
+  it('does not retry a download that the caller ends', async () => {
+    files = { '/x': 'x' };
+    const onBytes = (): never => {
+      throw new Error('interrupted');
+    };
+    await expect(downloader.fetch(`${base}/x`, { onBytes })).rejects.toThrow(/^interrupted$/);
+    expect(requests).toEqual(['/x']);
+  });
+
+  it('gives up on a host after every attempt for one file has failed', async () => {
     const port = (server.address() as AddressInfo).port;
     await new Promise((resolve) => server.close(resolve));
     const url = `http://127.0.0.1:${port}/x`;
-    await expect(downloader.fetch(url)).rejects.toThrow('cannot be reached (ECONNREFUSED)');
+    await expect(downloader.fetch(url)).rejects.toThrow('cannot be reached (ECONNREFUSED), after 4 attempts');
     server.listen(port, '127.0.0.1');
     await new Promise((resolve) => server.once('listening', resolve));
     files = { '/x': 'x' };

@@ -5,10 +5,12 @@
 export const versions = {
   /** kube-apiserver, kube-controller-manager, kube-scheduler, kubectl. Also pinned in `build/kubernetes/go.mod`. */
   kubernetes: '1.36.3',
+  /** The three servers as kwok-ci/k8s builds them for macOS. It does not build every patch release. */
+  kubernetesOnMac: '1.36.2',
   /** Also pinned in `build/kubernetes/go.mod`. */
   etcd: '3.6.14',
   /** Also pinned in `build/kwok/go.mod`. */
-  kwok: '0.7.0',
+  kwok: '0.8.0',
   /** Installs the chart. The local environment does not need it. Also pinned in `build/helm/go.mod`. */
   helm: '4.3.2',
   /** promtool, which checks metrics and alert rules in tests. Also pinned in `build/promtool/go.mod`, where 3.x is called v0.3xx. */
@@ -25,6 +27,24 @@ export const versions = {
   /** `rclone serve s3`: the object stores of placements (`drover up --placement`, tests). Also pinned in `build/rclone/go.mod`. */
   rclone: '1.75.2',
 } as const;
+
+/**
+ * The SHA-256 of the files of GitHub releases that have no checksum file, by `REPOSITORY@TAG`. To list them, run
+ * `gh api repos/REPOSITORY/releases/tags/TAG --jq '.assets[] | [.name, .digest]'`.
+ */
+export const pinnedDigests: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'kubernetes-sigs/kwok@v0.8.0': {
+    'kwok-darwin-amd64': '6141864e82cb1085734cafecf0fc604f5b630fc172e0c4cf01ec38a005556240',
+    'kwok-darwin-arm64': '69a064ec98d37844d9d742b5b28ff57825659a983ccc3e208daa6948b94d64ba',
+    'kwok-linux-amd64': 'f5a4385a2ae1b9dd7f8acae18e002a75c0ebba124ae9d7259aa8dadb50711f46',
+    'kwok-linux-arm64': '628f7d277860f524a2a775c217adcc58828e7b59ab0933680315784f1b8b0e37',
+  },
+  'kwok-ci/k8s@v1.36.2-kwok.0-darwin-arm64': {
+    'kube-apiserver': '1afff09280a70553c72561e4c2d55ec95f8c979fa5933dba770aade5a3a93ca5',
+    'kube-controller-manager': 'a2ad45b40d8a367022cd545d390469913aeef3c3b83300477e629c6af1bd2dad',
+    'kube-scheduler': 'c46f96dd961607a325482bd46f7e53fd78cf6106fcbac48315506f37a417f6ba',
+  },
+};
 
 /** The oldest version of each binary that is accepted from the PATH. */
 export const oldestAccepted = {

@@ -16,9 +16,13 @@ const stages = parseAllDocuments(buildKwokStages()).map((d) => d.toJS() as Stage
 const stage = (name: string): Stage => stages.find((s) => s.metadata.name === name)!;
 
 describe('buildKwokStages', () => {
-  it('has the three pod stages that replace all built-in ones', () => {
-    expect(stages.map((s) => s.metadata.name)).toEqual(['start', 'end', 'remove']);
-    expect(stages.every((s) => s.spec.resourceRef.kind === 'Pod')).toBe(true);
+  it('has stages for the node and for pods', () => {
+    expect(stages.map((s) => `${s.spec.resourceRef.kind} ${s.metadata.name}`)).toEqual([
+      'Node node-ready',
+      'Pod start',
+      'Pod end',
+      'Pod remove',
+    ]);
   });
 
   it('completes Job pods according to their annotations', () => {

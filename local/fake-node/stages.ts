@@ -22,6 +22,13 @@ export const fakePodAnnotations = {
 const exists = (key: string, yes: boolean): object => ({ key, operator: yes ? 'Exists' : 'DoesNotExist' });
 const annotation = (name: string): string => `.metadata.annotations["${name}"]`;
 
+/** The node's Lease, which kwok renews, keeps these conditions current. */
+const nodeTemplate = `conditions:
+{{ range NodeConditions }}
+- {type: {{ .type | Quote }}, status: {{ .status | Quote }}, reason: {{ .reason | Quote }}, message: {{ .message | Quote }}, lastHeartbeatTime: {{ Now | Quote }}, lastTransitionTime: {{ Now | Quote }}}
+{{ end }}
+`;
+
 const startTemplate = `phase: Running
 startTime: {{ Now | Quote }}
 conditions:
@@ -50,9 +57,8 @@ containerStatuses:
 
 /**
  * Builds the kwok stages file of the fake node. Pods start immediately, Job pods end as their annotations specify, and
- * deleted pods are removed after one second or their annotated delay. A single pod stage in the file replaces all of
- * kwok's built-in ones, so all three are defined. `remove` leaves finalizers alone, because the Job controller uses
- * them to count pods.
+ * deleted pods are removed after one second or their annotated delay. kwok has no built-in stages, so another one
+ * makes the node ready. `remove` leaves finalizers alone, because the Job controller uses them to count pods.
  */
 export function buildKwokStages(): string {
   const pod = { apiGroup: 'v1', kind: 'Pod' };
@@ -66,6 +72,19 @@ export function buildKwokStages(): string {
     patches: [{ subresource: 'status', root: 'status', template }],
   });
   return [
+    stage('node-ready', {
+      resourceRef: { apiGroup: 'v1', kind: 'Node' },
+      selector: {
+        matchExpressions: [
+          {
+            key: '.status.conditions.[] | select(.type == "Ready") | .status',
+            operator: 'NotIn',
+            values: ['True'],
+          },
+        ],
+      },
+      next: patch(nodeTemplate),
+    }),
     stage('start', {
       selector: {
         matchExpressions: [exists('.metadata.deletionTimestamp', false), exists('.status.startTime', false)],

@@ -118,6 +118,7 @@ function renderCliOptions(): string[] {
   return [
     'These options apply to every command. `drover COMMAND --help` also prints examples. The CLI reads `NO_COLOR`, `FORCE_COLOR`,',
     '`TEMPORAL_ADDRESS` and `TEMPORAL_NAMESPACE`. Set `DROVER_DEBUG=1` to add stack traces to errors.',
+    '`DROVER_DOWNLOAD_MIRROR`, `DROVER_DOWNLOAD_CHECKSUMS` and `GITHUB_TOKEN` [control downloads](../start/local.md#mirrors-and-proxies).',
     '',
     ...flagTable(program),
     ...program.commands.flatMap((command) => renderCommandOptions(command, 'drover')),

@@ -11,7 +11,12 @@ import {
 } from '../../../../api/terraform/engine.js';
 import type { EngineName, FoundEngine, VersionRequest } from '../../../../api/terraform/engine.js';
 import type { EngineDownloads } from '../../../../api/terraform/runner-order.js';
-import { checkDigest, createDownloader, type Downloader } from '../../../../runtime/download.js';
+import {
+  checkDigest,
+  createDownloader,
+  type Downloader,
+  findListedDigest,
+} from '../../../../runtime/download.js';
 import { withLock } from '../../../../runtime/file-lock.js';
 import { goTarget } from '../../../../runtime/go-target.js';
 import { unzipEntry } from '../../../../runtime/zip.js';
@@ -93,10 +98,7 @@ async function fetchBinary(version: string, source: Source): Promise<Buffer> {
   const { os, arch } = goTarget();
   const file = `${channel.binary}_${version}_${os}_${arch}.zip`;
   // The file's name contains the version, so the signed checksum of another release cannot stand in.
-  const lines = (await fetchSignedChecksums(version, source))
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/));
-  const digest = lines.find(([, listed]) => listed === file)?.[0];
+  const digest = findListedDigest(await fetchSignedChecksums(version, source), file);
   if (digest === undefined) throw new Error(`the release's checksums do not list ${file}`);
   const archive = await downloader.fetch(`${channel.folderUrl(version)}/${file}`, {
     onBytes() {
