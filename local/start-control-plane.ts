@@ -33,9 +33,7 @@ export async function startControlPlane(
   const { admin } = plane;
   await awaitAllOrThrow([
     // kwok and the simulator cannot work until their RBAC exists.
-    Promise.all(localRbac().map((object) => applyObject(admin, object))).then(() =>
-      runner.ensure(plane.specs.kwok),
-    ),
+    Promise.all(localRbac().map((object) => applyObject(admin, object))).then(() => startKwok(plane, runner)),
     runner.ensure(plane.specs.controllerManager),
     runner.ensure(plane.specs.scheduler),
     ensureFakeNode(admin),
@@ -73,6 +71,18 @@ async function applyCustomResources(options: UpOptions, admin: KubeClient): Prom
 }
 
 const nodeKey = { apiVersion: 'v1', kind: 'Node', name: fakeNodeName };
+
+/** A new kwok runs no pods while the node's Lease names its predecessor, which lasts up to 40 s. */
+async function startKwok({ admin, specs }: ControlPlane, runner: ProcessRunner): Promise<void> {
+  if (!(await isRecordedProcessAlive(runner.state.processes.kwok)))
+    await admin.delete({
+      apiVersion: 'coordination.k8s.io/v1',
+      kind: 'Lease',
+      namespace: 'kube-node-lease',
+      name: fakeNodeName,
+    });
+  await runner.ensure(specs.kwok);
+}
 
 async function ensureFakeNode(admin: KubeClient): Promise<void> {
   if ((await admin.get(nodeKey)) !== undefined) return;
