@@ -112,6 +112,35 @@ describe('order of workflows and actions', () => {
     expect(run.recording.events.at(-1)).toBe('Succeeded z');
   });
 
+  const skip = { reason: 'SkippedInDrill', message: 'a drill skips this action' } as const;
+  const withSkips = {
+    list: [action('a'), action('b', { skip }), action('c', { skip }), action('d')],
+    graph: [
+      action('a'),
+      action('b', { skip, dependsOn: ['a'] }),
+      action('c', { skip, dependsOn: ['b'] }),
+      action('d', { dependsOn: ['c'] }),
+    ],
+  };
+
+  it.each(['list', 'graph'] as const)(
+    'keeps the order of a %s across actions that are skipped in advance [S4.10]',
+    async (shape) => {
+      const run = await scripted.run(
+        { stages: stages({ name: 'one', workflows: [workflow(withSkips[shape])] }) },
+        { a: slow(300) },
+      );
+      await run.result();
+      expect(run.recording.events).toEqual(['start a', 'Succeeded a', 'start d', 'Succeeded d']);
+    },
+  );
+
+  it('propagates a failure across actions that are skipped in advance [S4.10]', async () => {
+    const workflows = [workflow(withSkips.graph, { failurePolicy: 'Continue' })];
+    const run = await scripted.run({ stages: stages({ name: 'one', workflows }) }, { a: failed });
+    expect(phasesOf((await run.result()).stages).join()).toContain('d=Skipped/DependencyFailed');
+  });
+
   it('records prior state before an action that modifies existing objects [S3.15]', async () => {
     const run = await scripted.run({
       stages: stages({ name: 'one', workflows: [workflow([action('a', { capture: true })])] }),

@@ -1,6 +1,7 @@
-import { CancellationScope } from '@temporalio/workflow';
+import { CancellationScope, patched } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
 import { hookRankOf, resolveActionDependencies } from '../../api/plan/order/hooks.js';
+import type { ActionDependencies } from '../../api/plan/order/hooks.js';
 import { progressOf } from '../../api/plan/progress.js';
 import { withBodyExcerpt } from '../../api/plan/snapshot/body-excerpt.js';
 import type { ActionInput, WorkflowInput } from '../../api/plan/snapshot/run.js';
@@ -58,6 +59,9 @@ const FAIL_FAST: Cause = { reason: 'FailFast', message: 'an action of the workfl
  */
 const MAX_PARALLEL_ACTIONS = 200;
 
+/** Without this patch, an action that is skipped in advance releases its dependents at once. */
+const SKIPS_KEEP_ORDER_PATCH = 'skips-keep-order';
+
 /**
  * Runs a workflow's actions in order, or as a graph if any has a dependency. Call it in a cancellable scope: a cancel
  * interrupts the running actions and starts no more. Every action ends in a terminal phase, and {@link closeWorkflow}
@@ -68,7 +72,8 @@ const MAX_PARALLEL_ACTIONS = 200;
 export function runActions(runner: WorkflowRunner): Promise<void> {
   const { input, status } = runner;
   const statuses = (status.actionStatuses ??= []);
-  const { graph, needs } = resolveActionDependencies(input.actions);
+  const dependencies = resolveActionDependencies(input.actions);
+  const findBlock = createDependencyCheck(input.actions, statuses, dependencies);
   const ranks = input.actions.map(hookRankOf);
   const scope = new CancellationScope();
   const outer = CancellationScope.current();
@@ -102,13 +107,13 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
       return (index) => {
         if (outer.consideredCancelled) return runner.stopCause();
         if (failedFast) return FAIL_FAST;
-        const blocked = checkDependencies(needs[index] ?? [], statuses, { graph, what: 'action' });
+        const blocked = findBlock(index);
         if (blocked !== undefined || (ranks[index] ?? 1) > currentRank) return blocked ?? 'wait';
         return findUserSkip(runner, index) ?? 'start';
       };
     },
     start: (index) => {
-      const batch = collectBatch(runner, index, graph);
+      const batch = collectBatch(runner, index, dependencies.graph);
       return scopeOf(runner, index, scope).run(() =>
         batch.length === 0 ? runAction(runner, index, interruption) : runBatch(runner, batch, interruption),
       );
@@ -120,6 +125,25 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
       scope.cancel();
     },
   });
+}
+
+/** An action that is skipped in advance has ended before its own dependencies, so its dependents inherit them (S4.10). */
+function createDependencyCheck(
+  actions: readonly ActionInput[],
+  statuses: readonly ActionStatus[],
+  { graph, needs }: ActionDependencies,
+): (index: number) => ReturnType<typeof checkDependencies> {
+  const options = { graph, what: 'action' };
+  return (index) => {
+    const direct = checkDependencies(needs[index] ?? [], statuses, options);
+    if (direct !== undefined) return direct;
+    // Iterating over a Set also visits what is added meanwhile.
+    const all = new Set(needs[index]);
+    for (const need of all)
+      if (actions[need]?.skip !== undefined) for (const next of needs[need] ?? []) all.add(next);
+    const inherited = checkDependencies([...all], statuses, options);
+    return inherited !== undefined && patched(SKIPS_KEEP_ORDER_PATCH) ? inherited : undefined;
+  };
 }
 
 const positionIn = ({ stage, index }: WorkflowRunner, action: number): string =>
