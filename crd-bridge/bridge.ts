@@ -121,6 +121,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
     done,
     async stop() {
       clearInterval(resync);
+      const draining = webhook.drain();
       await Promise.all(endpoints.flatMap((endpoint) => endpoint?.close() ?? []));
       // Stop taking work from Temporal first, then from the API server. In-flight updates still need both.
       if (worker.getState() === 'RUNNING') {
@@ -130,7 +131,7 @@ export async function startBridge(options: BridgeOptions): Promise<Bridge> {
       await Promise.all(
         queues.flatMap(({ queue, work }) => [queue.stop(), work.stop?.() ?? Promise.resolve()]),
       );
-      await services.events.flush();
+      await Promise.all([services.events.flush(), draining]);
       abort.abort();
       await admitting.catch(() => undefined);
       await webhook.stop();

@@ -1,7 +1,9 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import fc from 'fast-check';
 import { Histogram } from 'prom-client';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { validatePlan, validateWorkflow } from '../../api/plan/validate/index.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createTestSealer } from '../plan/testing/sealer.js';
@@ -59,7 +61,12 @@ let server: WebhookServer;
 beforeAll(async () => {
   const lifetimes = { servingMs: 3_600_000, authorityMs: 3_600_000 };
   ({ material } = await renewCertificates(undefined, { hosts: ['127.0.0.1'], now: new Date(), lifetimes }));
-  server = await serveReviews({
+  server = await serve();
+});
+afterAll(() => server.close());
+
+const serve = (): Promise<WebhookServer> =>
+  serveReviews({
     host: '127.0.0.1',
     port: 0,
     certificate: material,
@@ -69,8 +76,6 @@ beforeAll(async () => {
     reviews,
     onFailure: (reason) => failures.push(reason),
   });
-});
-afterAll(() => server.close());
 
 const agent = new Agent({ keepAlive: true });
 
@@ -175,4 +180,25 @@ describe('the server', () => {
     );
     expect(errors).toHaveLength(before);
   });
+});
+
+it('a draining server answers on open and new connections, and ends each after its response', async () => {
+  const draining = await serve();
+  onTestFinished(() => draining.close());
+  async function send(): Promise<object> {
+    const target = { host: '127.0.0.1', port: draining.port, ca: material.caBundle };
+    const sent = request({ ...target, path: '/validate', method: 'POST', agent }).end(review({}));
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    response.resume();
+    await once(sent, 'close');
+    return {
+      status: response.statusCode,
+      isReused: sent.reusedSocket,
+      connection: response.headers.connection,
+    };
+  }
+  expect(await send()).toEqual({ status: 200, isReused: false, connection: 'keep-alive' });
+  await draining.drain();
+  expect(await send()).toEqual({ status: 200, isReused: true, connection: 'close' });
+  expect(await send()).toEqual({ status: 200, isReused: false, connection: 'close' });
 });

@@ -1,6 +1,7 @@
 import { createServer } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import { listen } from '../../runtime/listen.js';
 import { REVIEW_TIMEOUT_MS, createReviewHandler, HttpError } from './review-handler.js';
@@ -10,6 +11,8 @@ export interface WebhookServerOptions extends ReviewHandlerOptions {
   host: string;
   port: number;
   certificate: { cert: string; key: string };
+  /** How long {@link WebhookServer.drain} lasts. Default: 0. */
+  drainMs?: number;
   /** Called for each request that got no response. */
   onFailure?: (reason: ReviewFailure) => void;
 }
@@ -18,6 +21,11 @@ export interface WebhookServer {
   port: number;
   /** Serves new connections with another certificate. */
   setCertificate(certificate: { cert: string; key: string }): void;
+  /**
+   * Moves clients to other replicas: keeps serving, but ends each connection after its next response. An API server keeps
+   * using a connection to a pod that has left the Service, and does not repeat a review that crosses its closing.
+   */
+  drain(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -28,9 +36,11 @@ const KEEP_ALIVE_MS = 300_000;
 export async function serveReviews(options: WebhookServerOptions): Promise<WebhookServer> {
   const { log } = options;
   const handle = createReviewHandler(options);
+  let isDraining = false;
 
   function listener(request: IncomingMessage, response: ServerResponse): void {
     const send = (status: number, type: string, body: string): void => {
+      if (isDraining) response.setHeader('connection', 'close');
       response.writeHead(status, { 'content-type': type }).end(body);
     };
     handle(request).then(
@@ -67,6 +77,10 @@ export async function serveReviews(options: WebhookServerOptions): Promise<Webho
     port: (server.address() as AddressInfo).port,
     setCertificate(certificate) {
       server.setSecureContext({ ...certificate, minVersion: 'TLSv1.2' });
+    },
+    drain() {
+      isDraining = true;
+      return sleep(options.drainMs ?? 0);
     },
     close: () =>
       new Promise((resolve) => {

@@ -19,6 +19,8 @@ type WebhookConfig = Pick<BridgeConfig, 'namespace' | Extract<keyof BridgeConfig
 /** The CA's lifetime as a multiple of the serving certificate's: about ten years by default. */
 const CA_LIFETIME_FACTOR = 40;
 const MAX_CA_PROPAGATION_MS = 5000;
+/** How long a replica behind a Service keeps serving after it is asked to stop. */
+const DRAIN_MS = 5000;
 
 /**
  * Starts the webhook server according to the settings.
@@ -56,6 +58,7 @@ export async function setUpWebhook(
     server: {
       host: config['webhook-host'],
       port,
+      drainMs: endpoint.kind === 'service' ? DRAIN_MS : 0,
       rules: parts.rules(),
       kinds: new Set(parts.kinds.map(({ kind }) => kind)),
       log,

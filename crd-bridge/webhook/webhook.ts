@@ -25,6 +25,8 @@ export interface WebhookOptions {
 export interface AdmissionWebhook {
   /** Why the webhook is not ready. Undefined if it is ready. */
   missing(): string | undefined;
+  /** Moves API servers to other replicas. Reviews continue meanwhile, so the caches must outlive this call. */
+  drain(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -81,6 +83,9 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
   const running = run();
   return {
     missing: () => problem,
+    async drain() {
+      await server?.drain();
+    },
     async stop() {
       abort.abort();
       await running;

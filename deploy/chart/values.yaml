@@ -118,7 +118,7 @@ webhook:
 #
 #   - name: shop
 #     serviceAccounts: [shop-dr]        # ServiceAccounts that plans may act as
-#     parameterValues: true             # let the bridge resolve valueFrom parameters as these accounts
+#     parameterValues: true             # let the bridge read valueFrom parameters and objectives.lastSyncFrom as these accounts
 #     operators:                        # subjects that may run plans as these accounts
 #       - { kind: Group, name: shop-on-duty }
 planNamespaces: []
@@ -219,7 +219,8 @@ server:
   url: ''
   # URL at which run tasks reach port 8445 of the Service. If empty, run tasks are not called.
   publicUrl: ''
-  # Also accept users' API server tokens, only to read logs and plan text. The console needs this to show them.
+  # Also accept users' API server tokens, only to read logs and plan text. The console needs this to show them, and so
+  # does `drover tf logs` for a user who cannot create ServiceAccount tokens.
   logApiTokens: false
   # Server flags without the leading dashes, such as { store-connections: 20 }.
   settings: {}

@@ -725,7 +725,7 @@ spec:
         app.kubernetes.io/component: bridge
     spec:
       serviceAccountName: drover-bridge
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 50
       securityContext:
         fsGroup: 1000
         runAsGroup: 1000
@@ -767,12 +767,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: webhook, containerPort: 9443 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -850,12 +861,20 @@ spec:
             - { name: DROVER_EGRESS_NEVER, value: "drover-webhook.drover-system:443" }
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 1Gi

@@ -17,7 +17,7 @@ spec:
       labels: *labels
     spec:
       serviceAccountName: drover-bridge
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 50
       securityContext:
         runAsNonRoot: true
         seccompProfile: { type: RuntimeDefault }
@@ -35,12 +35,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: webhook, containerPort: 9443 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             requests: { cpu: 100m, memory: 256Mi }
             limits: { memory: 512Mi }

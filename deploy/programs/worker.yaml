@@ -39,12 +39,20 @@ spec:
             - { name: DROVER_SHUTDOWN_GRACE_SECONDS, value: '30' }
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 1Gi }

@@ -52,7 +52,7 @@ spec:
     spec:
       serviceAccountName: drover-server
       # Lets in-flight requests finish.
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 35
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -76,12 +76,23 @@ spec:
           ports:
             - { name: https, containerPort: 8444 }
             - { name: health, containerPort: 8081 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             requests: { cpu: 100m, memory: 128Mi }
             limits: { memory: 256Mi }

@@ -83,12 +83,13 @@ export async function startOperatorBridge(parts: OperatorDependencies): Promise<
         worker.getState() === 'RUNNING' ? undefined : `bridge: ${worker.getState()}`,
       ].filter((line) => line !== undefined),
     async stop() {
+      const draining = webhook?.drain();
       if (worker.getState() === 'RUNNING') {
         worker.shutdown();
         await done;
       }
       await Promise.all(controllers.map(({ queue }) => queue.stop()));
-      await bridge.events.flush();
+      await Promise.all([bridge.events.flush(), draining]);
       stopping.abort();
       await Promise.all([watching, webhook?.stop()]);
     },

@@ -6,9 +6,9 @@ The ServiceAccount, Deployment and PodDisruptionBudget of a component. Each comp
   account   the name of its ServiceAccount, if that is not drover-<name>
   main      its entry point in the image
   env       additional environment variables, as YAML
-  ports     additional ports, as YAML
+  ports     additional ports, which Services expose, as YAML
   volumes, mounts   additional volumes and volume mounts, as YAML
-  graceSeconds      the termination grace period
+  graceSeconds      how long the process may take to stop
   hostNetwork       if true, the pod uses the node's network
   isAlone           if true, the old pod terminates before a new one starts
   withoutToken      if true, the pod gets no ServiceAccount token
@@ -24,6 +24,7 @@ them.
 {{- $labels := include "drover.labels" (dict "root" $root "component" .name) }}
 {{- $selector := include "drover.selector" (dict "component" .name) }}
 {{- $isExposed := has .name (list "server" "console") }}
+{{- $preStopSeconds := and (not (empty .ports)) (not .isAlone) | ternary 5 0 }}
 {{- $volumes := concat ($isExposed | ternary "" (include "drover.volumes" .) | fromYamlArray) (.volumes | default "" | fromYamlArray) $values.extraVolumes }}
 {{- $mounts := concat ($isExposed | ternary "" (include "drover.mounts" .) | fromYamlArray) (.mounts | default "" | fromYamlArray) $values.extraVolumeMounts }}
 apiVersion: v1
@@ -75,7 +76,7 @@ spec:
       {{- if .withoutToken }}
       automountServiceAccountToken: false
       {{- end }}
-      terminationGracePeriodSeconds: {{ .graceSeconds }}
+      terminationGracePeriodSeconds: {{ add .graceSeconds $preStopSeconds }}
       {{- with $root.Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
@@ -123,12 +124,25 @@ spec:
             {{- with .ports }}
             {{- . | nindent 12 }}
             {{- end }}
+          {{- if $preStopSeconds }}
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: {{ $preStopSeconds }} } }
+          {{- end }}
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             {{- toYaml $values.resources | nindent 12 }}
           securityContext:

@@ -52,7 +52,7 @@ subjects:
     name: drover-worker
     namespace: {{ $.Release.Namespace }}
   {{- if or .parameterValues $.Values.bridge.vcsWebhooks.enabled }}
-  # The bridge resolves valueFrom parameters before a run starts, and reads the secrets of git webhooks.
+  # The bridge reads valueFrom parameters, objectives.lastSyncFrom and the secrets of git webhooks.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: {{ $.Release.Namespace }}

@@ -86,6 +86,7 @@ metadata:
     {{- $labels | nindent 4 }}
 data:
   url: {{ $server.url | default (include "drover.serverUrl" .) | quote }}
+  logApiTokens: {{ $server.logApiTokens | default false | toString | quote }}
 {{- with $server.issuer }}
 ---
 apiVersion: cert-manager.io/v1

@@ -116,6 +116,7 @@ metadata:
     app.kubernetes.io/component: server
 data:
   url: "https://drover-server.drover-system.svc:8444"
+  logApiTokens: "false"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -849,7 +850,7 @@ spec:
         app.kubernetes.io/component: bridge
     spec:
       serviceAccountName: drover-bridge
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 50
       securityContext:
         fsGroup: 1000
         runAsGroup: 1000
@@ -894,12 +895,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: webhook, containerPort: 9443 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -955,7 +967,7 @@ spec:
         app.kubernetes.io/component: server
     spec:
       serviceAccountName: drover-server
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 35
       securityContext:
         fsGroup: 1000
         runAsGroup: 1000
@@ -998,12 +1010,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: https, containerPort: 8444 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 256Mi
@@ -1100,12 +1123,20 @@ spec:
             - { name: DROVER_EGRESS_NEVER, value: "drover-webhook.drover-system:443" }
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 1Gi

@@ -39,10 +39,18 @@ spec:
             - { name: DROVER_HEALTH_PORT, value: '8081' }
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
+            timeoutSeconds: 5
           resources:
             requests: { cpu: 50m, memory: 192Mi }
             limits: { memory: 384Mi }

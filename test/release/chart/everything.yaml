@@ -538,6 +538,7 @@ metadata:
     team: resilience
 data:
   url: "https://drover.example.com"
+  logApiTokens: "true"
 ---
 # Source: drover/templates/generated/operators-oceanbase-rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1927,7 +1928,7 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-  # The bridge resolves valueFrom parameters before a run starts, and reads the secrets of git webhooks.
+  # The bridge reads valueFrom parameters, objectives.lastSyncFrom and the secrets of git webhooks.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
@@ -2033,7 +2034,7 @@ subjects:
   - kind: ServiceAccount
     name: drover-worker
     namespace: drover-system
-  # The bridge resolves valueFrom parameters before a run starts, and reads the secrets of git webhooks.
+  # The bridge reads valueFrom parameters, objectives.lastSyncFrom and the secrets of git webhooks.
   - kind: ServiceAccount
     name: drover-bridge
     namespace: drover-system
@@ -2253,7 +2254,7 @@ spec:
         example.com/log: json
     spec:
       serviceAccountName: drover-bridge
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 50
       imagePullSecrets:
         - name: registry
       priorityClassName: dr-critical
@@ -2351,12 +2352,23 @@ spec:
             - { name: codec, containerPort: 8082 }
             - { name: alarms, containerPort: 8083 }
             - { name: vcs, containerPort: 8084 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -2467,7 +2479,7 @@ spec:
     spec:
       serviceAccountName: drover-console
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 10
+      terminationGracePeriodSeconds: 15
       imagePullSecrets:
         - name: registry
       priorityClassName: dr-critical
@@ -2521,12 +2533,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: http, containerPort: 8480 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -2608,7 +2631,7 @@ spec:
         team: resilience
     spec:
       serviceAccountName: oceanbase-operator-bridge
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 50
       imagePullSecrets:
         - name: registry
       priorityClassName: dr-critical
@@ -2671,12 +2694,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: webhook, containerPort: 9443 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -2815,12 +2849,20 @@ spec:
             - { name: DROVER_LEASE_NAMESPACE, value: "ob-system" }
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 1Gi
@@ -2901,7 +2943,7 @@ spec:
         team: resilience
     spec:
       serviceAccountName: drover-server
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 35
       imagePullSecrets:
         - name: registry
       priorityClassName: dr-critical
@@ -2963,12 +3005,23 @@ spec:
             - { name: health, containerPort: 8081 }
             - { name: https, containerPort: 8444 }
             - { name: tasks, containerPort: 8445 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 256Mi
@@ -3085,12 +3138,20 @@ spec:
               value: drover
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 1Gi

@@ -358,6 +358,7 @@ metadata:
     app.kubernetes.io/component: server
 data:
   url: "https://drover-server.drover-system.svc:8444"
+  logApiTokens: "false"
 ---
 # Source: drover/templates/generated/rbac-bridge.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1005,7 +1006,7 @@ spec:
         app.kubernetes.io/component: bridge
     spec:
       serviceAccountName: drover-bridge
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 50
       securityContext:
         fsGroup: 1000
         runAsGroup: 1000
@@ -1058,12 +1059,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: webhook, containerPort: 9443 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -1133,7 +1145,7 @@ spec:
     spec:
       serviceAccountName: drover-console
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 10
+      terminationGracePeriodSeconds: 15
       securityContext:
         fsGroup: 1000
         runAsGroup: 1000
@@ -1174,12 +1186,23 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: http, containerPort: 8480 }
+          # Services send new connections to a terminating pod until every node has seen the change.
+          lifecycle:
+            preStop: { sleep: { seconds: 5 } }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 512Mi
@@ -1290,12 +1313,20 @@ spec:
           ports:
             - { name: health, containerPort: 8081 }
             - { name: https, containerPort: 8444 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 256Mi
@@ -1408,12 +1439,20 @@ spec:
             - { name: DROVER_EGRESS_NEVER, value: "drover-console.drover-system:80,drover-webhook.drover-system:443" }
           ports:
             - { name: health, containerPort: 8081 }
+          # A start takes minutes on a busy node. The liveness probe begins after it.
+          startupProbe:
+            httpGet: { path: /healthz, port: health }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 300
           livenessProbe:
             httpGet: { path: /healthz, port: health }
             periodSeconds: 10
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: { path: /readyz, port: health }
             periodSeconds: 5
+            timeoutSeconds: 5
           resources:
             limits:
               memory: 1Gi
