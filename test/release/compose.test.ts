@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, expect, it } from 'vitest';
 import { packageVersion } from '../../runtime/package-version.js';
 import { servers } from '../support/servers.js';
-import { ensureDockerCompose, run } from './image/tools.js';
+import { ensureDockerCompose, run } from '../support/image/tools.js';
 
 interface Service {
   image: string;

@@ -3,13 +3,11 @@
  * the stand-ins cannot show.
  */
 import { randomBytes } from 'node:crypto';
-import { copyFile, mkdir, mkdtemp, readFile } from 'node:fs/promises';
+import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ensureEngine } from '../../local/engines.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
 import { freePort } from '../../runtime/free-port.js';
 import { packageVersion } from '../../runtime/package-version.js';
 import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
@@ -20,15 +18,9 @@ import { startChartCluster } from './chart/cluster.js';
 import type { ChartCluster } from './chart/cluster.js';
 import { expectConsolePages } from '../local/console-pages.js';
 import { createWorkspaceHelpers } from '../terraform/support/workspaces.js';
-import { openBuildah, terminatePod } from './image/buildah.js';
-import type { Buildah, Container } from './image/buildah.js';
-import {
-  buildStandIns,
-  DEBIAN_STAND_IN,
-  DISTROLESS_STAND_IN,
-  prepareRegistryMounts,
-} from './image/stand-ins.js';
-import { withProgress } from './image/tools.js';
+import { openBuildah, terminatePod } from '../support/image/buildah.js';
+import type { Container } from '../support/image/buildah.js';
+import { ensureImages } from '../support/image/images.js';
 
 const SYSTEM = 'drover-system';
 const NODE = '/nodejs/bin/node';
@@ -41,36 +33,6 @@ let terraform: Container;
 let site: ChartCluster;
 let serverPort: number;
 let consoleUrl: string;
-
-async function copyEngine(folder: string): Promise<void> {
-  const [engine] = (await findEngines(await ensureEngine({ progress: () => undefined }))).engines;
-  if (engine === undefined)
-    throw new Error('no Terraform engine was found: put terraform or tofu on the PATH');
-  await mkdir(folder);
-  await copyFile(engine.path, join(folder, basename(engine.path)));
-}
-
-async function buildImages(buildah: Buildah, folder: string): Promise<void> {
-  await copyEngine(join(folder, 'engines'));
-  await withProgress('building the stand-in bases', () => buildStandIns(buildah, join(folder, 'stand-in')));
-  const mounts = await prepareRegistryMounts(folder);
-  const build = (file: string, args: Record<string, string>, rest: string[]): Promise<void> => {
-    const flags = Object.entries(args).flatMap(([name, value]) => ['--build-arg', `${name}=${value}`]);
-    return withProgress(`building ${file}`, () =>
-      buildah.build(['--file', file, ...mounts, ...flags, ...rest]),
-    );
-  };
-  await build(
-    'deploy/Dockerfile',
-    { BUILD_IMAGE: DEBIAN_STAND_IN, RUNTIME_IMAGE: DISTROLESS_STAND_IN, VERSION: packageVersion() },
-    ['--ignorefile', 'deploy/Dockerfile.dockerignore', '--tag', 'localhost/drover', '.'],
-  );
-  await build('deploy/terraform/Dockerfile', { DROVER: 'localhost/drover', BASE_IMAGE: DEBIAN_STAND_IN }, [
-    '--tag',
-    'localhost/drover-terraform',
-    join(folder, 'engines'),
-  ]);
-}
 
 async function installChart(): Promise<void> {
   await createServerPrerequisites(site);
@@ -116,9 +78,9 @@ beforeAll(async () => {
   const folder = await mkdtemp(join(tmpdir(), 'image-'));
   const buildah = await openBuildah(join(folder, 'store'));
   cleanups.push(() => buildah.close());
-  await buildImages(buildah, folder);
-  drover = await buildah.createContainer('localhost/drover');
-  terraform = await buildah.createContainer('localhost/drover-terraform');
+  const images = await ensureImages();
+  drover = await buildah.createContainer(images.drover);
+  terraform = await buildah.createContainer(images.terraform);
   site = await startChartCluster({ name: 'image-cluster' });
   cleanups.push(() => site.stop());
   consoleUrl = `http://127.0.0.1:${await freePort()}`;

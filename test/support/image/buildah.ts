@@ -3,8 +3,8 @@ import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isRecordedProcessAlive } from '../../../local/state.js';
 import type { ProcessRecord } from '../../../local/state.js';
-import type { Launch } from '../chart/components.js';
-import { poll } from '../../support/poll.js';
+import type { Launch } from '../../release/chart/components.js';
+import { poll } from '../poll.js';
 import { ensureDebianTool, run } from './tools.js';
 
 /** A container that commands can run in. */
@@ -20,7 +20,9 @@ export interface Container {
 /** A private image store. */
 export interface Buildah {
   build(args: string[]): Promise<void>;
-  createContainer(image: string): Promise<Container>;
+  /** Writes an image to an archive, in which it has the name `name`. */
+  save(image: string, archive: string, name: string): Promise<void>;
+  createContainer(archive: string): Promise<Container>;
   /** Removes all containers and images. */
   close(): Promise<void>;
 }
@@ -41,8 +43,11 @@ export async function openBuildah(folder: string): Promise<Buildah> {
     async build(args) {
       await buildah('build', ...ISOLATION, '--pull-never', ...args);
     },
-    async createContainer(image) {
-      const name = (await buildah('from', '--pull-never', image)).trim();
+    async save(image, archive, name) {
+      await buildah('push', '--quiet', image, `docker-archive:${archive}:${name}`);
+    },
+    async createContainer(archive) {
+      const name = (await buildah('from', '--quiet', `docker-archive:${archive}`)).trim();
       const { config } = (JSON.parse(await buildah('inspect', name)) as { OCIv1: Pick<Container, 'config'> })
         .OCIv1;
       return {

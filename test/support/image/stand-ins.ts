@@ -18,7 +18,7 @@ export async function buildStandIns(buildah: Buildah, context: string): Promise<
   for (const [target, tag] of Object.entries({ debian: DEBIAN_STAND_IN, distroless: DISTROLESS_STAND_IN }))
     await buildah.build([
       '--file',
-      'test/release/image/stand-in.Dockerfile',
+      'test/support/image/stand-in.Dockerfile',
       '--target',
       target,
       '--tag',
