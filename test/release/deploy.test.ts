@@ -18,7 +18,8 @@ import { startSecondTemporal } from '../support/second-temporal.js';
 import type { SecondTemporal } from '../support/second-temporal.js';
 import { http, poll } from '../support/stack.js';
 import { startChartComponent } from './chart/components.js';
-import { readManualBlocks, startChartCluster, getSealKeyringData } from './chart/cluster.js';
+import { readManualBlocks } from '../support/manual-blocks.js';
+import { startChartCluster, getSealKeyringData } from './chart/cluster.js';
 import type { ChartCluster } from './chart/cluster.js';
 import { logResult } from '../soak/sizes.js';
 

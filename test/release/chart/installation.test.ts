@@ -1,6 +1,6 @@
 /** Tests the lifecycle of a Helm installation with the commands of the manual (docs/operate/install.md). */
 import { existsSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { parse, stringify } from 'yaml';
@@ -12,7 +12,8 @@ import { EVERYTHING_VALUES } from '../../../scripts/chart/renders.js';
 import { createAccount } from '../../support/accounts.js';
 import { poll } from '../../support/poll.js';
 import { startChartComponent } from './components.js';
-import { readManualBlocks, startChartCluster, getSealKeyringData } from './cluster.js';
+import { readManualBlocks } from '../../support/manual-blocks.js';
+import { startChartCluster, getSealKeyringData } from './cluster.js';
 import type { ChartCluster } from './cluster.js';
 
 const SYSTEM = 'drover-system';
@@ -235,9 +236,9 @@ it('an uninstall finishes and leaves only what the manual lists', async () => {
   const kinds =
     'deployments,replicasets,pods,services,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,' +
     'poddisruptionbudgets,networkpolicies,validatingwebhookconfigurations,mutatingwebhookconfigurations,crds';
-  const crds = ['drplanexecutions', 'drplans', 'drpolicies', 'drreports', 'drtriggers', 'drworkflows'].map(
-    (plural) => `customresourcedefinition.apiextensions.k8s.io/${plural}.dr.bkbcs.tencent.com`,
-  );
+  const crds = (await readdir('deploy/chart/files/crds'))
+    .map((file) => file.replace(/^(.+)_(.+)\.yaml$/, 'customresourcedefinition.apiextensions.k8s.io/$2.$1'))
+    .sort();
   // Pods are deleted shortly after their Deployments.
   const left = await poll(
     async () => {

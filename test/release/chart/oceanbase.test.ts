@@ -3,7 +3,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import type { KubeObject } from '../../../kube/object.js';
 import { freePort } from '../../../runtime/free-port.js';
 import { CHART, renderChart } from '../../../scripts/chart/renders.js';
-import { readManualBlocks, startChartCluster, type ChartCluster } from './cluster.js';
+import { readManualBlocks } from '../../support/manual-blocks.js';
+import { startChartCluster, type ChartCluster } from './cluster.js';
 import { createExampleTenants, startChartOperator } from './oceanbase-setup.js';
 
 const GROUP = 'oceanbase.oceanbase.com';
