@@ -34,7 +34,7 @@ const USERS = {
 } as const;
 const ADMIN = 'drover:admin';
 /** The first address of {@link SERVICE_RANGE}, at which pods reach the API server. */
-const FIRST_SERVICE_ADDRESS = '10.0.0.1';
+export const FIRST_SERVICE_ADDRESS = '10.0.0.1';
 
 /** The cluster IP range of Services. */
 export const SERVICE_RANGE = '10.0.0.0/24';

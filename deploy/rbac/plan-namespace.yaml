@@ -27,10 +27,10 @@ rules:
   - apiGroups: ['']
     resources: [events]
     verbs: [list]
-  # KubernetesResource actions on ConfigMaps.
+  # KubernetesResource actions on ConfigMaps. A deletion is watched until the object is gone.
   - apiGroups: ['']
     resources: [configmaps]
-    verbs: [get, create, patch, update, delete]
+    verbs: [get, list, watch, create, patch, update, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
