@@ -108,7 +108,7 @@ export async function openHost(settings: HostSettings): Promise<EngineHost> {
   const dead = new Set<string>();
   const startedAt = new Map<string, number>();
   const salvaging = new Set<string>();
-  let engineCache: { at: number; engines: Promise<FoundEngine[]> } | undefined;
+  let engineCache: { at: number; found: ReturnType<typeof findEngines> } | undefined;
 
   const folderOf = (operation: string): string => {
     // The ID becomes part of a path, so validate it.
@@ -163,9 +163,9 @@ export async function openHost(settings: HostSettings): Promise<EngineHost> {
     recover,
     async engines({ name, version }) {
       if (engineCache === undefined || engineCache.at < Date.now() - ENGINE_CACHE_MS)
-        engineCache = { at: Date.now(), engines: findEngines(env).then(({ engines }) => engines) };
-      const engines = await engineCache.engines;
-      const chosen = chooseEngine(engines, name, requestVersion(version));
+        engineCache = { at: Date.now(), found: findEngines(env) };
+      const { engines, passedOver } = await engineCache.found;
+      const chosen = chooseEngine(engines, name, requestVersion(version), passedOver);
       return 'reason' in chosen && settings.engineDownloads === undefined ? chosen : { engines };
     },
     async start(operation, prepare, waitOptions) {

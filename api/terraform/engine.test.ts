@@ -53,3 +53,12 @@ it.each([
 ] as const)('%s %s gets the variables again for an apply: %s [T5.4]', (name, version, expected) => {
   expect(needsVariablesAtApply({ name, version })).toBe(expected);
 });
+
+it('a refusal lists the binaries that cannot be used [T2.4]', () => {
+  const passedOver = [{ path: '/engines/terraform', reason: 'it is not executable' }];
+  expect(chooseEngine([], 'terraform', requestVersion('latest'), passedOver)).toMatchObject({
+    message: expect.stringContaining(
+      'found: no engine; cannot use /engines/terraform: it is not executable;',
+    ),
+  });
+});

@@ -71,21 +71,26 @@ export function pickVersion<T extends { version: string }>(
   return ranked.find(({ version }) => accepts(version)) ?? ranked.find(({ version }) => tolerates?.(version));
 }
 
-/** @returns the engine, or an `EngineNotFound` refusal that lists the available engines */
+/**
+ * @param passedOver the binaries that could not be used
+ * @returns the engine, or an `EngineNotFound` refusal that lists the available engines
+ */
 export function chooseEngine(
   found: readonly FoundEngine[],
   name: EngineName,
   request: VersionRequest,
+  passedOver: readonly { path: string; reason: string }[] = [],
 ): { engine: FoundEngine } | Refusal {
   const named = found.filter((each) => each.name === name);
   const engine = pickVersion(named, request);
   if (engine !== undefined) return { engine };
   const available = found.map((each) => `${each.name} ${each.version} (${each.path})`).join(', ');
+  const unusable = passedOver.map(({ path, reason }) => `; cannot use ${path}: ${reason}`).join('');
   return {
     reason: 'EngineNotFound',
     message:
       `cannot find ${describeVersionRequest(name, request)} (minimum version ${OLDEST_ENGINE}) in DROVER_ENGINES or on the PATH; ` +
-      `found: ${available || 'no engine'}; install it, enable --iac-engine-downloads, or change ${describeVersionOrigin(request)}`,
+      `found: ${available || 'no engine'}${unusable}; install it, enable --iac-engine-downloads, or change ${describeVersionOrigin(request)}`,
   };
 }
 

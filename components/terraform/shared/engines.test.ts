@@ -64,6 +64,13 @@ it('skips a configured path that is not an engine, and gives the reason [T2.4]',
   ]);
 });
 
+it('reports an engine that is killed while it prints its version [T2.4]', async () => {
+  const path = await writeExecutable('bin/terraform', '');
+  await writeFile(path, '#!/bin/sh\nkill -KILL $$\n');
+  const { passedOver } = await findEngines(env);
+  expect(passedOver).toEqual([{ path, reason: 'it was ended by SIGKILL (check the memory limit)' }]);
+});
+
 it('does not pass secrets from the environment to the version command', async () => {
   await writeExecutable('bin/terraform', 'Terraform v1.9.8');
   await writeFile(

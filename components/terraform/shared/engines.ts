@@ -1,5 +1,6 @@
 /** Discovers the engines on this machine (T2.4): first in the paths listed in `DROVER_ENGINES`, then on the PATH. */
 import { execFile } from 'node:child_process';
+import type { ExecFileException } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, open, readdir, realpath, stat } from 'node:fs/promises';
@@ -53,8 +54,7 @@ export async function findEngines(
     if (seen.has(real)) continue;
     seen.add(real);
     const reported = await queryVersion(path, env);
-    if (reported === undefined)
-      passedOver.push({ path, reason: 'it does not report a Terraform or OpenTofu version' });
+    if ('reason' in reported) passedOver.push(reported);
     else engines.push({ ...reported, path, source });
   }
   return { engines, passedOver };
@@ -82,11 +82,11 @@ async function isExecutable(path: string): Promise<boolean> {
   );
 }
 
-/** Queries a binary's name and version. Returns undefined if it is not an engine. */
+/** Queries a binary's name and version. */
 function queryVersion(
   path: string,
   env: NodeJS.ProcessEnv,
-): Promise<Pick<InstalledEngine, 'name' | 'version'> | undefined> {
+): Promise<Pick<InstalledEngine, 'name' | 'version'> | SkippedEnginePath> {
   // Ignore the user's configuration and disable the vendor's update check.
   const own = {
     PATH: env.PATH ?? '',
@@ -98,10 +98,19 @@ function queryVersion(
     execFile(path, ['version'], { timeout: VERSION_TIMEOUT_MS, env: own }, (error, stdout) => {
       const [, name, version] = (error === null ? VERSION_LINE.exec(stdout) : null) ?? [];
       resolve(
-        version === undefined ? undefined : { name: name === 'OpenTofu' ? 'opentofu' : 'terraform', version },
+        version === undefined
+          ? { path, reason: describeFailedQuery(error) }
+          : { name: name === 'OpenTofu' ? 'opentofu' : 'terraform', version },
       );
     });
   });
+}
+
+function describeFailedQuery(error: ExecFileException | null): string {
+  if (error?.killed === true)
+    return `it did not report its version within ${VERSION_TIMEOUT_MS / 1000} s (check the memory and CPU limits)`;
+  if (error?.signal) return `it was ended by ${error.signal} (check the memory limit)`;
+  return 'it does not report a Terraform or OpenTofu version';
 }
 
 /** Computes the hexadecimal SHA-256 of a file. */

@@ -66,9 +66,10 @@ async function findUpwards(name: string, folder: string, root: string): Promise<
 async function findOrDownload(context: OperationContext, request: VersionRequest): Promise<FoundEngine> {
   const { order, env, paths, interruption } = context;
   const { engineDownloads: downloads, operation } = order;
-  const installed = order.engines ?? (order.engine && [order.engine]) ?? (await findEngines(env)).engines;
+  const given = order.engines ?? (order.engine && [order.engine]);
+  const { engines, passedOver } = given === undefined ? await findEngines(env) : { engines: given };
   const downloaded = downloads === undefined ? [] : await listDownloadedEngines(downloads.folder);
-  const chosen = chooseEngine([...installed, ...downloaded], operation.engine.name, request);
+  const chosen = chooseEngine([...engines, ...downloaded], operation.engine.name, request, passedOver);
   if ('engine' in chosen || downloads === undefined) return throwIfRefusal(chosen).engine;
   // Loaded only now, because the HTTP client would add to the memory of every runner.
   const { downloadEngine } = await import('./download.js');
