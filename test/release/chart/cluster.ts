@@ -64,6 +64,8 @@ export async function startChartCluster({
     HELM_CONFIG_HOME: join(root, 'helm'),
     HELM_DATA_HOME: join(root, 'helm'),
   };
+  // `up` installs the user roles, and Helm does not take over objects that it did not create.
+  await exec(kubectl.path, ['delete', '--ignore-not-found', '-f', 'deploy/rbac/users.yaml'], { env });
   const folder = async (name: string): Promise<string> => {
     const path = join(root, name);
     await mkdir(join(path, 'deploy'), { recursive: true });
