@@ -22,7 +22,7 @@ x-postgres: &postgres
   POSTGRES_PWD: ${POSTGRES_PASSWORD:-temporal}
 
 x-drover: &drover
-  image: drover:${DROVER_VERSION:-0.2.0}
+  image: drover:${DROVER_VERSION:-0.3.0}
   build:
     context: .
     dockerfile: deploy/Dockerfile

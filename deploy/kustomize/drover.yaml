@@ -12,7 +12,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -33,7 +33,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -54,7 +54,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 ---
@@ -66,7 +66,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 ---
@@ -77,7 +77,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of bridge, by `npm run generate`
@@ -165,7 +165,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
@@ -191,7 +191,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
@@ -237,7 +237,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of operator, by `npm run generate`
@@ -284,7 +284,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of driller, by `npm run generate`
@@ -312,7 +312,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of planner, by `npm run generate`
@@ -349,7 +349,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of approver, by `npm run generate`
@@ -385,7 +385,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
@@ -411,7 +411,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # Run snapshots.
@@ -431,7 +431,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
@@ -456,7 +456,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -474,7 +474,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -492,7 +492,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -514,7 +514,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -550,7 +550,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -567,7 +567,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -589,7 +589,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -608,7 +608,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -628,7 +628,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -648,7 +648,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -667,7 +667,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -687,7 +687,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -706,7 +706,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -720,7 +720,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
     spec:
@@ -750,7 +750,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: bridge
-          image: "drover:0.2.0"
+          image: "drover:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/crd-bridge.js]
           env:
@@ -803,7 +803,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -817,7 +817,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
     spec:
@@ -847,7 +847,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: worker
-          image: "drover:0.2.0"
+          image: "drover:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/worker.js]
           env:
@@ -899,7 +899,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - timeoutSeconds: 3
@@ -1134,7 +1134,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - name: validate.dr.bkbcs.tencent.com

@@ -12,7 +12,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -33,7 +33,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 spec:
@@ -53,7 +53,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -74,7 +74,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 ---
@@ -86,7 +86,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 ---
@@ -98,7 +98,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 ---
@@ -111,7 +111,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 data:
@@ -125,7 +125,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of bridge, by `npm run generate`
@@ -213,7 +213,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
@@ -239,7 +239,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
@@ -285,7 +285,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of operator, by `npm run generate`
@@ -332,7 +332,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of driller, by `npm run generate`
@@ -360,7 +360,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of planner, by `npm run generate`
@@ -397,7 +397,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # kinds of approver, by `npm run generate`
@@ -433,7 +433,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # The UID of kube-system identifies the cluster, and a label opens a namespace to drills.
@@ -459,7 +459,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # Run snapshots.
@@ -479,7 +479,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 rules:
   # To update the CA bundle or, with DROVER_WEBHOOK_REGISTER=true, the whole webhook configurations.
@@ -505,7 +505,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 rules:
@@ -519,7 +519,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -537,7 +537,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -555,7 +555,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -574,7 +574,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: drover-server }
@@ -591,7 +591,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -627,7 +627,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -644,7 +644,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -666,7 +666,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 rules:
@@ -686,7 +686,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 rules:
@@ -699,7 +699,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -719,7 +719,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -739,7 +739,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -758,7 +758,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
   namespace: drover-system
 roleRef:
@@ -778,7 +778,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: drover-server-address }
@@ -794,7 +794,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 spec:
@@ -812,7 +812,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -831,7 +831,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
 spec:
@@ -845,7 +845,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
     spec:
@@ -875,7 +875,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: bridge
-          image: "drover:0.2.0"
+          image: "drover:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/crd-bridge.js]
           env:
@@ -948,7 +948,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
 spec:
@@ -962,7 +962,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
     spec:
@@ -992,7 +992,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: server
-          image: "drover:0.2.0"
+          image: "drover:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/drover-server.js]
           env:
@@ -1062,7 +1062,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
 spec:
@@ -1076,7 +1076,7 @@ spec:
       labels:
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
     spec:
@@ -1106,7 +1106,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
       containers:
         - name: worker
-          image: "drover:0.2.0"
+          image: "drover:0.3.0"
           imagePullPolicy: IfNotPresent
           args: [dist/programs/worker.js]
           env:
@@ -1176,7 +1176,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - timeoutSeconds: 3
@@ -1411,7 +1411,7 @@ metadata:
   labels:
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: drover
 webhooks:
   - name: validate.dr.bkbcs.tencent.com

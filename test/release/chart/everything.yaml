@@ -7,10 +7,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -52,10 +52,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -93,10 +93,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -120,10 +120,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -175,10 +175,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -199,10 +199,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -229,10 +229,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -255,10 +255,10 @@ metadata:
   name: drover-to-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -283,10 +283,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -307,10 +307,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -331,10 +331,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -355,10 +355,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -379,10 +379,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -403,10 +403,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -428,10 +428,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -446,10 +446,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -463,10 +463,10 @@ metadata:
   name: oceanbase-operator-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -479,10 +479,10 @@ metadata:
   name: oceanbase-operator-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -495,10 +495,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -511,10 +511,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -528,10 +528,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -546,10 +546,10 @@ kind: ClusterRole
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -679,10 +679,10 @@ kind: ClusterRole
 metadata:
   name: oceanbase-operator-worker
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -771,10 +771,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -862,10 +862,10 @@ kind: ClusterRole
 metadata:
   name: drover-codec
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -884,10 +884,10 @@ kind: ClusterRole
 metadata:
   name: drover-alarms
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -908,10 +908,10 @@ kind: ClusterRole
 metadata:
   name: drover-profiles
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -931,10 +931,10 @@ kind: ClusterRole
 metadata:
   name: drover-profiler
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -951,10 +951,10 @@ kind: ClusterRole
 metadata:
   name: drover-view
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -981,10 +981,10 @@ kind: ClusterRole
 metadata:
   name: drover-edit
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1031,10 +1031,10 @@ kind: ClusterRole
 metadata:
   name: drover-operator
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1082,10 +1082,10 @@ kind: ClusterRole
 metadata:
   name: drover-driller
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1114,10 +1114,10 @@ kind: ClusterRole
 metadata:
   name: drover-planner
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1155,10 +1155,10 @@ kind: ClusterRole
 metadata:
   name: drover-approver
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1195,10 +1195,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1226,10 +1226,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-clusternet
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1249,10 +1249,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-plans
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1273,10 +1273,10 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1303,10 +1303,10 @@ kind: ClusterRole
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1321,10 +1321,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-codec
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1343,10 +1343,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-alarms
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1366,10 +1366,10 @@ kind: ClusterRoleBinding
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1388,10 +1388,10 @@ kind: ClusterRoleBinding
 metadata:
   name: oceanbase-operator-worker
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1411,10 +1411,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1433,10 +1433,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-profiles
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1458,10 +1458,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1480,10 +1480,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker-clusternet
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1502,10 +1502,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1525,10 +1525,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1543,10 +1543,10 @@ kind: Role
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1577,10 +1577,10 @@ kind: Role
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1617,10 +1617,10 @@ kind: Role
 metadata:
   name: drover-public-info
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1638,10 +1638,10 @@ kind: Role
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1664,10 +1664,10 @@ kind: Role
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1689,10 +1689,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1711,10 +1711,10 @@ metadata:
   name: drover-account-users
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1734,10 +1734,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1755,10 +1755,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1772,10 +1772,10 @@ kind: RoleBinding
 metadata:
   name: oceanbase-operator-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1795,10 +1795,10 @@ kind: RoleBinding
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1818,10 +1818,10 @@ kind: RoleBinding
 metadata:
   name: drover-public-info
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1842,10 +1842,10 @@ kind: RoleBinding
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1865,10 +1865,10 @@ kind: RoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1890,10 +1890,10 @@ metadata:
   name: drover-worker-plans
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1913,10 +1913,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1941,10 +1941,10 @@ metadata:
   name: drover-operators
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1968,10 +1968,10 @@ metadata:
   name: drover-account-users
   namespace: shop
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -1996,10 +1996,10 @@ metadata:
   name: drover-worker-plans
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2019,10 +2019,10 @@ metadata:
   name: drover-worker-impersonate
   namespace: bank
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -2047,10 +2047,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2067,10 +2067,10 @@ metadata:
   name: drover-codec
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2090,10 +2090,10 @@ metadata:
   name: drover-alarms
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2113,10 +2113,10 @@ metadata:
   name: drover-vcs
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2135,10 +2135,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -2157,10 +2157,10 @@ metadata:
   name: oceanbase-operator
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -2179,10 +2179,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2202,10 +2202,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2224,10 +2224,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -2241,10 +2241,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
@@ -2451,10 +2451,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -2468,10 +2468,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: console
@@ -2602,10 +2602,10 @@ metadata:
   name: drover-oceanbase-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-bridge
@@ -2621,10 +2621,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: oceanbase-bridge
@@ -2764,10 +2764,10 @@ metadata:
   name: drover-oceanbase-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: oceanbase-worker
@@ -2781,10 +2781,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: oceanbase-worker
@@ -2916,10 +2916,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -2933,10 +2933,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
@@ -3056,10 +3056,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -3073,10 +3073,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
@@ -3230,10 +3230,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -3260,10 +3260,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: oceanbase-operator
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3343,10 +3343,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3582,10 +3582,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: oceanbase-operator
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3668,10 +3668,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3853,10 +3853,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -3878,10 +3878,10 @@ metadata:
   name: drover-webhook-authority
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3900,10 +3900,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3928,10 +3928,10 @@ metadata:
   name: drover-self-signed
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3945,10 +3945,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3962,10 +3962,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience
@@ -3984,10 +3984,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     team: resilience

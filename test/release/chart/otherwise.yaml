@@ -7,10 +7,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -45,10 +45,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -91,10 +91,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -114,10 +114,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
@@ -167,10 +167,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -190,10 +190,10 @@ metadata:
   name: drover-to-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -217,10 +217,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -240,10 +240,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -263,10 +263,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -287,10 +287,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -302,10 +302,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -318,10 +318,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -333,10 +333,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -349,10 +349,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -366,10 +366,10 @@ kind: ClusterRole
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -455,10 +455,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -484,10 +484,10 @@ kind: ClusterRole
 metadata:
   name: drover-worker-plans
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -507,10 +507,10 @@ kind: ClusterRole
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 rules:
@@ -536,10 +536,10 @@ kind: ClusterRole
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -553,10 +553,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-bridge
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -574,10 +574,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-worker
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -595,10 +595,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 roleRef:
@@ -617,10 +617,10 @@ kind: ClusterRoleBinding
 metadata:
   name: drover-server
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -637,10 +637,10 @@ kind: Role
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -675,10 +675,10 @@ kind: Role
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -700,10 +700,10 @@ kind: Role
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -723,10 +723,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -739,10 +739,10 @@ kind: RoleBinding
 metadata:
   name: drover-bridge-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -762,10 +762,10 @@ kind: RoleBinding
 metadata:
   name: drover-worker-seal
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -784,10 +784,10 @@ kind: RoleBinding
 metadata:
   name: drover-webhook
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
   namespace: drover-system
@@ -807,10 +807,10 @@ metadata:
   name: drover-server-address
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -825,10 +825,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -846,10 +846,10 @@ metadata:
   name: drover-bridge-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -869,10 +869,10 @@ metadata:
   name: drover-worker-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -892,10 +892,10 @@ metadata:
   name: drover-server-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -915,10 +915,10 @@ metadata:
   name: drover-console-metrics
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -938,10 +938,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -959,10 +959,10 @@ metadata:
   name: drover-webhook
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -981,10 +981,10 @@ metadata:
   name: drover-bridge
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: bridge
@@ -997,10 +997,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: bridge
@@ -1119,10 +1119,10 @@ metadata:
   name: drover-console
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: console
@@ -1135,10 +1135,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: console
@@ -1240,10 +1240,10 @@ metadata:
   name: drover-server
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: server
@@ -1257,10 +1257,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: server
@@ -1366,10 +1366,10 @@ metadata:
   name: drover-worker
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
     app.kubernetes.io/component: worker
@@ -1382,10 +1382,10 @@ spec:
   template:
     metadata:
       labels:
-        helm.sh/chart: drover-0.2.0
+        helm.sh/chart: drover-0.3.0
         app.kubernetes.io/name: drover
         app.kubernetes.io/instance: drover
-        app.kubernetes.io/version: "0.2.0"
+        app.kubernetes.io/version: "0.3.0"
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/part-of: drover
         app.kubernetes.io/component: worker
@@ -1491,10 +1491,10 @@ kind: MutatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 webhooks:
@@ -1729,10 +1729,10 @@ kind: ValidatingWebhookConfiguration
 metadata:
   name: drover
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 webhooks:
@@ -1913,10 +1913,10 @@ metadata:
   name: drover
   namespace: drover-system
   labels:
-    helm.sh/chart: drover-0.2.0
+    helm.sh/chart: drover-0.3.0
     app.kubernetes.io/name: drover
     app.kubernetes.io/instance: drover
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: drover
 spec:
