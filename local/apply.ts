@@ -69,7 +69,7 @@ export async function wouldApplyChange(
 /**
  * Applies CRDs and waits until they are served.
  *
- * @throws Error if a CRD is not served after ${SERVED_TIMEOUT_MS / 1000} s, with the server's reason
+ * @throws Error if a CRD is not served in time, with the server's reason
  */
 export async function applyCrds(kube: KubeClient, objects: readonly TypedObject[]): Promise<void> {
   await Promise.all(objects.map((object) => applyObject(kube, object)));

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { closeJournal, digestCheckout, openJournal, readResults } from './verify/journal.js';
+import { closeJournal, digestCheckout, lockJournal, openJournal, readResults } from './verify/journal.js';
 import { runStep } from './verify/run-step.js';
 import { selectSteps } from './verify/select.js';
 import { planForChanges, SUITES } from './verify/steps.js';
@@ -27,7 +27,7 @@ function readArguments() {
   const readNumber = (name, fallback) => {
     if (values[name] === undefined) return fallback;
     if (/^[1-9]\d*$/.test(values[name])) return Number(values[name]);
-    throw new Error(`--${name} is "${values[name]}"; it must be a positive integer`);
+    throw new Error(`--${name} is ${JSON.stringify(values[name])}; it must be a positive integer`);
   };
   const { suite = 'quick' } = values;
   const seed = readNumber('seed', 1);
@@ -74,9 +74,24 @@ async function verify(run) {
   const { suite, names, seed, minutes, changed } = run;
   // A run of a few files must not discard the results of an interrupted whole run.
   const journal = resolve('.test-runs', names.length > 0 || changed ? `${suite}-part` : suite);
+  const holder = lockJournal(journal);
+  if (holder !== undefined) {
+    console.error(
+      `error: process ${holder} runs this command in this checkout; wait for it, or remove ${journal}.lock`,
+    );
+    return 2;
+  }
   if (run.fresh) rmSync(journal, { recursive: true, force: true });
   if (run.serial) process.env.DROVER_TEST_STACKS = '1';
-  openJournal(journal, suite === 'quick' ? undefined : digestCheckout([names, seed, minutes, changed]));
+  // Another commit may have been built since the interruption.
+  const prerequisites = run.plan
+    .flat(2)
+    .flatMap(({ name, isPrerequisite }) => (isPrerequisite ? [name] : []));
+  openJournal(
+    journal,
+    suite === 'quick' ? undefined : digestCheckout([names, seed, minutes, changed]),
+    prerequisites,
+  );
   const kept = readResults(journal);
   if (kept.length > 0)
     console.log(`Resuming an interrupted run (${formatCounts(kept)}). --fresh starts again.`);

@@ -33,7 +33,7 @@ export default class JournalReporter {
     });
     // The default reporter prints the details only when all files have run.
     for (const { test, error } of failed)
-      console.error(`FAIL ${module.relativeModuleId} > ${test}\n${error?.stack}\n${error?.diff ?? ''}`);
+      console.error(`FAIL ${module.relativeModuleId} > ${test}\n${error?.stack}\n`, error?.diff ?? '');
   }
 
   onTestRunEnd(_modules, errors) {

@@ -16,7 +16,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 
 const resultsFile = (folder) => join(folder, 'results.jsonl');
 /** Exists until the run ends, and holds the digest of what the run tests. */
@@ -27,15 +27,42 @@ const unfinishedFile = (folder) => join(folder, 'unfinished');
  *
  * @param {string} folder
  * @param {string | undefined} digest undefined for a run that cannot be resumed
+ * @param {string[]} repeated the steps whose results are never kept
  */
-export function openJournal(folder, digest) {
+export function openJournal(folder, digest, repeated = []) {
   const marker = unfinishedFile(folder);
   if (!existsSync(marker) || readFileSync(marker, 'utf8') !== digest)
     rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   if (digest !== undefined) writeFileSync(marker, digest);
-  // Rewriting drops a line that a crash left incomplete.
-  writeFileSync(resultsFile(folder), readResults(folder).map(toLine).join(''));
+  const kept = readResults(folder).filter(({ step }) => !repeated.includes(step));
+  // Rewriting also drops a line that a crash left incomplete.
+  writeFileSync(resultsFile(folder), kept.map(toLine).join(''));
+}
+
+/**
+ * Claims a journal until this process exits. A second run would replace its results, and so hide failures.
+ *
+ * @param {string} folder
+ * @returns {number | undefined} the ID of the process that has it already
+ */
+export function lockJournal(folder) {
+  const lock = `${folder}.lock`;
+  const holder = existsSync(lock) ? Number(readFileSync(lock, 'utf8')) : undefined;
+  if (holder > 0 && isAlive(holder)) return holder;
+  if (holder !== undefined) rmSync(lock);
+  mkdirSync(dirname(lock), { recursive: true });
+  writeFileSync(lock, String(process.pid), { flag: 'wx' });
+  process.once('exit', () => rmSync(lock, { force: true }));
+  return undefined;
+}
+
+function isAlive(pid) {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return error.code === 'EPERM';
+  }
 }
 
 /** @param {string} folder */

@@ -1,6 +1,7 @@
 /** The fault harness: `npm run faults -- --help`. */
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import { createTestRoot, removeLeftovers } from '../support/leftovers.js';
 import { openSessionConsole } from './console.js';
 import { mountSmallDisk } from './disk.js';
@@ -12,6 +13,12 @@ import { isLongSession } from './schedule.js';
 import { findUncoveredCombinations, formatFaultTables } from './table.js';
 import { injectFlowFaults } from './task-flow/main.js';
 import { injectTerraformFaults } from './terraform/main.js';
+
+// Exit code 1 means violations, which the mutation check counts as a detection. A crash must not look like one.
+process.on('uncaughtException', (error) => {
+  process.stderr.write(`${inspect(error)}\n`);
+  process.exit(4);
+});
 
 const [system, ...rest] = process.argv.slice(process.argv[2] === '--kind' ? 3 : 2);
 if (system === 'placement') process.exit(await runPlacementFaults(rest));

@@ -8,6 +8,8 @@ import { promisify } from 'node:util';
 import { cacheDir } from '../../../local/paths.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { packageRoot } from '../../../runtime/package-root.js';
+import { packageVersion } from '../../../runtime/package-version.js';
+import { RELEASES } from '../../compat/releases.js';
 
 const run = promisify(execFile);
 const MAX_BUFFER = 256 << 20;
@@ -35,8 +37,10 @@ export async function thisBuild(): Promise<Build> {
   return { label: 'this', version: await versionOf(root), root };
 }
 
-/** Builds the same sources with another version, to simulate a compatible release. */
-export async function buildAs(version: string): Promise<Build> {
+/** Builds the same sources with the next minor version, to simulate a compatible release. */
+export async function buildNextRelease(): Promise<Build> {
+  const [major, minor] = packageVersion().split('.');
+  const version = `${major}.${Number(minor) + 1}.0`;
   const root = await mkdtemp(join(tmpdir(), 'drover-build-'));
   await cp(packageRoot(), root, {
     recursive: true,
@@ -50,10 +54,9 @@ export async function buildAs(version: string): Promise<Build> {
   return build(root, { label: version, version });
 }
 
-/** Builds an older commit with its own dependencies, including the Temporal SDK, and gives it a version. */
-export async function buildOlder(revision: string, version: string): Promise<Build> {
-  return buildRevision(await mkdtemp(join(tmpdir(), 'drover-older-')), revision, version);
-}
+/** The newest recorded release, with its own dependencies, including the Temporal SDK. */
+export const buildLastRelease = (): Promise<Build> =>
+  buildRelease(RELEASES.toSorted((a, b) => b.version.localeCompare(a.version, 'en', { numeric: true }))[0]!);
 
 /** A release, built from git history once and then kept in the cache directory under its commit. */
 export async function buildRelease({ commit, version }: { commit: string; version: string }): Promise<Build> {
@@ -84,28 +87,6 @@ async function buildRevision(root: string, revision: string, version: string): P
   await rm(archive);
   await run('npm', ['ci', '--ignore-scripts', '--no-audit'], { cwd: root, maxBuffer: MAX_BUFFER });
   return build(root, { label: revision.slice(0, 8), version });
-}
-
-/**
- * Finds the last release or, if there is none, the commit before the chart was added. That is the oldest commit whose
- * components are compatible with the current ones.
- *
- * @returns undefined if the history does not go back that far, as in a shallow clone
- */
-export async function findOlderRevision(): Promise<string | undefined> {
-  const strategies = [
-    () => git('describe', '--tags', '--match', 'v*', '--abbrev=0', 'HEAD^'),
-    async () => {
-      const first = await git('log', '--diff-filter=A', '--format=%H', '--', 'deploy/chart/Chart.yaml');
-      const commit = first.split('\n').at(-1) ?? '';
-      return commit === '' ? '' : git('rev-parse', '--verify', `${commit}^`);
-    },
-  ];
-  for (const find of strategies) {
-    const found = await find().catch(() => '');
-    if (found !== '') return found;
-  }
-  return undefined;
 }
 
 const git = async (...args: string[]): Promise<string> => {

@@ -1,6 +1,6 @@
 /**
  * Replaces the components one at a time during 50 runs of all shapes, as an upgrade and as a downgrade. Every run must
- * reach its expected phase without repeating an effect. Uses two builds of the current sources, and an older commit.
+ * reach its expected phase without repeating an effect. Uses two builds of the current sources, and the last release.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { forEachConcurrently } from '../../../bench/lib/load.js';
@@ -11,7 +11,7 @@ import { kill, repairStack } from '../../support/stack-processes.js';
 import { openStack } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 import { logResult } from '../../soak/sizes.js';
-import { buildAs, buildOlder, memoizeBuild, findOlderRevision, thisBuild } from './builds.js';
+import { buildNextRelease, buildLastRelease, memoizeBuild, thisBuild } from './builds.js';
 import type { Build } from './builds.js';
 import { createFleet } from './fleet.js';
 import type { Fleet } from './fleet.js';
@@ -27,10 +27,9 @@ const ROLLOUT_POINTS = ['none', 'one worker', 'workers', 'one bridge', 'all'] as
 let stack: Stack;
 let recorder: Recorder;
 let fleet: Fleet;
-const revision = await findOlderRevision();
 const current = await thisBuild();
-const next = memoizeBuild(() => buildAs('0.3.0'));
-const older = memoizeBuild(() => buildOlder(revision ?? '', '0.1.0'));
+const next = memoizeBuild(buildNextRelease);
+const older = memoizeBuild(buildLastRelease);
 
 beforeAll(async () => {
   [stack, recorder] = await Promise.all([openStack('rolling', { admission: 'disabled' }), startRecorder()]);
@@ -117,19 +116,13 @@ describe('a rolling update of all components during 50 runs', () => {
     expectNoProblems(await rollOut(await next(), current));
   });
 
-  it.skipIf(revision === undefined)(
-    'loses, repeats and stalls nothing in an upgrade from an older commit',
-    async () => {
-      const from = await older();
-      expectNoProblems(await rollOut(from, current));
-    },
-  );
+  it('loses, repeats and stalls nothing in an upgrade from the last release', async () => {
+    const from = await older();
+    expectNoProblems(await rollOut(from, current));
+  });
 
-  it.skipIf(revision === undefined)(
-    'loses, repeats and stalls nothing in a downgrade to an older commit',
-    async () => {
-      const to = await older();
-      expectNoProblems(await rollOut(current, to));
-    },
-  );
+  it('loses, repeats and stalls nothing in a downgrade to the last release', async () => {
+    const to = await older();
+    expectNoProblems(await rollOut(current, to));
+  });
 });

@@ -11,7 +11,7 @@ import { servers } from '../../support/servers.js';
 import { http, openStack, unique } from '../../support/stack.js';
 import type { Stack } from '../../support/stack.js';
 import { logResult } from '../../soak/sizes.js';
-import { buildAs, buildOlder, memoizeBuild, findOlderRevision, thisBuild } from './builds.js';
+import { buildNextRelease, buildLastRelease, memoizeBuild, thisBuild } from './builds.js';
 import type { Build } from './builds.js';
 import { createFleet } from './fleet.js';
 import type { Fleet } from './fleet.js';
@@ -21,13 +21,10 @@ import type { PreparedUpgradeRun } from './shapes.js';
 const RUN_TIMEOUT_MS = 180_000;
 const PARALLEL = 6;
 
-const revision = await findOlderRevision();
 const current = await thisBuild();
 const others: [string, () => Promise<Build>][] = [
-  ['the next release', memoizeBuild(() => buildAs('0.3.0'))],
-  ...(revision === undefined
-    ? []
-    : ([['an older commit', memoizeBuild(() => buildOlder(revision, '0.1.0'))]] satisfies typeof others)),
+  ['the next release', memoizeBuild(buildNextRelease)],
+  ['the last release', memoizeBuild(buildLastRelease)],
 ];
 /** The parts that come from the other build. */
 type Part = 'bridge' | 'worker' | 'definitions';

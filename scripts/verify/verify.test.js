@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { appendResult, closeJournal, openJournal, readResults } from './journal.js';
+import { appendResult, closeJournal, lockJournal, openJournal, readResults } from './journal.js';
 import { runStep } from './run-step.js';
 import { selectSteps } from './select.js';
 import { SUITES } from './steps.js';
@@ -53,6 +53,18 @@ describe('the four test commands', () => {
 });
 
 describe('the journal', () => {
+  it('is refused to a second run', () => {
+    const journal = join(createJournal(), 'full');
+    expect([lockJournal(journal), lockJournal(journal)]).toEqual([undefined, process.pid]);
+  });
+
+  it('forgets the build, so that a resumed run repeats it', () => {
+    const journal = createJournal();
+    for (const step of ['build', 'unit']) appendResult(journal, { step });
+    openJournal(journal, 'code', ['build']);
+    expect(readResults(journal)).toMatchObject([{ step: 'unit' }]);
+  });
+
   it('keeps the complete lines of an interrupted run of the same code, and of no other run', () => {
     const journal = createJournal();
     const reopen = (digest) => (openJournal(journal, digest), readResults(journal).length);
