@@ -313,6 +313,25 @@ describe('pause', () => {
     expect(result.stages[0]?.workflowExecutions?.[0]?.actionStatuses?.[0]?.round).toBe(1);
   });
 
+  it('keeps list order in a retry [S4.10] [S4.12]', async ({ expect }) => {
+    const workflows = [workflow(['fence', 'b', 'promote'], { failurePolicy: 'Continue' })];
+    const fence = flaky().flaky;
+    const run = await scripted.run(
+      { onFailure: 'Pause', stages: stages({ name: 's', workflows }) },
+      { fence: () => untilCancelled(300).then(fence), promote: flaky().flaky },
+    );
+    await until(run, 'Failed promote');
+    await paused(run);
+    await run.handle.signal('retry');
+    await run.result();
+    expect(run.recording.events.slice(-4)).toEqual([
+      'start fence',
+      'Succeeded fence',
+      'start promote',
+      'Succeeded promote',
+    ]);
+  });
+
   it('skips the failed action on request, records the requester and runs its dependents [S4.12] [S6.20]', async ({
     expect,
   }) => {

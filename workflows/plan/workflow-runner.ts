@@ -1,7 +1,6 @@
 import { CancellationScope, patched } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
-import { hookRankOf, resolveActionDependencies } from '../../api/plan/order/hooks.js';
-import type { ActionDependencies } from '../../api/plan/order/hooks.js';
+import { hookRankOf, resolveActionDependencies, topologicalOrder } from '../../api/plan/order/hooks.js';
 import { progressOf } from '../../api/plan/progress.js';
 import { withBodyExcerpt } from '../../api/plan/snapshot/body-excerpt.js';
 import type { ActionInput, WorkflowInput } from '../../api/plan/snapshot/run.js';
@@ -12,17 +11,12 @@ import type { RefreshSignals } from '../core/refresh-signals.js';
 import { now, markSkipped } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
 import { executeAction, actionTaskFields } from './action.js';
+import { createDependencyCheck } from './action-order.js';
 import type { Approvals } from './approvals.js';
 import { runClusterBatch } from './cluster-batch.js';
 import type { RunBounds, RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
-import {
-  applyOutcome,
-  failedOnItsOwn,
-  checkDependencies,
-  isIntentionalSkip,
-  tolerateFailure,
-} from './outcome.js';
+import { applyOutcome, failedOnItsOwn, isIntentionalSkip, tolerateFailure } from './outcome.js';
 import type { SealStore } from './seal-store.js';
 import { positionOf } from '../../api/plan/undo/undo.js';
 import type { ActionSteering } from './stage-steering.js';
@@ -59,7 +53,7 @@ const FAIL_FAST: Cause = { reason: 'FailFast', message: 'an action of the workfl
  */
 const MAX_PARALLEL_ACTIONS = 200;
 
-/** Without this patch, an action that is skipped in advance releases its dependents at once. */
+/** Without this patch, an action that has ended before its dependencies releases its dependents at once. */
 const SKIPS_KEEP_ORDER_PATCH = 'skips-keep-order';
 
 /**
@@ -73,7 +67,7 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
   const { input, status } = runner;
   const statuses = (status.actionStatuses ??= []);
   const dependencies = resolveActionDependencies(input.actions);
-  const findBlock = createDependencyCheck(input.actions, statuses, dependencies);
+  const order = topologicalOrder(input.actions);
   const ranks = input.actions.map(hookRankOf);
   const scope = new CancellationScope();
   const outer = CancellationScope.current();
@@ -100,6 +94,9 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
     gate: runner.steering.gate,
     limit: MAX_PARALLEL_ACTIONS,
     createDecider: () => {
+      const findBlock = createDependencyCheck(statuses, dependencies, order, () =>
+        patched(SKIPS_KEEP_ORDER_PATCH),
+      );
       /** The rank of the group (hooks or regular actions) that may run now. */
       const currentRank = Math.min(
         ...ranks.filter((_, index) => !isTerminalItem(statuses[index]?.phase ?? '')),
@@ -125,25 +122,6 @@ export function runActions(runner: WorkflowRunner): Promise<void> {
       scope.cancel();
     },
   });
-}
-
-/** An action that is skipped in advance has ended before its own dependencies, so its dependents inherit them (S4.10). */
-function createDependencyCheck(
-  actions: readonly ActionInput[],
-  statuses: readonly ActionStatus[],
-  { graph, needs }: ActionDependencies,
-): (index: number) => ReturnType<typeof checkDependencies> {
-  const options = { graph, what: 'action' };
-  return (index) => {
-    const direct = checkDependencies(needs[index] ?? [], statuses, options);
-    if (direct !== undefined) return direct;
-    // Iterating over a Set also visits what is added meanwhile.
-    const all = new Set(needs[index]);
-    for (const need of all)
-      if (actions[need]?.skip !== undefined) for (const next of needs[need] ?? []) all.add(next);
-    const inherited = checkDependencies([...all], statuses, options);
-    return inherited !== undefined && patched(SKIPS_KEEP_ORDER_PATCH) ? inherited : undefined;
-  };
 }
 
 const positionIn = ({ stage, index }: WorkflowRunner, action: number): string =>

@@ -111,7 +111,7 @@ describe('a downgrade', () => {
   });
 
   it('is safe if there is no one-way change between the versions', () => {
-    expect(breakingChangesAfter('0.2.0')).toEqual([]);
+    expect(breakingChangesAfter('0.3.0')).toEqual([]);
     expect(
       assessUpgrade(
         situation({ programs: [running('0.1.1')], target: { version: '0.1.0' }, runs: [run('a')] }),
@@ -125,6 +125,14 @@ describe('a downgrade', () => {
       situation({ programs: [running('0.2.0')], target: { version: '0.1.0' }, runs }),
     );
     expect(obstacles).toMatchObject([{ reason: 'runbooks', runs: [expect.stringContaining('polls')] }]);
+  });
+
+  it('to 0.2.0 is blocked by every run that a worker of 0.3.0 can execute', () => {
+    const runs = [run('any'), run('old', pinnedTo('0.2.0-bbbbbbbbbbbb'))];
+    expect(assessUpgrade(situation({ programs: [running('0.3.0')], runs }))).toMatchObject({
+      isSafe: false,
+      obstacles: [{ reason: 'ordering', runs: ['shop/any'] }],
+    });
   });
 
   it("has every one-way change documented in its release's changelog and in the manual", () => {

@@ -54,8 +54,8 @@ export function assessUpgrade(upgradeState: UpgradeState): UpgradeAssessment {
   const direction = directionOf(from, target.version);
   const obstacles = [
     ...findPinnedRuns(upgradeState),
-    ...(direction === 'downgrade'
-      ? [...findDowngradeBlockers(upgradeState), ...findFeaturesInUse(upgradeState)]
+    ...(direction === 'downgrade' && from !== undefined
+      ? [...findDowngradeBlockers(upgradeState, from), ...findFeaturesInUse(upgradeState)]
       : []),
     ...findSkippedVersions(versions, target.version),
   ];
@@ -89,8 +89,10 @@ const isTargetBuild = (buildId: string, { version, build }: UpgradeState['target
   build === undefined ? buildId.startsWith(`${version}-`) : buildId === build;
 
 /** Finds the breaking changes that block a downgrade because of active runs. */
-function findDowngradeBlockers({ target, runs }: UpgradeState): UpgradeBlocker[] {
+function findDowngradeBlockers({ target, runs }: UpgradeState, from: string): UpgradeBlocker[] {
   return breakingChangesAfter(target.version).flatMap(({ id, since, concerns, harm }) => {
+    // This CLI may know changes that the installation does not have yet.
+    if (compareReleases(since, from) > 0) return [];
     const affected = runs.filter((run) => run.workflowId !== undefined && concerns(run));
     if (affected.length === 0) return [];
     return [

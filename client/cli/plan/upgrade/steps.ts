@@ -53,6 +53,13 @@ export const BREAKING_CHANGES: readonly BreakingChange[] = [
     concerns: ({ revision }) => revision !== undefined,
     harm: 'an older build rejects a run that uses outputs, polls, auth, selectors, forEach, steering or emergency settings: it fails with NotSealed',
   },
+  {
+    id: 'ordering',
+    since: '0.3.0',
+    // A run that has not recorded the patch `skips-keep-order` yet can still do so after the check.
+    concerns: ({ build }) => !(build?.isPinned === true && /^0\.[12]\./.test(build.buildId)),
+    harm: 'an older worker cannot continue a run once it has kept its order across a skipped action or in a retry: the run stalls',
+  },
 ];
 
 /** Returns the breaking changes that were introduced after a release. */
