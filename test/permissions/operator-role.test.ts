@@ -102,6 +102,14 @@ it('finds a problem with a preflight, and opens the readiness gate once it is fi
   await cli('run gated --preflight --yes --watch');
 });
 
+it('previews the mode that run --preflight is given [O4.9]', async () => {
+  await stack.simplePlan('hooked', [{ ...WRITE, hookType: 'pre-delete' }, WAIT], {
+    plan: { serviceAccountName: 'dr' },
+  });
+  expect(await cli('run hooked --mode Delete --preflight --yes', 1)).toContain('write problem: Forbidden');
+  await cli('run hooked --mode Upgrade --preflight --yes --watch');
+});
+
 it('drills, steers, approves and reverts a run, and verifies its report', async () => {
   await stack.simplePlan('drilled', [WAIT], { plan: { serviceAccountName: 'dr', drill: { fence: {} } } });
   await cli('drill drilled --yes --watch');

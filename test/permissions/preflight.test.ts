@@ -215,6 +215,24 @@ it('stops run --preflight before anything is created [S3.59]', async () => {
   expect(await listObjectVersions()).toEqual(before);
 });
 
+it('checks the mode that run --preflight is given [S3.59]', async () => {
+  const forbidden = resource('hook', 'Create', { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' } });
+  await stack.simplePlan(
+    'hooked',
+    [
+      { ...forbidden, hookType: 'pre-delete' },
+      { ...forbidden, name: 'install' },
+    ],
+    {
+      plan: { serviceAccountName: 'acts' },
+    },
+  );
+  const { code, err } = await drover('run', 'hooked', '--mode', 'Delete', '--preflight', '--yes');
+  expect(err).toContain('mode Delete cannot derive a deletion');
+  expect(err).toMatch(/Forbidden.*failed the preflight check/s);
+  expect(code).toBe(1);
+});
+
 it('reports a missing service account', async () => {
   await stack.simplePlan('ghost', [resource('c', 'Create', configMap('g'))], {
     plan: { serviceAccountName: 'ghost' },

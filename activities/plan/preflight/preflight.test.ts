@@ -42,7 +42,7 @@ const mail = (host: string, port?: number): Action =>
 
 async function runPreflight(
   action: Action,
-  options: { policies?: DRPolicySpec[]; listsUnknown?: boolean } = {},
+  options: { policies?: DRPolicySpec[]; listsUnknown?: boolean; mode?: 'Upgrade' | 'Delete' } = {},
 ): Promise<string> {
   const { policies = [], listsUnknown = false } = options;
   const { snapshot } = takeSnapshot({
@@ -52,7 +52,7 @@ async function runPreflight(
     },
     execution: {
       metadata: { name: 'e', namespace: NAMESPACE },
-      spec: { planRef: 'p', operationType: 'Execute' },
+      spec: { planRef: 'p', operationType: 'Execute', mode: options.mode },
     },
     lookup: (namespace, name) => ({ metadata: { name, namespace }, spec: { actions: [action] } }),
   });
@@ -133,4 +133,12 @@ describe('an action whose destination the run would reject', () => {
       expect(await runPreflight(action, { policies: HOSTS })).toMatch(/^untried /);
     }
   });
+});
+
+it('does not try an action that the mode skips [S3.59]', async () => {
+  const denied = http('https://denied.example');
+  const hook: Action = { ...denied, hookType: 'pre-delete' };
+  expect(await runPreflight(denied, { mode: 'Delete' })).toMatch(/^untried .*cannot derive a deletion/);
+  expect(await runPreflight(hook, { mode: 'Upgrade' })).toMatch(/^untried .*the mode is Upgrade/);
+  expect(await runPreflight(hook, { mode: 'Delete' })).toMatch(/^problem /);
 });

@@ -12,6 +12,7 @@ import { describeLiteralPlaceholder, placeholderIn } from '../../../api/plan/tem
 import type { Policy } from '../../../api/plan/policy.js';
 import { collectWhenReferences, listUntypedParameters } from '../../../api/plan/template/references.js';
 import { RenderError } from '../../../api/plan/template/render.js';
+import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { mergeStageParameters, resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
@@ -105,8 +106,8 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
       if (hasNoItems(reference)) continue;
       const item = reference.copy?.item;
       const ref = workflowAt(snapshot, { stage, workflow });
-      const spec = ref && snapshot.workflows[`${ref.namespace}/${ref.name}`]?.spec;
-      for (const action of spec?.actions.keys() ?? []) {
+      const found = ref && snapshot.workflows[`${ref.namespace}/${ref.name}`];
+      for (const action of found?.spec.actions.keys() ?? []) {
         const at = { stage, workflow, action };
         const body = resolveBody(snapshot, at);
         const result: ActionPreflight = {
@@ -119,7 +120,7 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
           writes: [],
         };
         results.push(result);
-        const untried = explainUntried(body, skipsStage, options);
+        const untried = explainUntried(body, { skipsStage, leftOut: found?.skipped }, options);
         if (untried !== undefined) {
           result.findings.push(untried);
           continue;
@@ -156,10 +157,13 @@ function isStageConditionFalse(when: string, snapshot: Snapshot): boolean {
 /** Returns the finding for an action that is not tried at all. */
 function explainUntried(
   { action }: ActionBody,
-  skipsStage: boolean,
-  { skipsSites, signal }: PreflightOptions,
+  { skipsStage, leftOut = [] }: { skipsStage: boolean; leftOut?: readonly string[] },
+  { snapshot, skipsSites, signal }: PreflightOptions,
 ): PreflightFinding | undefined {
   if (skipsStage) return untriedFinding('the condition (when) of its stage is false with these parameters');
+  // A check without a mode covers the hooks of all modes.
+  const skip = snapshot.mode === undefined ? undefined : findModeSkip(action, snapshot, leftOut);
+  if (skip !== undefined) return untriedFinding(skip.message);
   if (skipsSites === true && action.site !== undefined)
     return untriedFinding(`only the workers of site "${action.site.name}" can reach its target`);
   if (!signal.aborted) return undefined;

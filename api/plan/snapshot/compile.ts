@@ -156,7 +156,7 @@ function compileUse(
   const declared = new Set(parameters.map((parameter) => parameter.name));
   const isEmpty = reference !== undefined && hasNoItems(reference);
   const skips = actions.map((action) =>
-    isEmpty ? NO_ITEMS : findSkipReason(action, snapshot, found.skipped ?? []),
+    isEmpty ? NO_ITEMS : findModeSkip(action, snapshot, found.skipped ?? []),
   );
   // Actions that can never run do not need their parameters or outputs to exist.
   const isLeftOut = (index: number): boolean => isEmpty || skips[index]?.reason === 'NoDelete';
@@ -234,7 +234,11 @@ function compileRunMode(
 const NO_ITEMS = { reason: 'NoItems', message: 'the list of forEach is empty' };
 
 /** Returns the reason why an action is skipped in the run's mode, or undefined if it runs. */
-function findSkipReason(action: Action, { mode }: Snapshot, leftOut: readonly string[]): ActionInput['skip'] {
+export function findModeSkip(
+  action: Action,
+  { mode }: Snapshot,
+  leftOut: readonly string[],
+): ActionInput['skip'] {
   const hook = hookOf(action);
   if (hook !== undefined && !hookRunsInMode(hook, mode)) {
     const now = mode === undefined ? 'the execution sets no mode' : `the mode is ${mode}`;

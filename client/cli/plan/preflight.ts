@@ -1,4 +1,5 @@
 import { isObject } from '../../../api/core/json.js';
+import type { Mode } from '../../../api/plan/order/hooks.js';
 import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow, Parameter } from '../../../api/plan/types.js';
@@ -19,6 +20,7 @@ export interface PreflightRequest {
   /** Workflows to use instead of those in the cluster. */
   workflows?: readonly DRWorkflow[];
   params: readonly Parameter[];
+  mode?: Mode;
   runMode?: 'Planned' | 'Emergency' | 'Drill';
   /** ServiceAccount in the plan's namespace, used if the plan does not specify one. */
   serviceAccount?: string;
@@ -70,6 +72,7 @@ export async function preflightPlan(
       planRef: plan.metadata.name,
       operationType: 'Execute',
       params: [...request.params],
+      ...(request.mode !== undefined && { mode: request.mode }),
       ...(request.runMode !== undefined && { runMode: request.runMode }),
     },
   };

@@ -62,12 +62,18 @@ export const describePreviewEnd = ({ metadata, status }: DRPlanExecution): strin
 export async function fallBackToPreview(
   context: CommandContext,
   cluster: ClusterConnection,
-  { plan, params, runMode }: PreflightRequest,
+  { plan, params, mode, runMode }: PreflightRequest,
   { error, print }: { error: unknown; print: (line: string) => void },
 ): Promise<PreflightReport> {
   if (!(error instanceof AccountUnavailableError) || runMode === 'Drill') throw error;
   context.terminal.note("cannot act as the plan's ServiceAccount from here, so a worker checks the plan");
-  const spec = { planRef: plan.metadata.name, params: [...params], previewOf: runMode, reason: 'preflight' };
+  const spec = {
+    planRef: plan.metadata.name,
+    params: [...params],
+    mode,
+    previewOf: runMode,
+    reason: 'preflight',
+  };
   const preview = await runPreview(context, cluster, { spec });
   const report = preview.status?.preflight;
   if (report === undefined) throw new CliError(describePreviewEnd(preview), { exitCode: EXIT.invalid });

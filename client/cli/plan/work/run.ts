@@ -129,7 +129,7 @@ async function runPreflightCheck(
   options: RunOptions,
 ): Promise<void> {
   const runMode = options.runMode === 'Preview' ? options.previewOf : options.runMode;
-  const request = { plan, params, runMode, temporal: temporalAddress(context) };
+  const request = { plan, params, mode: options.mode, runMode, temporal: temporalAddress(context) };
   const { note, noteStyle } = context.terminal;
   const { problems } = await preflightPlan(cluster, request).then(
     (report) => {
