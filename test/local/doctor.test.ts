@@ -28,8 +28,9 @@ async function deploy(name: string, replicas: number, labels: Record<string, str
   onTestFinished(async () => void (await stack.kube.delete(key)));
 }
 
-it('reports components as not checked when it has no evidence', async () => {
+it('finds a bridge outside the cluster by its Lease, and reports the rest as not checked', async () => {
   const { code, out } = await doctor();
+  expect(out).toMatch(/bridge +is renewing its Lease/);
   expect(out).toMatch(/\? worker +not checked: the cluster has no worker Deployment/);
   expect(out).toMatch(/\? temporal +not checked: its address is unknown/);
   expect(code).toBe(0);

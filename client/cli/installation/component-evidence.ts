@@ -13,22 +13,26 @@ type Deployment = KubeObject & { spec?: { replicas?: number }; status?: { readyR
 
 const NAME = 'app.kubernetes.io/name';
 const COMPONENT = 'app.kubernetes.io/component';
+const BRIDGE_SELECTOR = `${NAME}=drover,${COMPONENT}=bridge`;
 const TEMPORAL_DEV = 'drover-temporal-dev';
 /** The port in the chart and in deploy/programs. */
 const HEALTH_PORT = 8081;
 const METRICS_TIMEOUT_MS = 3000;
 const MAX_METRICS_BYTES = 16 << 20;
+/** A bridge renews its Lease every five seconds. The rest allows for clock skew. */
+const MAX_LEASE_AGE_MS = 60_000;
 
 export async function gatherEvidence(
   context: CommandContext,
   cluster: ClusterConnection,
 ): Promise<InstallationEvidence> {
-  const [deployments, bridgeReachesTemporal, temporal] = await Promise.all([
+  const [deployments, bridgeReachesTemporal, bridgeHoldsLease, temporal] = await Promise.all([
     attempt('Deployments cannot be listed', listDeployments(cluster.kube)),
     attempt("the bridge's metrics cannot be read", readBridgeReachesTemporal(cluster.kube)),
+    attempt('Leases cannot be listed', readBridgeHoldsLease(cluster.kube)),
     probeTemporal(context, cluster),
   ]);
-  return { deployments, bridgeReachesTemporal, temporal, now: new Date() };
+  return { deployments, bridgeReachesTemporal, bridgeHoldsLease, temporal, now: new Date() };
 }
 
 const attempt = <T>(failure: string, read: Promise<T>): Promise<Evidence<T>> =>
@@ -51,11 +55,20 @@ async function listDeployments(kube: KubeClient): Promise<DeploymentHealth[]> {
   }));
 }
 
+/** A bridge that was killed leaves its Lease behind, so only a recent renewal counts. */
+async function readBridgeHoldsLease(kube: KubeClient): Promise<boolean> {
+  const { items } = await kube.list<KubeObject & { spec?: { renewTime?: string } }>(
+    { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' },
+    { labelSelector: BRIDGE_SELECTOR },
+  );
+  return items.some(({ spec }) => kube.now() - Date.parse(spec?.renewTime ?? '') <= MAX_LEASE_AGE_MS);
+}
+
 /** Pods stay ready during an outage of Temporal, so only the bridge's own check shows one. */
 async function readBridgeReachesTemporal(kube: KubeClient): Promise<boolean> {
   const { items } = await kube.list(
     { apiVersion: 'v1', kind: 'Pod' },
-    { labelSelector: `${NAME}=drover,${COMPONENT}=bridge`, fieldSelector: 'status.phase=Running' },
+    { labelSelector: BRIDGE_SELECTOR, fieldSelector: 'status.phase=Running' },
   );
   const pod = items.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata;
   if (pod === undefined) throw new Error('no bridge pod is running');

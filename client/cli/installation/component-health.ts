@@ -24,6 +24,8 @@ export interface InstallationEvidence {
   temporal: TemporalProbe;
   /** Whether a bridge's last check of Temporal succeeded. */
   bridgeReachesTemporal: Evidence<boolean>;
+  /** Whether a bridge has just renewed its Lease, which it does wherever it runs. */
+  bridgeHoldsLease: Evidence<boolean>;
   now: Date;
 }
 
@@ -41,18 +43,34 @@ export function evaluateComponents(evidence: InstallationEvidence): DoctorFindin
   ];
 }
 
-/** Deployments decide first, because they show a stopped process at once. A process outside the cluster has none. */
+/** A Deployment shows a stopped process at once, but only a poll shows that a ready one takes work. */
 function evaluateComponent(subject: Component, evidence: InstallationEvidence): DoctorFinding {
   const { deployments, temporal, now } = evidence;
   const deployed = evaluateDeployments(subject, deployments);
-  if (deployed !== undefined) return deployed;
-  if (temporal.kind === 'connected' && temporal.pollers.kind === 'read')
-    return evaluatePollers(subject, temporal.pollers.value, temporal.namespace, now);
-  if (deployments.kind === 'read' && deployments.value.length > 0)
+  const polled =
+    temporal.kind === 'connected' && temporal.pollers.kind === 'read'
+      ? evaluatePollers(subject, temporal.pollers.value, temporal.namespace, now)
+      : undefined;
+  if (deployed === undefined) return polled ?? evaluateUnseenComponent(subject, evidence);
+  if (deployed.level === 'problem' || polled?.level !== 'problem') return deployed;
+  return {
+    ...polled,
+    message: `${polled.message}, although ${deployed.message}`,
+    advice: `check the ${subject}'s log, and that it uses the same Temporal server and TEMPORAL_NAMESPACE as this command`,
+  };
+}
+
+/** Without a Deployment and without a list of pollers, only a bridge's Lease shows components outside the cluster. */
+function evaluateUnseenComponent(subject: Component, evidence: InstallationEvidence): DoctorFinding {
+  const { deployments, temporal, bridgeHoldsLease: lease } = evidence;
+  const hasBridge = lease.kind === 'read' && lease.value;
+  if (subject === 'bridge' && hasBridge) return { subject, level: 'ok', message: 'is renewing its Lease' };
+  const runsOutside = hasBridge && evaluateDeployments('bridge', deployments) === undefined;
+  if (deployments.kind === 'read' && !runsOutside)
     return {
       subject,
       level: 'problem',
-      message: `Drover is deployed in this cluster, but has no ${subject} Deployment`,
+      message: `the cluster has no ${subject} Deployment${lease.kind === 'unknown' ? `, and ${lease.why}` : ''}`,
       advice: `deploy one; if the ${subject} runs outside the cluster, ${ADDRESS_ADVICE}`,
     };
   const inCluster =
