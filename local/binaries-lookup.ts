@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { access } from 'node:fs/promises';
+import { access, readdir } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { recipeDigest, buildRecipes, type BuildRecipe } from './binaries-build.js';
 import { cacheDir } from './paths.js';
@@ -227,6 +227,18 @@ export async function cachedCopies(
   return copies
     .filter((_, index) => present[index])
     .sort((a, b) => compareVersions(parseVersion(b.version)!, parseVersion(a.version)!));
+}
+
+/** Finds a usable kwok that another release of Drover downloaded or built. kwok stores no data, so any will do. */
+export async function findOtherCachedKwok(env: NodeJS.ProcessEnv): Promise<FoundProgram | undefined> {
+  for (const folder of await readdir(cacheDir(env))) {
+    if (!/^kwok-\d+\.\d+\.\d+(-[0-9a-f]{8})?$/.test(folder)) continue;
+    const path = join(cacheDir(env), folder, 'kwok');
+    const version = await readProgramVersion('kwok', path);
+    if (version !== undefined && findVersionProblem('kwok', version) === undefined)
+      return { path, version: formatVersion(version), source: 'cache' };
+  }
+  return undefined;
 }
 
 function rejectPartialControlPlane(names: readonly ProgramName[], result: LookupResult): void {

@@ -10,6 +10,7 @@ import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { createDownloader } from '../runtime/download.js';
+import { findPrograms } from './binaries.js';
 import { findReleaseAsset } from './binaries-assets.js';
 import { installPrograms } from './binaries-install.js';
 import { lookupPrograms, programNames, type ProgramName } from './binaries-lookup.js';
@@ -168,3 +169,23 @@ it('uses a GitHub token only without a mirror', async () => {
   expect((await readDownloadSettings({ GITHUB_TOKEN: 't' })).githubToken).toBe('t');
   expect((await readDownloadSettings({ ...env, GITHUB_TOKEN: 't' })).githubToken).toBeUndefined();
 });
+
+it.each(['kwok-0.7.0', 'kwok-0.7.0-35800983'])(
+  'falls back to %s if kwok cannot be installed',
+  async (folder) => {
+    const path = join(cacheDir(env), folder, 'kwok');
+    const cache = (version: string) =>
+      writeFile(path, `#!/bin/sh\necho kwok version v${version}`, { mode: 0o755 });
+    const find = (...names: ProgramName[]) =>
+      findPrograms({ names, env, progress: ({ message }) => void messages.push(message) });
+    await mkdir(join(cacheDir(env), folder));
+    await cache('0.7.0');
+    expect(await find('kwok')).toEqual({ kwok: { path, version: '0.7.0', source: 'cache' } });
+    expect(requests).toEqual([KWOK]);
+    expect(messages.at(-1)).toContain('using the cached kwok 0.7.0');
+
+    await expect(find('kwok', 'etcd')).rejects.toThrow('cannot be installed');
+    await cache('0.6.0');
+    await expect(find('kwok')).rejects.toThrow('kwok cannot be installed');
+  },
+);

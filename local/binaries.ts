@@ -5,6 +5,7 @@ import { withCacheLock } from './binaries-cache.js';
 import { buildRecipe, installPrograms } from './binaries-install.js';
 import {
   buildFolder,
+  findOtherCachedKwok,
   type FoundProgram,
   isExecutable,
   lookupPrograms,
@@ -51,6 +52,13 @@ export async function findPrograms<Name extends ProgramName>(
     const downloader = createDownloader(env);
     try {
       await installPrograms(missing, { downloader, progress, env, atLeast });
+    } catch (error) {
+      const partial = await lookupPrograms(names, env, atLeast);
+      const kwok = missingIn(partial).join() === 'kwok' ? await findOtherCachedKwok(env) : undefined;
+      if (kwok === undefined) throw error;
+      const message = `using the cached kwok ${kwok.version} instead of ${versions.kwok}: ${errorMessage(error)}`;
+      progress({ kind: 'notice', subject: 'kwok', message });
+      return { ...partial.found, kwok } as Programs<Name>;
     } finally {
       await downloader.close();
     }
