@@ -1,4 +1,5 @@
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -19,14 +20,19 @@ async function start(paths: DataPaths, name: ProcessName): Promise<ProcessRecord
   const record = await startDetached({ name, command: 'sleep', args: ['600'], log: join(paths.root, 'log') });
   onTestFinished(async () => void (await stopProcess(record, 0)));
   const processes = { ...(await readState(paths.state))?.processes, [name]: record };
-  const mode = { ephemeral: true, cluster: 'embedded', temporal: 'embedded' };
+  const mode = { ephemeral: true, cluster: 'user: test', temporal: 'embedded' };
   await writeJson(paths.state, { version: 1, mode, ports: {}, processes });
   return record;
 }
 
-it('stops only the new processes, in every cluster, and keeps the record of one that had died', async () => {
+async function createPaths(): Promise<DataPaths> {
   const paths = dataPaths(await mkdtemp(join(tmpdir(), 'drover-undo-')));
   onTestFinished(() => rm(paths.root, { recursive: true }));
+  return paths;
+}
+
+it('stops only the new processes, in every cluster, and keeps the record of one that had died', async () => {
+  const paths = await createPaths();
   const worker = await start(paths, 'worker');
   await stopProcess(worker, 0);
   const running = await start(hubPaths(paths, 'old'), 'apiserver');
@@ -36,4 +42,28 @@ it('stops only the new processes, in every cluster, and keeps the record of one 
   expect(await undo()).toEqual(['new: apiserver', 'worker']);
   expect(await Promise.all([running, ...added].map(isRecordedProcessAlive))).toEqual([true, false, false]);
   expect((await readState(paths.state))?.processes).toEqual({ worker });
+});
+
+it('keeps the replacement of a running process', async () => {
+  const paths = await createPaths();
+  const old = await start(paths, 'bridge');
+  const undo = await prepareUndo(paths, () => undefined);
+  await stopProcess(old, 0);
+  const bridge = await start(paths, 'bridge');
+
+  expect(await undo()).toEqual([]);
+  expect(await isRecordedProcessAlive(bridge)).toBe(true);
+  expect((await readState(paths.state))?.processes).toEqual({ bridge });
+});
+
+it.each([false, true])('keeps credentials and ephemeral data only if it was up before: %s', async (wasUp) => {
+  const paths = await createPaths();
+  if (wasUp) await start(paths, 'bridge');
+  const undo = await prepareUndo(paths, () => undefined);
+  await start(paths, 'worker');
+  await writeFile(paths.kubeconfig, '');
+  for (const folder of [paths.etcdEphemeral, paths.logs]) await mkdir(folder, { recursive: true });
+
+  expect(await undo()).toEqual(['worker']);
+  expect([paths.kubeconfig, paths.etcdEphemeral, paths.logs].map(existsSync)).toEqual([wasUp, wasUp, true]);
 });

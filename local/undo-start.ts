@@ -2,31 +2,54 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { stopInOrder } from './down.js';
+import { stopEnvironment, stopInOrder } from './down.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import type { LocalProgress } from './progress.js';
-import { processNames, readState, writeJson, type LocalState } from './state.js';
+import {
+  isRecordedProcessAlive,
+  processNames,
+  readState,
+  writeJson,
+  type LocalState,
+  type ProcessName,
+} from './state.js';
+
+/** The processes of one cluster before the start. */
+interface Baseline {
+  records: LocalState['processes'];
+  alive: ProcessName[];
+}
 
 /**
  * Notes which processes are recorded now. The caller holds the data directory's lock.
  *
- * @returns a function that stops all processes that were recorded since, and returns their names
+ * @returns a function that stops the processes that were added since, and returns their names. It keeps the
+ *   replacement of a process that was running.
  */
 export async function prepareUndo(
   paths: DataPaths,
   progress: LocalProgress,
 ): Promise<() => Promise<string[]>> {
-  const before = new Map<string, LocalState['processes'] | undefined>();
-  for (const { file } of await listStateFiles(paths)) before.set(file, (await readState(file))?.processes);
+  const before = new Map<string, Baseline>();
+  for (const { file } of await listStateFiles(paths)) before.set(file, await readBaseline(file));
+  const wasDown = [...before.values()].every(({ records }) => Object.keys(records).length === 0);
   return async () => {
     const stopped: string[] = [];
     for (const { file, prefix } of await listStateFiles(paths)) {
       const report: LocalProgress = (event) => progress({ ...event, subject: prefix + event.subject });
-      const names = await stopNewProcesses(file, before.get(file) ?? {}, report);
+      const names = await stopNewProcesses(file, before.get(file) ?? { records: {}, alive: [] }, report);
       stopped.push(...names.map((name) => prefix + name));
     }
+    // A user does not run `down` after a failed start, so credentials and ephemeral data would stay.
+    if (wasDown) await stopEnvironment(paths, { progress });
     return stopped;
   };
+}
+
+async function readBaseline(file: string): Promise<Baseline> {
+  const records = (await readState(file))?.processes ?? {};
+  const isAlive = await Promise.all(processNames.map((name) => isRecordedProcessAlive(records[name])));
+  return { records, alive: processNames.filter((_, index) => isAlive[index]) };
 }
 
 /** Additional clusters come first, because hubs use the main etcd. */
@@ -41,18 +64,21 @@ async function listStateFiles(paths: DataPaths): Promise<{ file: string; prefix:
 
 async function stopNewProcesses(
   file: string,
-  before: LocalState['processes'],
+  { records, alive }: Baseline,
   progress: LocalProgress,
 ): Promise<string[]> {
   const state = await readState(file);
   if (state === undefined) return [];
   const { processes } = state;
   const names = processNames.filter(
-    (name) => processes[name] !== undefined && processes[name].startedAt !== before[name]?.startedAt,
+    (name) =>
+      !alive.includes(name) &&
+      processes[name] !== undefined &&
+      processes[name].startedAt !== records[name]?.startedAt,
   );
   await stopInOrder(Object.fromEntries(names.map((name) => [name, processes[name]])), { progress });
   // The record of a process that had died makes the next `up` restart it.
-  for (const name of names) processes[name] = before[name];
+  for (const name of names) processes[name] = records[name];
   await writeJson(file, state);
   return names;
 }

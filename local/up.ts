@@ -90,7 +90,7 @@ const portOwner: Readonly<Record<PortName, ProcessName>> = {
 /**
  * Starts Kubernetes, Temporal, the bridge and the worker, and returns when all of them are ready. Running processes are
  * left alone. Processes that have died are restarted with their previous ports and data. If the start fails, the
- * processes that this call started are stopped.
+ * processes that this call added are stopped.
  *
  * @throws Error with a user-facing message: what is missing or did not start, and how to fix it
  * @throws {@link UpInterrupted} if the signal aborts
@@ -158,7 +158,6 @@ async function startEnvironment(
   await stopClientsOfMovedPorts(state, previousPorts);
   await updateConsoleState(state, options);
   state.hubs = chooseHubs(state, options.hubs);
-  await chooseSystems(state, { placement, migration: state.hubs });
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
   await runner.save();
   await ensureSealKeyring(paths.sealKeyring);
@@ -212,6 +211,8 @@ async function startEnvironment(
       );
     }
     const operator = options.operator ?? (await findStartedOperator(state));
+    options.signal?.throwIfAborted();
+    await chooseSystems(state, { placement, migration: state.hubs });
     await startChildren({ ...options, operator }, runner, { cluster, temporal, namespace, paths, ports });
   } finally {
     await runner.save();
@@ -379,7 +380,7 @@ async function stopClientsOfMovedPorts(state: LocalState, previousPorts: LocalSt
 
 /**
  * Records which systems have a test environment here. A bridge that serves different systems is stopped, so that it is
- * restarted.
+ * restarted. Call it just before that restart, so that an earlier failure leaves the bridge running.
  */
 async function chooseSystems(
   state: LocalState,

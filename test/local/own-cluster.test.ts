@@ -7,7 +7,7 @@ import { buildCrd } from '../../api/core/crd.js';
 import { down, up } from '../../local/index.js';
 import { dataPaths } from '../../local/paths.js';
 import { isPortFree } from '../../local/ports.js';
-import { readState } from '../../local/state.js';
+import { isRecordedProcessAlive, readState, writeJson } from '../../local/state.js';
 import { beaconKind } from '../support/beacon/kind.js';
 import { servers } from '../support/servers.js';
 
@@ -46,6 +46,26 @@ it('stops the Temporal server that it started if the worker fails', async () => 
   const state = await readState(dataPaths(dataDir).state);
   expect(state?.processes).toEqual({});
   expect(await isPortFree(state!.ports.temporal!)).toBe(true);
+  await expect(readFile(dataPaths(dataDir).kubeconfig)).rejects.toThrow('ENOENT');
+});
+
+it('keeps a bridge if a start that changes its systems fails', async () => {
+  const program = `require('http').createServer((_, answer) => answer.end()).listen(process.env.DROVER_HEALTH_PORT, '127.0.0.1');`;
+  const { kubeconfig, temporal, temporalNamespace } = servers;
+  const bridge = { command: process.execPath, args: ['-e', program] };
+  const options = { dataDir, kubeconfig, temporal, temporalNamespace, bridge, progress };
+  await up(options);
+  const file = dataPaths(dataDir).state;
+  const before = (await readState(file))!;
+  await writeJson(file, { ...before, systems: ['placement'] });
+
+  await expect(up({ ...options, temporalNamespace: 'absent' })).rejects.toThrow('does not serve namespace');
+  expect(await isRecordedProcessAlive(before.processes.bridge)).toBe(true);
+
+  const worker = { command: process.execPath, args: ['-e', 'console.log("no license")'] };
+  await expect(up({ ...options, worker })).rejects.toThrow('no license');
+  expect(await isRecordedProcessAlive(before.processes.bridge)).toBe(false);
+  expect(await isRecordedProcessAlive((await readState(file))!.processes.bridge)).toBe(true);
 });
 
 it.for([undefined, 'true'])(
