@@ -160,7 +160,20 @@ const failedMount = {
   lastTimestamp: '2026-01-01T00:00:05Z',
 };
 
+const nth = (number: number, pod: Pod): Pod => ({
+  ...pod,
+  metadata: { name: `j-${number}`, uid: `${number}`, creationTimestamp: `2026-01-01T00:00:1${number}Z` },
+});
+const firstTry = nth(1, podIn('Failed', { state: exit(1) }));
+
 describe('the cause of a failure or timeout [S3.28]', () => {
+  it.each([
+    [creating, /^pod j-2, .*FailedMount.*; pod j-1, container c exited 1/],
+    [running, /^pod j-2: Running; pod j-1, container c exited 1/],
+  ])('names both a pod that hangs and the one that failed before it (%#)', async (retry, expected) => {
+    expect(await explainPodFailure(api([firstTry, nth(2, retry)], [failedMount]), job)).toMatch(expected);
+  });
+
   it('has the log of a container that hangs', async () => {
     expect(await explainPodFailure(api([running], [], 'waiting for a lock'), job)).toBe(
       'pod j-1: Running; last log lines: waiting for a lock',
@@ -225,6 +238,7 @@ describe('a pod that Kubernetes deletes before its Job fails [S3.28]', () => {
       [podIn('Running', { state: { running: {} }, lastState: exit(6) }), killed],
       'last exited 6 (Error); last log lines: cause',
     ],
+    ['a failed mount of a retry', [firstTry, deleted(nth(2, creating))], 'last warning: FailedMount'],
     ['a failed mount', [deleted(creating), killed], 'last warning: FailedMount'],
   ])('keeps its cause after %s', async (_, versions, expected) => {
     const stop = new AbortController();

@@ -30,9 +30,10 @@ export async function explainPodFailure(kube: KubeClient, job: Job, recorded?: R
     if (recorded === undefined) return describeFailedRead(reader, 'pods', error);
   }
   if (recorded !== undefined) pods = withRecordedPod(pods, recorded.pod);
-  const pod = selectPod(pods);
   const causes = await Promise.all([
-    pod && explainPod(reader, pod, pod === recorded?.pod ? await recorded.log : undefined),
+    ...selectPods(pods).map(async (pod) =>
+      explainPod(reader, pod, pod === recorded?.pod ? await recorded.log : undefined),
+    ),
     explainFailedCreate(reader, job.metadata, pods),
   ]);
   return causes.filter(Boolean).join('; ') || 'it has no pod left to inspect';
@@ -45,11 +46,22 @@ function withRecordedPod(pods: Pod[], recorded: Pod): Pod[] {
   return [recorded, ...pods.filter((pod) => pod !== current)];
 }
 
-/** Once a Job has failed, its controller deletes the other pods, so their exit codes are not the cause. */
-function selectPod(pods: readonly Pod[]): Pod | undefined {
+/** A pod that hangs explains a timeout, even if another pod has failed. It comes first, because messages are cut. */
+function selectPods(pods: readonly Pod[]): Pod[] {
   const newestFirst = pods.toSorted((a, b) =>
     (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
   );
+  const main = selectMainPod(newestFirst);
+  if (main === undefined) return [];
+  const hanging = isLivePod(main) ? undefined : newestFirst.find(isHanging);
+  return hanging === undefined ? [main] : [hanging, main];
+}
+
+const isHanging = (pod: Pod): boolean =>
+  pod.status?.phase === 'Pending' || (isLivePod(pod) && pod.metadata.deletionTimestamp === undefined);
+
+/** Once a Job has failed, its controller deletes the other pods, so their exit codes are not the cause. */
+function selectMainPod(newestFirst: readonly Pod[]): Pod | undefined {
   const failed = newestFirst.filter((pod) => pod.status?.phase === 'Failed' || findFailedRun(pod));
   return (
     failed.find(({ metadata }) => metadata.deletionTimestamp === undefined) ??

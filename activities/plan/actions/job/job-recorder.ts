@@ -48,7 +48,12 @@ function isBetterEvidence(pod: Pod, known: Pod | undefined): boolean {
     return known.status?.phase !== 'Pending' && findFailedRun(known) === undefined;
   // Of the pods that are deleted together one is enough, but a replacement supersedes a deleted pod.
   const { deletionTimestamp, creationTimestamp = '' } = known.metadata;
-  return deletionTimestamp !== undefined && (pod.metadata.creationTimestamp ?? '') > creationTimestamp;
+  // A failed pod that is not deleted needs no record, unlike a replacement that never started.
+  const isStuckRetry = known.status?.phase === 'Failed' && pod.status?.phase === 'Pending';
+  return (
+    (deletionTimestamp !== undefined || isStuckRetry) &&
+    (pod.metadata.creationTimestamp ?? '') > creationTimestamp
+  );
 }
 
 async function readLogOrKeep(
