@@ -36,16 +36,24 @@ export interface LogSource {
 const MAX_TAIL_CHARACTERS = 700;
 const MAX_EARLIER_LINE_CHARACTERS = 200;
 
+const splitLines = (text: string): string[] =>
+  text
+    .split(/[\r\n]/)
+    .map(printable)
+    .filter(Boolean);
+
+/** Lists the forms in which a diagnosis can quote a value, for a redactor. A log's tail may have only some of its lines. */
+export function listQuotedForms(value: string): string[] {
+  const lines = splitLines(value);
+  return [printable(value), lines.join(' | '), ...lines];
+}
+
 /**
  * Formats as many of the last lines as fit into a message. A long line loses its end and never its beginning, because
  * a redactor recognizes a cut secret only by its beginning.
  */
 export function formatLastLines(text: string): string {
-  const [last = '', ...earlier] = text
-    .split(/[\r\n]/)
-    .map(printable)
-    .filter(Boolean)
-    .reverse();
+  const [last = '', ...earlier] = splitLines(text).reverse();
   let tail = cutText(last, MAX_TAIL_CHARACTERS, '…');
   for (const line of earlier) {
     const longer = `${cutText(line, MAX_EARLIER_LINE_CHARACTERS, '…')} | ${tail}`;

@@ -1,4 +1,5 @@
 /** Removes secrets and response bodies from a report (O7.2). */
+import { listQuotedForms } from '../../core/pod-status.js';
 import { createSecretRedactor, REDACTED } from '../../core/redact.js';
 import { SECRET_NAME } from '../template/secret-names.js';
 import type { RunReport } from './document.js';
@@ -22,7 +23,8 @@ export function redactReport(report: RunReport, values: readonly (readonly [stri
     ...values,
   ]) {
     const text = typeof value === 'string' || typeof value === 'number' ? String(value) : '';
-    if (SECRET_NAME.test(name) && text !== 'true' && text !== 'false') secrets.add(text);
+    if (SECRET_NAME.test(name) && text !== 'true' && text !== 'false')
+      for (const form of [text, ...listQuotedForms(text)]) secrets.add(form);
   }
   const clean = <T>(value: T): T =>
     typeof value === 'string' ? (secrets.redact(value.replace(QUOTED_BODY, '$1')) as T) : value;
