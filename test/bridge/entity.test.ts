@@ -87,6 +87,13 @@ afterAll(async () => {
   worker?.shutdown();
   await working;
   await connection?.close();
+  // No controller is left to remove the finalizers, so the namespace would never finish terminating.
+  const { items } = await stack.kube.list(
+    { apiVersion: BEACON_API, kind: 'Beacon' },
+    { namespace: stack.namespace },
+  );
+  for (const { metadata } of items)
+    await stack.kube.patch(keyOf(metadata.name), { metadata: { finalizers: null } }, { kind: 'merge' });
   await stack.close();
 });
 

@@ -158,11 +158,27 @@ export async function openStack(
       poll(() => stack.get(execution), predicate, { timeoutMs, isFinal: hasEnded }),
     ended: (execution, timeoutMs = PATIENCE_MS) => poll(() => stack.get(execution), hasEnded, timeoutMs),
     async close() {
+      await orphanWorkspaces(kube, namespace);
       await kube.delete({ apiVersion: 'v1', kind: 'Namespace', name: namespace });
       await connection.close();
     },
   };
   return stack;
+}
+
+/**
+ * Admission refuses to delete a workspace that has resources. The namespace controller would then sweep all kinds every
+ * few seconds, for as long as the stack lives. Errors are ignored, because a test may have removed the CRD or the bridge.
+ */
+async function orphanWorkspaces(kube: KubeClient, namespace: string): Promise<void> {
+  const type = { apiVersion: 'iac.drover.dev/v1alpha1', kind: 'Workspace' };
+  const found = await kube.list(type, { namespace }).catch(() => undefined);
+  const orphan = { spec: { deletionPolicy: 'Orphan' } };
+  await Promise.allSettled(
+    (found?.items ?? []).map(({ metadata: { name } }) =>
+      kube.patch({ ...type, namespace, name }, orphan, { kind: 'merge' }),
+    ),
+  );
 }
 
 export const http = (name: string, url: string, more: Partial<Action> = {}): Action => ({
