@@ -195,7 +195,7 @@ describe('after kill -9', () => {
     expect(result.started).toHaveLength(9);
     expect(await kubectl('get', 'configmap', 'precious', '-o', 'jsonpath={.data.a}')).toBe('b');
     await create(job('afterwards', {}));
-    // This can take longer than 30 s for an unknown reason, so the error includes the state of the cluster.
+    // A restarted kwok runs pods only once it holds the node's Lease, so the error includes the Leases.
     const done = kubectl('wait', '--for=condition=Complete', 'job/afterwards', '--timeout=90s');
     await done.catch(async (error: unknown) => {
       const state = await kubectl('get', 'nodes,pods,leases', '--all-namespaces', '-o', 'yaml');

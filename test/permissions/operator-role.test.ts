@@ -18,7 +18,7 @@ import { createAccount, grant } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { servers } from '../support/servers.js';
 import { repairStack, stop } from '../support/stack-processes.js';
-import { condition, openStack, type Stack } from '../support/stack.js';
+import { condition, openStack, poll, type Stack } from '../support/stack.js';
 import { untilWaiting } from '../support/steering.js';
 import { iacObjects } from '../terraform/support/iac-objects.js';
 
@@ -134,7 +134,10 @@ it('drills, steers, approves and reverts a run, and verifies its report', async 
     expect(await cli(command)).not.toMatch(/forbidden/i);
   await untilWaiting(stack, run, 'Failure');
   await cli('skip first --action write --reason unneeded --yes');
-  await stack.until(run, (now) => condition(now, 'ReportStored')?.status === 'True');
+  await poll(
+    () => stack.get(run),
+    (now) => condition(now, 'ReportStored')?.status === 'True',
+  );
   expect(await cli('logs first -o json')).toContain('"source":"event"');
   await cli(`report get first --dir ${folder}/report`);
   expect(await cli('report key')).toContain('BEGIN PUBLIC KEY');

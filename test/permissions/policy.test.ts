@@ -247,8 +247,7 @@ describe('a policy', () => {
       await policy({ serviceAccounts: ['acts'] }, [other.namespace]);
       await poll(
         () => other.getPlan('p'),
-        (now) =>
-          condition(now, 'Ready')?.message.includes('may act as acts, but not as the controller') === true,
+        (now) => condition(now, 'Ready')?.message.includes('may act as acts, but not as test-plans') === true,
       );
     } finally {
       await other.close();
