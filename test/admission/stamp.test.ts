@@ -46,7 +46,7 @@ it('stamps the real user, whatever a create, patch or replace claims [SEC13]', a
   expect(execution.metadata.annotations).toEqual({
     [requestedBy]: 'alice',
     [requester]: expect.stringContaining('"groups":["system:masters","system:authenticated"]'),
-    [authorizedAs]: 'controller',
+    [authorizedAs]: `system:serviceaccount:${stack.namespace}:test-plans`,
     [ANNOTATIONS.admission]: expect.stringContaining('seal'),
     note: 'kept',
   });

@@ -9,7 +9,10 @@ import { openStack, type Stack } from '../support/stack.js';
 let stack: Stack;
 let dir: string;
 beforeEach(async () => {
-  [stack, dir] = await Promise.all([openStack('init'), mkdtemp(join(tmpdir(), 'drover-init-'))]);
+  [stack, dir] = await Promise.all([
+    openStack('init', { rbac: 'none' }),
+    mkdtemp(join(tmpdir(), 'drover-init-')),
+  ]);
 });
 afterEach(async () => {
   await Promise.all([stack.close(), rm(dir, { recursive: true, force: true })]);
@@ -26,7 +29,6 @@ async function readActiveSite(): Promise<string | undefined> {
   return (await stack.kube.get<{ data: { site: string } }>(key))?.data.site;
 }
 
-/** On a cluster the worker has only this ServiceAccount; in the local environment it is an administrator. */
 async function mayWorkerImpersonate(name: string): Promise<boolean> {
   const { status } = await stack.kube.raw<{ status: { allowed: boolean } }>({
     method: 'POST',

@@ -64,11 +64,12 @@ export const unique = (prefix: string): string => `${prefix}-${randomBytes(4).to
  *
  * @param options.admission `disabled` labels the namespace so that the webhooks skip it, to test how the bridge itself
  *   handles objects that admission would reject
+ * @param options.rbac `none` grants the bridge and the worker nothing in the namespace
  * @param options.at servers to use instead of the shared ones
  */
 export async function openStack(
   prefix = 't',
-  options: { admission?: 'disabled'; at?: { kubeconfig: string; temporal: string } } = {},
+  options: { admission?: 'disabled'; rbac?: 'none'; at?: { kubeconfig: string; temporal: string } } = {},
 ): Promise<Stack> {
   const { kubeconfig, temporal: address } = options.at ?? {
     kubeconfig: servers.kubeconfig,
@@ -85,7 +86,7 @@ export async function openStack(
   const labels: Record<string, string> =
     options.admission === undefined ? {} : { [LABELS.admission]: options.admission };
   await kube.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
-  await servePlanNamespace(kube, namespace);
+  if (options.rbac !== 'none') await servePlanNamespace(kube, namespace);
 
   const create = async <T>(object: unknown): Promise<T> => kube.create<T>(object as KubeObject);
   const dr = (kind: string, name: string, spec: unknown): unknown => ({
