@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from '../runtime/file-lock.js';
-import { dataPaths, type DataPaths } from './paths.js';
+import { dataPaths } from './paths.js';
 import { stopSimClusters } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';
 import type { LocalProgress } from './progress.js';
@@ -47,34 +47,28 @@ export async function down(options: DownOptions): Promise<DownResult> {
       subject: paths.root,
       message: `process ${pid} is working on this data dir; waiting for it`,
     });
-  return withLock(paths.lock, { timeoutMs: 10 * 60 * 1000, onWait }, () => stopEnvironment(paths, options));
-}
-
-/** Does the work of {@link down}. The caller holds the data directory's lock. */
-export async function stopEnvironment(
-  paths: DataPaths,
-  options: Omit<DownOptions, 'dataDir'>,
-): Promise<DownResult> {
-  const state = await readState(paths.state);
-  if (state === undefined) return { known: false, processes: {} };
-  const stopSite = (records: LocalState['processes'], site: string): Promise<unknown> =>
-    stopInOrder(records, {
-      ...options,
-      progress: (event) => options.progress({ ...event, subject: `${site}: ${event.subject}` }),
-    });
-  await stopSimClusters(paths, stopSite);
-  const processes = await stopInOrder(state.processes, options);
-  const stopped: LocalState = { ...state, processes: {} };
-  await writeJson(paths.state, stopped);
-  await rm(paths.endpoints, { force: true });
-  // Do not leave a copy of the user's own credentials behind.
-  if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
-  if (state.mode.ephemeral) {
-    await rm(paths.etcdEphemeral, { recursive: true, force: true });
-    await rm(paths.oceanbaseJournal, { force: true });
-    await rm(paths.server.storeEphemeral, { recursive: true, force: true });
-  }
-  return { known: true, processes };
+  return withLock(paths.lock, { timeoutMs: 10 * 60 * 1000, onWait }, async () => {
+    const state = await readState(paths.state);
+    if (state === undefined) return { known: false, processes: {} };
+    const stopSite = (records: LocalState['processes'], site: string): Promise<unknown> =>
+      stopInOrder(records, {
+        ...options,
+        progress: (event) => options.progress({ ...event, subject: `${site}: ${event.subject}` }),
+      });
+    await stopSimClusters(paths, stopSite);
+    const processes = await stopInOrder(state.processes, options);
+    const stopped: LocalState = { ...state, processes: {} };
+    await writeJson(paths.state, stopped);
+    await rm(paths.endpoints, { force: true });
+    // Do not leave a copy of the user's own credentials behind.
+    if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
+    if (state.mode.ephemeral) {
+      await rm(paths.etcdEphemeral, { recursive: true, force: true });
+      await rm(paths.oceanbaseJournal, { force: true });
+      await rm(paths.server.storeEphemeral, { recursive: true, force: true });
+    }
+    return { known: true, processes };
+  });
 }
 
 /** Stops the given processes, each before its dependencies. */

@@ -67,3 +67,14 @@ it.each([false, true])('keeps credentials and ephemeral data only if it was up b
   expect(await undo()).toEqual(['worker']);
   expect([paths.kubeconfig, paths.etcdEphemeral, paths.logs].map(existsSync)).toEqual([wasUp, wasUp, true]);
 });
+
+it('deletes nothing that existed before', async () => {
+  const paths = await createPaths();
+  await mkdir(paths.etcd, { recursive: true });
+  for (const file of [paths.kubeconfig, paths.oceanbaseJournal]) await writeFile(file, '');
+  const undo = await prepareUndo(paths, () => undefined);
+  await start(paths, 'worker');
+
+  await undo();
+  expect([paths.kubeconfig, paths.oceanbaseJournal].map(existsSync)).toEqual([true, true]);
+});

@@ -1,8 +1,8 @@
 /** Stops what a failed or interrupted `up` started, in a data directory and in those of its additional clusters. */
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { stopEnvironment, stopInOrder } from './down.js';
+import { stopInOrder } from './down.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import type { LocalProgress } from './progress.js';
 import {
@@ -33,6 +33,9 @@ export async function prepareUndo(
   const before = new Map<string, Baseline>();
   for (const { file } of await listStateFiles(paths)) before.set(file, await readBaseline(file));
   const wasDown = [...before.values()].every(({ records }) => Object.keys(records).length === 0);
+  const absent = [paths.kubeconfig, paths.etcdEphemeral, paths.server.storeEphemeral].filter(
+    (path) => !existsSync(path),
+  );
   return async () => {
     const stopped: string[] = [];
     for (const { file, prefix } of await listStateFiles(paths)) {
@@ -41,7 +44,7 @@ export async function prepareUndo(
       stopped.push(...names.map((name) => prefix + name));
     }
     // A user does not run `down` after a failed start, so credentials and ephemeral data would stay.
-    if (wasDown) await stopEnvironment(paths, { progress });
+    if (wasDown) for (const path of absent) await rm(path, { recursive: true, force: true });
     return stopped;
   };
 }

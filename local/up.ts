@@ -22,6 +22,7 @@ import { startSimClusters } from './placement/environment.js';
 import { choosePorts } from './ports.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
 import { awaitAllOrThrow, type LocalProgress } from './progress.js';
+import { refuseDataLoss } from './protect-data.js';
 import { ProcessRunner } from './runner.js';
 import { ensureSealKeyring } from './seal-keyring.js';
 import { startControlPlane } from './start-control-plane.js';
@@ -111,6 +112,7 @@ export async function up(options: UpOptions): Promise<UpResult> {
       message: `process ${pid} is working on this data dir; waiting for it`,
     });
   return withLock(paths.lock, { timeoutMs: lockTimeoutMs, onWait }, async () => {
+    await refuseDataLoss(paths, options);
     const undo = await prepareUndo(paths, options.progress);
     try {
       const result = await startEnvironment(options, paths);

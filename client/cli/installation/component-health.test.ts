@@ -30,7 +30,7 @@ const healthy = deployed({ bridge: 2, worker: 2 });
 
 it.each<[string, Facts, string]>([
   ['no permissions', {}, 'not-checked not-checked not-checked'],
-  ['no Deployments', deployed({}), 'problem problem not-checked'],
+  ['no Deployments and unreadable Leases', deployed({}), 'not-checked not-checked not-checked'],
   ['an uninstalled release', { ...deployed({}), ...lease(false) }, 'problem problem not-checked'],
   ['a Lease alone', { ...deployed({}), ...lease(true) }, 'ok not-checked not-checked'],
   ['pollers alone', { ...deployed({}), ...polled(1) }, 'ok ok ok'],

@@ -65,12 +65,13 @@ function evaluateUnseenComponent(subject: Component, evidence: InstallationEvide
   const { deployments, temporal, bridgeHoldsLease: lease } = evidence;
   const hasBridge = lease.kind === 'read' && lease.value;
   if (subject === 'bridge' && hasBridge) return { subject, level: 'ok', message: 'is renewing its Lease' };
-  const runsOutside = hasBridge && evaluateDeployments('bridge', deployments) === undefined;
-  if (deployments.kind === 'read' && !runsOutside)
+  const mayRunOutside =
+    (hasBridge || lease.kind === 'unknown') && evaluateDeployments('bridge', deployments) === undefined;
+  if (deployments.kind === 'read' && !mayRunOutside)
     return {
       subject,
       level: 'problem',
-      message: `the cluster has no ${subject} Deployment${lease.kind === 'unknown' ? `, and ${lease.why}` : ''}`,
+      message: `the cluster has no ${subject} Deployment`,
       advice: `deploy one; if the ${subject} runs outside the cluster, ${ADDRESS_ADVICE}`,
     };
   const inCluster =
