@@ -5,6 +5,7 @@ import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
 import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
+import { servePlanNamespace } from '../support/shipped-rbac.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
 
@@ -28,6 +29,7 @@ const move = (type: string, { namespace }: TestApplication, more: Partial<Action
 /** Creates a plan with one stage per list of actions. Its service account can only move these applications. */
 async function createPlan(apps: TestApplication[], ...stages: Action[][]) {
   const namespace = apps[0]?.namespace ?? '';
+  await servePlanNamespace(env.hub, namespace);
   const create = (kind: string, name: string, spec: object) =>
     env.hub.create({ apiVersion: API_VERSION, kind, metadata: { namespace, name }, spec });
   await env.hub.create({
