@@ -3,6 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { readEndpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
+import { droverIn } from '../support/drover-in.js';
 import { drover } from '../support/drover.js';
 import { servers } from '../support/servers.js';
 import { openStack, type Stack } from '../support/stack.js';
@@ -13,7 +14,8 @@ beforeAll(async () => {
 });
 afterAll(() => stack.close());
 
-const doctor = (...args: string[]) => drover('doctor', '--kubeconfig', servers.kubeconfig, ...args);
+const doctor = (...args: string[]) =>
+  droverIn(`${servers.dataDir}-unused`, 'doctor', '--kubeconfig', servers.kubeconfig, ...args);
 
 /** Creates a Deployment whose pods fit no node. */
 async function deploy(name: string, replicas: number, labels: Record<string, string>): Promise<void> {
@@ -41,6 +43,10 @@ it('finds a bridge and a worker outside the cluster through Temporal', async () 
   const { code, out } = await doctor('--temporal', endpoints!.temporal);
   expect(out).toMatch(/bridge +polled Temporal.*\n.*worker +polled Temporal.*\n.*temporal .* is reachable/);
   expect(code).toBe(0);
+});
+
+it('asks the Temporal server of a data directory that is up for this cluster', async () => {
+  expect((await drover('doctor', '--kubeconfig', servers.kubeconfig)).out).toMatch(/worker +polled Temporal/);
 });
 
 it('fails when Temporal does not respond at the given address', async () => {

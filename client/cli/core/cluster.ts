@@ -83,7 +83,7 @@ export async function openCluster(
 /**
  * After `up --use-current-cluster`, users keep passing that flag and expect the Temporal server and keys of that `up`.
  */
-async function findDataDirForServer(
+export async function findDataDirForServer(
   server: string,
   choice: ClusterChoice,
 ): Promise<ClusterConnection['local']> {

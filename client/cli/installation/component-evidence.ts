@@ -4,7 +4,7 @@ import { errorMessage } from '../../../api/core/errors.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { ClusterConnection } from '../core/cluster.js';
+import { findDataDirForServer, type ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../core/temporal.js';
 import type { DeploymentHealth, Evidence, InstallationEvidence, TemporalProbe } from './component-health.js';
@@ -26,11 +26,15 @@ export async function gatherEvidence(
   context: CommandContext,
   cluster: ClusterConnection,
 ): Promise<InstallationEvidence> {
+  // After `up --kubeconfig`, only the data directory's Temporal knows of the components.
+  const local =
+    cluster.local ??
+    (await findDataDirForServer(cluster.kube.server, { ...context.options, useCurrentCluster: true }));
   const [deployments, bridgeReachesTemporal, bridgeHoldsLease, temporal] = await Promise.all([
     attempt('Deployments cannot be listed', listDeployments(cluster.kube)),
     attempt("the bridge's metrics cannot be read", readBridgeReachesTemporal(cluster.kube)),
     attempt('Leases cannot be listed', readBridgeHoldsLease(cluster.kube)),
-    probeTemporal(context, cluster),
+    probeTemporal(context, { ...cluster, local }),
   ]);
   return { deployments, bridgeReachesTemporal, bridgeHoldsLease, temporal, now: new Date() };
 }
