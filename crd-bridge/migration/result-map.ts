@@ -6,7 +6,7 @@ import { parseClusterResults, mergeClusterResults } from '../../api/migration/re
 import type { Migration } from '../../api/migration/schema.js';
 import type { ClusterResults } from '../../api/migration/stages.js';
 import type { KubeClient } from '../../kube/client.js';
-import { KubeError } from '../../kube/error.js';
+import { isForbidden } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
 import { migrationObjectRef } from './state.js';
 
@@ -21,7 +21,11 @@ async function findResultMap(
   migration: Migration,
 ): Promise<{ map?: ConfigMap; data?: ConfigMap['data']; isForeign: boolean }> {
   const { namespace, name, uid } = migrationObjectRef(migration);
-  const map = await kube.get<ConfigMap>({ ...HUB_KINDS.configMap, namespace, name });
+  const map = await unlessTerminating(
+    kube,
+    namespace,
+    kube.get<ConfigMap>({ ...HUB_KINDS.configMap, namespace, name }),
+  );
   const owner = map?.metadata.ownerReferences?.find(({ kind }) => kind === MIGRATION.kind);
   return {
     map,
@@ -37,10 +41,7 @@ export const isResultNameTaken = async (kube: KubeClient, migration: Migration):
 export const loadClusterResults = async (kube: KubeClient, migration: Migration): Promise<ClusterResults> =>
   parseClusterResults((await findResultMap(kube, migration)).data);
 
-/**
- * Adds results. A terminating namespace rejects new ConfigMaps, which is ignored because the run must still be able to
- * end (M6.2).
- */
+/** Adds results. */
 export async function saveClusterResults(
   kube: KubeClient,
   migration: Migration,
@@ -51,15 +52,25 @@ export async function saveClusterResults(
   const data = mergeClusterResults(known, results);
   if (isForeign || canonicalJson(data) === canonicalJson(known)) return;
   const metadata = { ...map?.metadata, namespace, name, ownerReferences: [{ ...MIGRATION, name, uid }] };
+  const write = kube[map === undefined ? 'create' : 'replace']({ ...HUB_KINDS.configMap, metadata, data });
+  await unlessTerminating(kube, namespace, write);
+}
+
+/**
+ * A terminating namespace loses the ConfigMap and the RoleBinding that grants access to it, and rejects a new one. That
+ * is ignored, because the run must still be able to roll back and end (M6.2).
+ */
+async function unlessTerminating<T>(
+  kube: KubeClient,
+  name: string,
+  request: Promise<T>,
+): Promise<T | undefined> {
   try {
-    await kube[map === undefined ? 'create' : 'replace']({ ...HUB_KINDS.configMap, metadata, data });
+    return await request;
   } catch (error) {
-    if (
-      !(
-        error instanceof KubeError &&
-        error.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating')
-      )
-    )
-      throw error;
+    if (!isForbidden(error)) throw error;
+    const namespace = await kube.get({ ...HUB_KINDS.namespace, name });
+    if (namespace !== undefined && namespace.metadata.deletionTimestamp === undefined) throw error;
+    return undefined;
   }
 }
