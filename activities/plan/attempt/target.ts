@@ -94,7 +94,8 @@ function connect(
     // The address is checked on every connection, because a name may resolve differently later.
     connect: egress.connector({ insecure: false, onConnect: () => undefined, tls: cluster.tls }),
     // Enough for a watch and concurrent requests. More would not speed up an action.
-    connections: 16,
+    // A running Job holds two: one watch for itself, and one for its pods.
+    connections: 32,
   });
   const headers: Record<string, string> = {};
   if (cluster.token !== undefined) headers.authorization = `Bearer ${cluster.token}`;
