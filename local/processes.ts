@@ -156,3 +156,6 @@ async function fileSize(path: string): Promise<number> {
     () => 0,
   );
 }
+
+/** How long a process that is being restarted may take to stop, in milliseconds. */
+export const RESTART_GRACE_MS = 15_000;
