@@ -7,6 +7,7 @@ import type { Migration } from '../../api/migration/schema.js';
 import type { ClusterResults } from '../../api/migration/stages.js';
 import type { KubeClient } from '../../kube/client.js';
 import { isForbidden } from '../../kube/error.js';
+import { isNamespaceTerminating } from '../../kube/namespace.js';
 import type { KubeObject } from '../../kube/object.js';
 import { migrationObjectRef } from './state.js';
 
@@ -68,9 +69,7 @@ async function unlessTerminating<T>(
   try {
     return await request;
   } catch (error) {
-    if (!isForbidden(error)) throw error;
-    const namespace = await kube.get({ ...HUB_KINDS.namespace, name });
-    if (namespace !== undefined && namespace.metadata.deletionTimestamp === undefined) throw error;
-    return undefined;
+    if (isForbidden(error) && (await isNamespaceTerminating(kube, name))) return undefined;
+    throw error;
   }
 }

@@ -93,7 +93,6 @@ function connect(
   const agent = new Agent({
     // The address is checked on every connection, because a name may resolve differently later.
     connect: egress.connector({ insecure: false, onConnect: () => undefined, tls: cluster.tls }),
-    // Enough for a watch and concurrent requests. More would not speed up an action.
     // A running Job holds two: one watch for itself, and one for its pods.
     connections: 32,
   });

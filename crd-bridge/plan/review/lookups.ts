@@ -2,8 +2,8 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { WorkflowSpecLookup } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../api/plan/types.js';
-import type { KubeClient } from '../../../kube/client.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
+import { isNamespaceTerminating } from '../../../kube/namespace.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { DrDeps } from '../types.js';
 
@@ -85,12 +85,7 @@ export function createReviewLookups(deps: Pick<DrDeps, 'kube' | 'caches'>): Revi
       }
     },
     async isTerminating(namespace) {
-      return isNamespaceTerminating(kube, namespace);
+      return isNamespaceTerminating(kube, namespace, { timeoutMs: TIMEOUT_MS });
     },
   };
-}
-
-async function isNamespaceTerminating(kube: KubeClient, name: string): Promise<boolean> {
-  const namespace = await kube.get({ apiVersion: 'v1', kind: 'Namespace', name }, { timeoutMs: TIMEOUT_MS });
-  return namespace === undefined || namespace.metadata.deletionTimestamp !== undefined;
 }

@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findFailedRun } from '../../../../api/core/pod-status.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isRetryable, KubeError } from '../../../../kube/error.js';
+import { isForbidden, isRetryable } from '../../../../kube/error.js';
 import { createPodReader, readPodLog } from '../../../core/pod-diagnosis.js';
 import type { Evidence, Pod } from '../../../core/pod-diagnosis.js';
 import { streamObjects } from '../../objects/observe.js';
@@ -87,7 +87,7 @@ async function followPods(
       recordChanged(changed ? [changed] : [...all.values()]),
     );
   } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== 403) throw error;
+    if (!isForbidden(error)) throw error;
     for (;;) {
       recordChanged(await listJobPods(kube, job, { signal }).catch(ignoreOutage));
       await sleep(POLL_MS, undefined, { signal });
