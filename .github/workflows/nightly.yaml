@@ -35,8 +35,6 @@ jobs:
         with: { go-version: '1.26' }
       - uses: hashicorp/setup-terraform@b9cd54a3c349d3f38e8881555d616ced269862dd # v3.1.2
         with: { terraform_version: 1.11.4, terraform_wrapper: false }
-      - if: matrix.command == 'test:release'
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends prometheus
       - run: npm ci
       # The tests install Debian packages, build images and start a kubelet, all of which needs root.
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run ${{ matrix.command }}

@@ -8,11 +8,13 @@ import { run } from './image/tools.js';
 /** Debian's packages start no service if this script exits with 101. */
 const SERVICE_POLICY = '/usr/sbin/policy-rc.d';
 
+export const canInstallPackages = async (): Promise<boolean> =>
+  process.getuid?.() === 0 && (await findOnPath('apt-get', process.env)) !== undefined;
+
 /** @throws Error that explains what to install, if this user cannot install it */
 export async function ensureDatabasePrograms(): Promise<void> {
   const missing = await listMissingPackages();
-  const canInstall = process.getuid?.() === 0 && (await findOnPath('apt-get', process.env)) !== undefined;
-  if (missing.length > 0 && canInstall) await installWithoutServices(missing);
+  if (missing.length > 0 && (await canInstallPackages())) await installWithoutServices(missing);
   await findDatabasePrograms();
 }
 

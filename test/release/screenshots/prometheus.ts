@@ -4,8 +4,10 @@ import { once } from 'node:events';
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
+import { findOnPath } from '../../../local/binaries-lookup.js';
 import { choosePorts } from '../../../local/ports.js';
 import { ALERTS_FILE } from '../../../scripts/observability/files.js';
+import { canInstallPackages, installWithoutServices } from '../../support/database-programs.js';
 import { poll } from '../../support/poll.js';
 
 /** One series of a query result: its labels, and pairs of time in seconds and value. */
@@ -23,9 +25,11 @@ export interface Prometheus {
 
 /**
  * @param targets metrics URLs by component
- * @throws Error if Prometheus is not installed
+ * @throws Error if Prometheus is missing and this user cannot install it
  */
 export async function startPrometheus(folder: string, targets: Record<string, string>): Promise<Prometheus> {
+  if ((await findOnPath('prometheus', process.env)) === undefined && (await canInstallPackages()))
+    await installWithoutServices(['prometheus']);
   const config = {
     global: { scrape_interval: '1s', evaluation_interval: '1s' },
     rule_files: ['alerts.yaml'],
