@@ -1,24 +1,21 @@
 /** A hub migration in the console, on real hubs with simulated clusters. */
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
-import { startMigrationTestEnvironment } from '../migration/support/environment.js';
+import { sharedMigrationEnvironment } from '../migration/support/shared-environment.js';
 import { operate, see, seePhase, useBrowser } from './support/browser.js';
 import { startConsole } from '../../scripts/console-process.js';
 
 const openPage = useBrowser();
 
 it('shows a migration live, and cancels it [O10.13]', { timeout: 500_000 }, async () => {
-  const environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'hubs-')));
+  const environment = await sharedMigrationEnvironment();
   const site = await startConsole(dataPaths(environment.dataDir).kubeconfig);
-  onTestFinished(async () => void (await Promise.all([site.kill(), environment.close()])), 120_000);
+  onTestFinished(() => site.kill());
   const page = await openPage();
   await page.goto(site.link());
   const [cluster] = await environment.clusters(1, { reconnect: 'never' });
   const migration = await environment.migrate([cluster]);
-  await page.locator('.rows a').click();
+  await page.locator('.rows a', { hasText: migration.name }).click();
   await environment.waitUntilFlipped(cluster);
   await seePhase(page, 'Registering');
 

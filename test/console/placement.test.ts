@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
 import { TestApplication } from '../placement/support/application.js';
-import { startPlacementTestEnv } from '../placement/support/environment.js';
+import { sharedPlacementEnv } from '../placement/support/shared-environment.js';
 import { button, operate, see, seePhase, useBrowser } from './support/browser.js';
 import { startConsole } from '../../scripts/console-process.js';
 import { pathOf } from './support/samples.js';
@@ -10,9 +10,9 @@ import { pathOf } from './support/samples.js';
 const openPage = useBrowser();
 
 it('shows a failover live, and abandons the lost cluster [O10.13]', { timeout: 500_000 }, async () => {
-  const env = await startPlacementTestEnv();
+  const env = await sharedPlacementEnv();
   const site = await startConsole(dataPaths(env.dataDir).kubeconfig);
-  onTestFinished(async () => void (await Promise.all([site.kill(), env.close()])), 120_000);
+  onTestFinished(() => site.kill());
   const app = await new TestApplication(env, 'console').deploy();
   const page = await openPage();
   await page.goto(site.link(pathOf({ ...app.key, metadata: app.key })));
@@ -27,4 +27,6 @@ it('shows a failover live, and abandons the lost cluster [O10.13]', { timeout: 5
   await app.waitForCondition('Progressing', 'Idle');
   await button(page, 'Abandon').waitFor({ state: 'detached' });
   await see(page, 'Abandon', '.notice');
+  await env.restartKilled();
+  await app.remove();
 });

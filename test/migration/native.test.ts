@@ -3,10 +3,8 @@
  * cancellations end the migrations, so nothing here depends on timing. Deadlines are tested in test/fuzz/migration,
  * with a virtual clock.
  */
-import { mkdtemp, readFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readFile } from 'node:fs/promises';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
 import { ANNOTATIONS, LABELS } from '../../api/core/group.js';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
@@ -26,20 +24,19 @@ import {
 import {
   DISPOSABLE_NAMESPACE,
   randomName,
-  startMigrationTestEnvironment,
   reasonsOf,
   NO_ADMISSION_NAMESPACE,
   type MigrationHandle,
   type MigrationTestEnvironment,
 } from './support/environment.js';
+import { sharedMigrationEnvironment } from './support/shared-environment.js';
 
 let environment: MigrationTestEnvironment;
 
 beforeAll(async () => {
-  environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'hubs-')));
+  environment = await sharedMigrationEnvironment();
   await environment.createNamespace(NO_ADMISSION_NAMESPACE, { [LABELS.admission]: 'disabled' });
 }, 600_000);
-afterAll(() => environment.close());
 
 const drover = (line: string) => droverIn(environment.dataDir, ...line.split(' '));
 

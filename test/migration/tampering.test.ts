@@ -1,16 +1,9 @@
 /** Tampering on the global hub and in Temporal. Tampering on the managed hubs is tested in test/fuzz/migration. */
-import { mkdtemp } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { HUB_KINDS } from '../../api/migration/hub-kinds.js';
 import { droverIn } from '../support/drover-in.js';
-import {
-  startMigrationTestEnvironment,
-  reasonsOf,
-  type MigrationHandle,
-  type MigrationTestEnvironment,
-} from './support/environment.js';
+import { reasonsOf, type MigrationHandle, type MigrationTestEnvironment } from './support/environment.js';
+import { sharedMigrationEnvironment } from './support/shared-environment.js';
 
 let environment: MigrationTestEnvironment;
 
@@ -29,9 +22,8 @@ async function registering() {
 
 describe('a migration', () => {
   beforeAll(async () => {
-    environment = await startMigrationTestEnvironment(await mkdtemp(join(tmpdir(), 'tampering-')));
+    environment = await sharedMigrationEnvironment();
   }, 600_000);
-  afterAll(() => environment.close());
 
   it('completes even if its conditions are erased [M1.2] [M2.6]', async () => {
     const { cluster, migration } = await registering();

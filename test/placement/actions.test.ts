@@ -1,5 +1,5 @@
 /** The Failover and Relocate actions in DR plans (P15). */
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterEach, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import type { Action, ActionStatus, DRPlanExecution } from '../../api/plan/types.js';
@@ -7,14 +7,14 @@ import { droverIn } from '../support/drover-in.js';
 import { poll } from '../support/poll.js';
 import { servePlanNamespace } from '../support/shipped-rbac.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import type { PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
 });
 afterEach(() => env.reset());
-afterAll(() => env.close());
 
 const LONG_TIMEOUT = { timeout: 600_000 };
 const HOUR_MS = 3_600_000;

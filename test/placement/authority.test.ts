@@ -1,6 +1,6 @@
 /** Write authorization on a hub: isolation between tenants, and stale activity attempts. */
 import { pino } from 'pino';
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { beforeAll, describe, it } from 'vitest';
 import { writePlacementDecision } from '../../activities/placement/decision.js';
 import { createPlacementHubClient } from '../../activities/placement/hub.js';
 import { readDrpcContext } from '../../activities/placement/drpc-context.js';
@@ -14,14 +14,14 @@ import { sampleProtection } from '../../local/placement/sample.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
 import { buildApplicationSet, installApplicationSetCrd } from './support/application-sets.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import type { PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
   await installApplicationSetCrd(env.hub);
 });
-afterAll(() => env.close());
 
 const RECIPE_CRD = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -102,6 +102,7 @@ describe.concurrent('on one hub', { timeout: 400_000 }, () => {
       await writePlacementDecision(hub, place, { wanted: { current: 'west', retained: [] }, token }),
     ]).toMatchObject([{ kind: 'Superseded' }, { kind: 'Superseded' }]);
     await app.waitUntilIdleOn('east');
+    await app.remove();
   });
 
   it("a tenant's ApplicationSet grants no access to another namespace [P1.6]", async ({ expect }) => {
@@ -151,6 +152,7 @@ describe.concurrent('on one hub', { timeout: 400_000 }, () => {
       (found) => found === undefined,
     );
     expect(await objects()).toEqual(before);
+    await app.remove();
   });
 
   it('the namespaces of a discovered application and its Recipe are copied to its peer [P2.7] [P5.1] [P18.7]', async ({

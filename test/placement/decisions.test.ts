@@ -1,23 +1,23 @@
 /** PlacementRule, and the guard against hand edits of the decisions. */
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { PLACEMENT_RULE, clustersInRule, type PlacementRule } from '../../api/placement/placement-rule.js';
 import type { ObjectKey } from '../../kube/object.js';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import type { PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 
 const ALLOW_EDIT = 'dr.bkbcs.tencent.com/allow-edit';
 let env: PlacementTestEnv;
-beforeAll(async () => void (env = await startPlacementTestEnv()));
-afterAll(() => env.close());
+beforeAll(async () => void (env = await sharedPlacementEnv()));
 
 const patch = (key: ObjectKey, body: object) => env.hub.patch(key, body, { kind: 'merge' });
 const setDecisions = (key: ObjectKey, decisions: object[]) =>
   env.hub.patch(key, { status: { decisions } }, { kind: 'merge', subresource: 'status' });
 const readRule = async (key: ObjectKey) => (await env.hub.get<PlacementRule>(key)) as PlacementRule;
 
-it.concurrent('moves an application by its PlacementRule, and releases the rule [P20.1] [P20.2] [P20.3] [P20.4] [P20.5] [P26.1]', async () => {
+it('moves an application by its PlacementRule, and releases the rule [P20.1] [P20.2] [P20.3] [P20.4] [P20.5] [P26.1]', async () => {
   const app = await new TestApplication(env, 'rule').deploy({
     spec: { placementRef: { kind: 'PlacementRule', name: 'app' } },
   });
@@ -62,6 +62,7 @@ it.concurrent('moves an application by its PlacementRule, and releases the rule 
     ),
   ).toBeUndefined();
   expect(await env.hub.get({ ...PLACEMENT_RULE, ...clone })).toBeUndefined();
+  await app.remove();
 }, 300_000);
 
 it('rejects hand edits of a decision, unless they are allowed or Drover is down [P26.1] [P26.2] [P26.3]', async () => {
@@ -91,4 +92,6 @@ it('rejects hand edits of a decision, unless they are allowed or Drover is down 
   await env.kill('bridge');
   await setDecisions(key, both);
   expect(await app.decisions()).toEqual(['east', 'west']);
+  await env.restartKilled();
+  await app.remove();
 }, 300_000);

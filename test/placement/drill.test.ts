@@ -6,20 +6,18 @@ import { steer, untilWaiting } from '../support/steering.js';
 import { readEndpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import type { PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 
 let env: PlacementTestEnv;
 let stack: Stack;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
   const paths = dataPaths(env.dataDir);
   const { temporal } = await readEndpoints(paths.endpoints);
   stack = await openStack('drill', { at: { kubeconfig: paths.kubeconfig, temporal } });
 });
-afterAll(async () => {
-  await stack.close();
-  await env.close();
-});
+afterAll(() => stack.close());
 
 it(
   'tests the failover of a listed placement, ends the test, and refuses any other [O4.3] [O4.7]',
@@ -51,5 +49,6 @@ it(
     expect(condition(await stack.ended(held), 'CleanedUp').reason).toBe('Undone');
     expect((await listed.waitUntilIdleOn('east')).status.phase).toBe('Deployed');
     expect((await other.get()).metadata.generation).toBe(1);
+    await Promise.all(apps.map((app) => app.remove()));
   },
 );

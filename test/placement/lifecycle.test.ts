@@ -2,7 +2,7 @@
  * The placement lifecycle on a real hub with two simulated clusters. I1 to I5 and the volume data are checked whenever
  * a placement becomes idle [P4.3].
  */
-import { afterAll, beforeAll, describe, it } from 'vitest';
+import { beforeAll, describe, it } from 'vitest';
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { LABELS } from '../../api/core/group.js';
 import { findRamenCondition } from '../../api/placement/control.js';
@@ -12,13 +12,13 @@ import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { readState } from '../../local/state.js';
 import { droverIn } from '../support/drover-in.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import type { PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
 });
-afterAll(() => env.close());
 
 describe.concurrent('with both clusters healthy', { timeout: 400_000 }, () => {
   it('deploy, failover, relocate and delete match the golden traces (Ramen 340, 715, 1880, 2268) [P1.1] [P4.2] [P4.3] [P10.1] [P10.2] [P12.1]', async ({

@@ -1,5 +1,5 @@
 /** Components of the simulated clusters crash in the middle of an operation without losing data. */
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterEach, beforeAll, expect, it } from 'vitest';
 import {
   isVrgProtected,
   isVrgReady,
@@ -7,20 +7,15 @@ import {
   createManualApplication,
   type ManualApplication,
 } from './support/manual-application.js';
-import {
-  startPlacementTestEnv,
-  type SimClusterProcess,
-  type PlacementTestEnv,
-  type TestSite,
-} from './support/environment.js';
+import type { SimClusterProcess, PlacementTestEnv, TestSite } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 import { watchVolumes } from './support/watcher.js';
 
 const HOUR_MS = 3_600_000;
 let env: PlacementTestEnv;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
 });
-afterAll(() => env.close());
 let app: ManualApplication | undefined;
 afterEach(async () => {
   await app?.close();

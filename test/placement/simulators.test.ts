@@ -1,5 +1,5 @@
 /** Tests that the simulated clusters behave like real ones, and lose data where real ones would. */
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { SIM_KINDS } from '../../local/placement/kinds.js';
 import { listSimS3Keys } from '../../local/placement/s3.js';
 import { poll } from '../support/poll.js';
@@ -10,15 +10,15 @@ import {
   createManualApplication,
   type ManualApplication,
 } from './support/manual-application.js';
-import { findLostLines, startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import { findLostLines, type PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 import { watchVolumes } from './support/watcher.js';
 
 let env: PlacementTestEnv;
 let app: ManualApplication | undefined;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
 });
-afterAll(() => env.close());
 afterEach(async () => {
   await app?.close();
   app = undefined;

@@ -1,6 +1,6 @@
 /** Slow, faulty or lost clusters, and manual interference. Every wait must report its cause and be resolvable. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { findRamenCondition, primaryClusterOf, isDrpcIdle } from '../../api/placement/control.js';
 import { RAMEN_API, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { DRCluster } from '../../api/placement/types.js';
@@ -8,22 +8,103 @@ import { applyObject, readObjects } from '../../local/apply.js';
 import { SIM_KINDS, type SimDecision } from '../../local/placement/kinds.js';
 import { poll } from '../support/poll.js';
 import { TestApplication } from './support/application.js';
-import { startPlacementTestEnv, type PlacementTestEnv } from './support/environment.js';
+import type { PlacementTestEnv } from './support/environment.js';
+import { sharedPlacementEnv } from './support/shared-environment.js';
 
 let env: PlacementTestEnv;
 beforeAll(async () => {
-  env = await startPlacementTestEnv();
+  env = await sharedPlacementEnv();
 });
-afterEach(() => env.reset());
-afterAll(() => env.close());
 
 const LONG_TIMEOUT = { timeout: 600_000 };
 const HOUR_MS = 3_600_000;
 
-it(
-  'waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2]',
-  LONG_TIMEOUT,
-  async () => {
+describe.concurrent('on healthy clusters', LONG_TIMEOUT, () => {
+  it('follows the last of 100 rapid edits while views are deleted every second (Ramen 347) [P9.3]', async ({
+    expect,
+  }) => {
+    const app = await new TestApplication(env, 'edits').deploy();
+    const done = new AbortController();
+    const deletingViews = (async () => {
+      for (let n = 0; n < 300 && !done.signal.aborted; n += 1)
+        await Promise.all([
+          env.hub.delete(app.viewKey('east')),
+          env.hub.delete(app.viewKey('west')),
+          sleep(1000),
+        ]);
+    })();
+    await Promise.all(Array.from({ length: 99 }, (_, n) => app.relocate(n % 2 === 0 ? 'west' : 'east')));
+    await app.relocate('west');
+    await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west').finally(() => done.abort());
+    await deletingViews;
+    expect((await app.waitUntilIdleOn('west')).status?.phase).toBe('Relocated');
+    await app.remove();
+  });
+
+  it('repairs an edited ManifestWork, and waits for one that a foreign finalizer blocks [P3.1] [P3.8] [P3.10]', async ({
+    expect,
+  }) => {
+    const app = await new TestApplication(env, 'held').deploy();
+    const edit = (...operations: object[]) =>
+      env.hub.patch(app.workKey('west'), operations, { kind: 'json' });
+    await edit(
+      { op: 'add', path: '/spec/workload/manifests/0/spec/runFinalSync', value: true },
+      { op: 'add', path: '/metadata/finalizers/-', value: 'example.com/held' },
+    );
+    await app.waitForEvent('DRPCDriftRepaired', 'runFinalSync in the ManifestWork of west was changed');
+    await env.hub.delete(app.workKey('west'));
+    await app.waitForCondition('PeerReady', 'NotSecondary');
+    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toMatch(/step Drift, .*example.com\/held/);
+    await app.failOver('west');
+    await app.waitUntilWaitingAt('F1');
+    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toContain('is being deleted');
+    await edit({ op: 'remove', path: '/metadata/finalizers' });
+    await app.waitUntilIdleOn('west');
+    await app.remove();
+  });
+
+  it('waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]', async ({
+    expect,
+  }) => {
+    const app = await new TestApplication(env, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
+    expect(await app.waitForCondition('Available', 'Error')).toContain('DRPolicy "late" does not exist');
+    const policy = { apiVersion: RAMEN_API, kind: 'DRPolicy' };
+    await env.hub.create({
+      ...policy,
+      metadata: { name: 'late' },
+      spec: { drClusters: ['east', 'west'], schedulingInterval: '1m' },
+    });
+    await app.waitUntilIdleOn('east');
+    await env.hub.delete({ ...policy, name: 'late' });
+    await app.test('west');
+    await app.failOver('west');
+    await app.waitUntilIdleOn('west');
+    await app.remove();
+    await poll(
+      () => env.hub.get({ ...policy, name: 'late' }),
+      (found) => found === undefined,
+    );
+  });
+
+  it.for([
+    ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }], 'none with east retained'],
+    ['removed', null, 'none'],
+  ] as const)(
+    'rewrites a decision that is %s while the placement is idle and not polling [P3.8] [P11.1]',
+    async ([, decisions, expected], { expect }) => {
+      const app = await new TestApplication(env, 'edited').deploy();
+      await app.editDecisions(decisions);
+      await app.waitForEvent('DRPCDriftRepaired', `the decision is ${expected} and should be east`);
+      expect(await app.decisions()).toEqual(['east']);
+      await app.remove();
+    },
+  );
+});
+
+describe('on faulty clusters', LONG_TIMEOUT, () => {
+  afterEach(() => env.reset());
+
+  it('waits for fencing in a Metro failover, and keeps the fence while the old primary could write (Ramen 619) [P6.1] [P14.2]', async () => {
     const app = await new TestApplication(env, 'metro').deploy({
       storageClass: 'metro',
       spec: { drPolicyRef: { name: 'metro' } },
@@ -53,13 +134,9 @@ it(
     await app.relocate('east');
     await app.waitUntilIdleOn('east');
     await app.remove();
-  },
-);
+  });
 
-it(
-  'shares a MaintenanceMode, lets the user skip it, and deletes it with its last claim (Ramen 2348, 2390, 2401) [P11.3] [P14.3]',
-  LONG_TIMEOUT,
-  async () => {
+  it('shares a MaintenanceMode, lets the user skip it, and deletes it with its last claim (Ramen 2348, 2390, 2401) [P11.3] [P14.3]', async () => {
     const deploy = () => new TestApplication(env, 'mode').deploy({ storageClass: 'regional-mode' });
     const [skipping, waiting] = await Promise.all([deploy(), deploy()]);
     const mode = () =>
@@ -77,13 +154,9 @@ it(
     await waiting.waitUntilIdleOn('west');
     await poll(mode, (work) => work === undefined);
     await Promise.all([skipping.remove(), waiting.remove()]);
-  },
-);
+  });
 
-it(
-  'reverses a relocate that is stuck in its final sync, and reports undeleted claims (Ramen 398, 1791, 2381) [P3.6] [P9.2]',
-  LONG_TIMEOUT,
-  async () => {
+  it('reverses a relocate that is stuck in its final sync, and reports undeleted claims (Ramen 398, 1791, 2381) [P3.6] [P9.2]', async () => {
     const app = await new TestApplication(env, 'turn').deploy();
     await env.east.updateSettings({ finalSyncDelay: HOUR_MS, keepPvcs: true });
     await app.relocate('west');
@@ -100,13 +173,9 @@ it(
       (seconds) => seconds === 30,
     );
     await app.remove();
-  },
-);
+  });
 
-it(
-  'keeps the workload and its data on a failover back after west fails too, whether requested before or after east returns [P9.3]',
-  LONG_TIMEOUT,
-  async () => {
+  it('keeps the workload and its data on a failover back after west fails too, whether requested before or after east returns [P9.3]', async () => {
     const [before, after] = await Promise.all([
       new TestApplication(env, 'before').deploy(),
       new TestApplication(env, 'after').deploy(),
@@ -138,13 +207,9 @@ it(
     for (const app of apps) await app.waitUntilIdleOn('east');
     expect(await workloads()).toEqual(running);
     await Promise.all(apps.map((app) => app.remove()));
-  },
-);
+  });
 
-it(
-  'does not proceed on stale or malformed views, an unknown state or a rejected manifest (Ramen 254, 1020, 1479, 2826) [P3.3] [P3.4] [P3.5]',
-  LONG_TIMEOUT,
-  async () => {
+  it('does not proceed on stale or malformed views, an unknown state or a rejected manifest (Ramen 254, 1020, 1479, 2826) [P3.3] [P3.4] [P3.5]', async () => {
     const app = await new TestApplication(env, 'views').deploy();
     const waitForStuckMessage = (text: string) =>
       app.until((now) => findRamenCondition(now, 'Stuck')?.message?.includes(text) === true);
@@ -163,36 +228,9 @@ it(
     await env.west.updateSettings({ applyRefused: '' });
     await app.waitUntilIdleOn('west');
     await app.remove();
-  },
-);
+  });
 
-it(
-  'follows the last of 100 rapid edits while views are deleted every second (Ramen 347) [P9.3]',
-  LONG_TIMEOUT,
-  async () => {
-    const app = await new TestApplication(env, 'edits').deploy();
-    const done = new AbortController();
-    const deletingViews = (async () => {
-      for (let n = 0; n < 300 && !done.signal.aborted; n += 1)
-        await Promise.all([
-          env.hub.delete(app.viewKey('east')),
-          env.hub.delete(app.viewKey('west')),
-          sleep(1000),
-        ]);
-    })();
-    await Promise.all(Array.from({ length: 99 }, (_, n) => app.relocate(n % 2 === 0 ? 'west' : 'east')));
-    await app.relocate('west');
-    await app.until((now) => isDrpcIdle(now) && primaryClusterOf(now) === 'west').finally(() => done.abort());
-    await deletingViews;
-    expect((await app.waitUntilIdleOn('west')).status?.phase).toBe('Relocated');
-    await app.remove();
-  },
-);
-
-it(
-  'finishes a failover although its decision is edited and its Placement is deleted midway [P3.8] [P12.1]',
-  LONG_TIMEOUT,
-  async () => {
+  it('finishes a failover although its decision is edited and its Placement is deleted midway [P3.8] [P12.1]', async () => {
     const app = await new TestApplication(env, 'meddled').deploy();
     await env.west.updateSettings({ restoreDelay: HOUR_MS });
     await app.failOver('west');
@@ -207,37 +245,9 @@ it(
     expect(app.trace()).toContain('FailedOver Completed TT');
     expect(app.violations()).toEqual([]);
     await app.remove();
-  },
-);
+  });
 
-it(
-  'repairs an edited ManifestWork, and waits for one that a foreign finalizer blocks [P3.1] [P3.8] [P3.10]',
-  LONG_TIMEOUT,
-  async () => {
-    const app = await new TestApplication(env, 'held').deploy();
-    const edit = (...operations: object[]) =>
-      env.hub.patch(app.workKey('west'), operations, { kind: 'json' });
-    await edit(
-      { op: 'add', path: '/spec/workload/manifests/0/spec/runFinalSync', value: true },
-      { op: 'add', path: '/metadata/finalizers/-', value: 'example.com/held' },
-    );
-    await app.waitForEvent('DRPCDriftRepaired', 'runFinalSync in the ManifestWork of west was changed');
-    await env.hub.delete(app.workKey('west'));
-    await app.waitForCondition('PeerReady', 'NotSecondary');
-    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toMatch(/step Drift, .*example.com\/held/);
-    await app.failOver('west');
-    await app.waitUntilWaitingAt('F1');
-    expect(await app.waitForCondition('Stuck', 'WorkConflict')).toContain('is being deleted');
-    await edit({ op: 'remove', path: '/metadata/finalizers' });
-    await app.waitUntilIdleOn('west');
-    await app.remove();
-  },
-);
-
-it(
-  'removes a second decision, ignores an empty PlacementDecision, and restores a removed label [P3.8]',
-  LONG_TIMEOUT,
-  async () => {
+  it('removes a second decision, ignores an empty PlacementDecision, and restores a removed label [P3.8]', async () => {
     const app = await new TestApplication(env, 'strays').deploy();
     const { namespace } = app;
     const keyOf = (n: number) => ({ ...SIM_KINDS.decision, namespace, name: `app-decision-${n}` });
@@ -257,60 +267,20 @@ it(
     expect((await env.hub.get(keyOf(1)))?.metadata.labels).toEqual(labels);
     await env.reset();
     await app.remove();
-  },
-);
-
-it('reports a service account that lacks permissions in status [P1.7] [P11.2]', LONG_TIMEOUT, async () => {
-  await env.hub.delete({
-    apiVersion: 'rbac.authorization.k8s.io/v1',
-    kind: 'ClusterRoleBinding',
-    name: 'drover-placement',
   });
-  const app = await new TestApplication(env, 'rbac').create();
-  expect(await app.waitForCondition('Stuck', 'Forbidden')).toContain(
-    'system:serviceaccount:drover-system:drover-placement',
-  );
-  for (const object of await readObjects('deploy/placement')) await applyObject(env.hub, object);
-  await app.waitUntilIdleOn('east');
-  await app.remove();
-});
 
-it(
-  'waits for a missing DRPolicy, and blocks its deletion while it is referenced [P2.2] [P14.1]',
-  LONG_TIMEOUT,
-  async () => {
-    const app = await new TestApplication(env, 'late').create({ spec: { drPolicyRef: { name: 'late' } } });
-    expect(await app.waitForCondition('Available', 'Error')).toContain('DRPolicy "late" does not exist');
-    const policy = { apiVersion: RAMEN_API, kind: 'DRPolicy' };
-    await env.hub.create({
-      ...policy,
-      metadata: { name: 'late' },
-      spec: { drClusters: ['east', 'west'], schedulingInterval: '1m' },
+  it('reports a service account that lacks permissions in status [P1.7] [P11.2]', async () => {
+    await env.hub.delete({
+      apiVersion: 'rbac.authorization.k8s.io/v1',
+      kind: 'ClusterRoleBinding',
+      name: 'drover-placement',
     });
-    await app.waitUntilIdleOn('east');
-    await env.hub.delete({ ...policy, name: 'late' });
-    await app.test('west');
-    await app.failOver('west');
-    await app.waitUntilIdleOn('west');
-    await app.remove();
-    await poll(
-      () => env.hub.get({ ...policy, name: 'late' }),
-      (found) => found === undefined,
+    const app = await new TestApplication(env, 'rbac').create();
+    expect(await app.waitForCondition('Stuck', 'Forbidden')).toContain(
+      'system:serviceaccount:drover-system:drover-placement',
     );
-  },
-);
-
-it.for([
-  ['edited', [{ clusterName: 'east', reason: 'RetainedForFailover' }], 'none with east retained'],
-  ['removed', null, 'none'],
-] as const)(
-  'rewrites a decision that is %s while the placement is idle and not polling [P3.8] [P11.1]',
-  LONG_TIMEOUT,
-  async ([, decisions, expected]) => {
-    const app = await new TestApplication(env, 'edited').deploy();
-    await app.editDecisions(decisions);
-    await app.waitForEvent('DRPCDriftRepaired', `the decision is ${expected} and should be east`);
-    expect(await app.decisions()).toEqual(['east']);
+    for (const object of await readObjects('deploy/placement')) await applyObject(env.hub, object);
+    await app.waitUntilIdleOn('east');
     await app.remove();
-  },
-);
+  });
+});

@@ -1,8 +1,9 @@
 import { relative } from 'node:path';
 import { expect, inject, vi } from 'vitest';
 import { groupOf } from '../../scripts/verify/test-files.js';
+import { environmentOf } from './environment-of.js';
+import { closeEnvironmentUnless } from './kept-environment.js';
 import { resetServers } from './servers.js';
-import { usesPlanStack } from './uses-plan-stack.js';
 
 /** The timeout of tests and hooks, for groups whose tests take minutes. */
 const TIMEOUT_MINUTES: Partial<Record<string, number>> = { release: 20, load: 90 };
@@ -13,4 +14,6 @@ if (minutes !== undefined) vi.setConfig({ testTimeout: minutes * 60_000, hookTim
 
 // Temporary files that tests create are removed with the run's directory.
 process.env.TMPDIR = inject('stacks').root;
-if (usesPlanStack(file)) await resetServers();
+const environment = environmentOf(file);
+await closeEnvironmentUnless(environment);
+if (environment === 'plans') await resetServers();

@@ -1,5 +1,4 @@
 /** Helpers for end-to-end tests that create objects in the running stack and wait for their phases. */
-import { randomBytes } from 'node:crypto';
 import { Client, Connection } from '@temporalio/client';
 import { parseAllDocuments } from 'yaml';
 import { API_VERSION, LABELS } from '../../api/core/group.js';
@@ -21,8 +20,9 @@ import { compressingConverter } from '../../runtime/compression.js';
 import { PATIENCE_MS, poll } from './poll.js';
 import { servers } from './servers.js';
 import { servePlanNamespace } from './shipped-rbac.js';
+import { unique } from './unique.js';
 
-export { poll };
+export { poll, unique };
 
 export interface Stack {
   kube: KubeClient;
@@ -56,8 +56,6 @@ export interface Stack {
 }
 
 const hasEnded = ({ status }: DRPlanExecution): boolean => isTerminalExecution(status?.phase);
-
-export const unique = (prefix: string): string => `${prefix}-${randomBytes(4).toString('hex')}`;
 
 /**
  * Connects to the stack and creates a dedicated namespace.

@@ -5,7 +5,8 @@ import { SIM_KINDS } from '../../../local/placement/kinds.js';
 import { s3ProfileNameOf } from '../../../local/placement/hub-objects.js';
 import { SIM_CLUSTERS } from '../../../local/placement/records.js';
 import { sampleApplication } from '../../../local/placement/sample.js';
-import { poll, unique } from '../../support/stack.js';
+import { poll } from '../../support/poll.js';
+import { unique } from '../../support/unique.js';
 import type { SimClusterName, PlacementTestEnv, TestSite } from './environment.js';
 
 /** The desired state in a VRG manifest. */
