@@ -26,9 +26,9 @@ import { logResult } from '../soak/sizes.js';
 const SYSTEM = 'drover-system';
 const SHOP = 'shop';
 const FIRST_RUN = 'switch-1';
-/** The number of runs that are active during the upgrade. Each waits long enough to span both releases. */
+/** The number of runs that are active during the upgrade. Each waits for a ConfigMap that is created after it. */
 const LOAD = 12;
-const WAIT = '20s';
+const UPGRADED = { apiVersion: 'v1', kind: 'ConfigMap', name: 'upgraded' };
 
 interface Installation {
   cluster: ChartCluster;
@@ -116,7 +116,7 @@ async function createTeamNamespace({ kube }: ChartCluster): Promise<void> {
     })
     .catch(() => undefined);
   await createAccount(kube, { namespace: SHOP, name: 'shop-dr' }, [
-    { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'create', 'patch', 'update', 'delete'] },
+    { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'list', 'watch', 'create', 'patch', 'update', 'delete'] },
   ]);
 }
 
@@ -142,11 +142,8 @@ const ended = (cluster: ChartCluster, name: string) =>
 const drover = (cluster: ChartCluster, ...args: string[]): Promise<string> =>
   cluster.shell(`${process.execPath} bin/drover.js ${args.join(' ')} --use-current-cluster`, process.cwd());
 
-step('starts an empty cluster and Temporal', async () => {
+step('renders the chart for an empty cluster', async () => {
   first = await startInstallation('deploy-first');
-});
-
-step('renders the chart', async () => {
   const rendered = await first.cluster.helm.output(
     ['template', 'drover', 'deploy/chart', '-n', SYSTEM, '--values', 'drover-values.yaml'],
     { cwd: first.cluster.release },
@@ -154,13 +151,10 @@ step('renders the chart', async () => {
   expect(rendered).toContain('kind: Deployment');
 });
 
-step('installs Drover, which becomes ready', async () => {
+step('installs Drover, and runs a plan', async () => {
   await createTeamNamespace(first.cluster);
   for (const line of commands('Install').slice(0, -1)) await first.cluster.shell(line, first.cluster.release);
   await rollOutComponents(first);
-});
-
-step('runs a plan', async () => {
   const undo = { rollback: { http: { url: `${recorder.url}/first/undo` } } };
   await plan(first.cluster, 'switch', [http('call', `${recorder.url}/first/do`, undo)]);
   await create(first.cluster, 'DRPlanExecution', FIRST_RUN, { planRef: 'switch', operationType: 'Execute' });
@@ -173,7 +167,7 @@ step(`upgrades with ${LOAD} active runs`, async () => {
   for (const name of names) {
     await plan(first.cluster, name, [
       http('before', `${recorder.url}/${name}/before`),
-      { name: 'wait', type: 'Wait', wait: { duration: WAIT } },
+      { name: 'wait', type: 'Wait', timeout: '10m', wait: { for: UPGRADED, condition: 'has(object.metadata.uid)' } },
       http('after', `${recorder.url}/${name}/after`),
     ]);
     await create(first.cluster, 'DRPlanExecution', name, { planRef: name, operationType: 'Execute' });
@@ -186,6 +180,7 @@ step(`upgrades with ${LOAD} active runs`, async () => {
   for (const line of commands('Upgrade')) await first.cluster.shell(line, first.cluster.release);
   await rollOutComponents(first);
   expect(names.filter((name) => recorder.effects(`/${name}/after`) > 0)).toEqual([]);
+  await first.cluster.shell(`kubectl create configmap ${UPGRADED.name} -n ${SHOP}`, first.cluster.release);
   for (const name of names) {
     expect((await ended(first.cluster, name))?.status, name).toMatchObject({ phase: 'Succeeded' });
     expect(recorder.effects(`/${name}/before`), name).toBe(1);
@@ -199,15 +194,9 @@ step('takes a backup', async () => {
   await drover(first.cluster, 'backup', archive, '--with-secrets');
 });
 
-step('loses the cluster and Temporal', async () => {
+step('loses the cluster and Temporal, and restores the backup into new ones', async () => {
   await destroyInstallation(first);
-});
-
-step('starts a second empty cluster and Temporal', async () => {
   second = await startInstallation('deploy-second');
-});
-
-step('restores the backup', async () => {
   await second.cluster.shell('kubectl apply --server-side -f deploy/crds', second.cluster.release);
   await createTeamNamespace(second.cluster);
   await drover(second.cluster, 'restore', archive, '--create-namespaces', '--yes');
@@ -215,7 +204,7 @@ step('restores the backup', async () => {
   expect((await executionOf(second.cluster, FIRST_RUN))?.status).toMatchObject({ phase: 'Succeeded' });
 });
 
-step('reinstalls Drover, which becomes ready', async () => {
+step('reinstalls Drover, and reverts the old run', async () => {
   // The CRDs already exist, and Helm does not own them.
   for (const line of commands('Install').slice(0, -1))
     await second.cluster.shell(
@@ -223,9 +212,6 @@ step('reinstalls Drover, which becomes ready', async () => {
       second.cluster.release,
     );
   await rollOutComponents(second);
-});
-
-step('reverts the old run', async () => {
   await create(second.cluster, 'DRPlanExecution', 'switch-back', {
     planRef: 'switch',
     operationType: 'Revert',

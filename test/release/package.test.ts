@@ -61,7 +61,7 @@ async function tarball(): Promise<string> {
 
 /** A repository of the working tree, so that uncommitted changes are tested too. */
 async function gitUrl(): Promise<string> {
-  const repository = join(work, 'repository');
+  const repository = await mkdtemp(join(work, 'repository-'));
   const listed = await run(
     packageRoot(),
     'git',
@@ -89,10 +89,7 @@ async function gitUrl(): Promise<string> {
   return `git+file://${repository}`;
 }
 
-describe.each([
-  ['a tarball', tarball],
-  ['a git URL', gitUrl],
-])('installed from %s', { timeout: SLOW_MS }, (_, makeSource) => {
+describe('installed from a tarball', { timeout: SLOW_MS }, () => {
   let source: string;
   let project: string;
   let installed: string;
@@ -102,7 +99,7 @@ describe.each([
     run(project, join(project, 'node_modules/.bin/drover'), ...line.split(' '));
 
   beforeAll(async () => {
-    source = await makeSource();
+    source = await tarball();
     project = await mkdtemp(join(work, 'project-'));
     installed = join(project, 'node_modules', 'drover');
     await writeFile(join(project, 'package.json'), '{ "type": "module" }');
@@ -204,11 +201,22 @@ describe.each([
     expect(await modificationTimes(installed)).toEqual(untouched);
   });
 
-  it('installs globally, with the native part of the Temporal SDK', async () => {
+  it('has the same files as an installation from a git URL, which starts too', async () => {
+    const other = await mkdtemp(join(work, 'project-'));
+    await writeFile(join(other, 'package.json'), '{}');
+    await run(other, 'npm', 'install', await gitUrl());
+    expect(await filesIn(join(other, 'node_modules', 'drover'))).toEqual(await filesIn(installed));
+    expect(await run(other, join(other, 'node_modules/.bin/drover'), '--version')).toContain(packageVersion());
+  });
+
+  it.each([
+    ['the tarball', () => Promise.resolve(source)],
+    ['a git URL', gitUrl],
+  ])('installs globally from %s, with the native part of the Temporal SDK', async (_, getSource) => {
     const prefix = await mkdtemp(join(work, 'global-'));
     const empty = join(prefix, 'empty');
     await mkdir(empty);
-    expect(await run(empty, 'npm', 'install', '--global', '--prefix', prefix, source)).not.toContain(
+    expect(await run(empty, 'npm', 'install', '--global', '--prefix', prefix, await getSource())).not.toContain(
       'EBADENGINE',
     );
     const global = (...args: string[]) => run(empty, join(prefix, 'bin', 'drover'), ...args);
