@@ -133,7 +133,7 @@ describe('installed from a tarball', { timeout: SLOW_MS }, () => {
     expect(installOutput).not.toContain('EBADENGINE');
   });
 
-  it('runs the demo', async () => {
+  it('runs the demo, with which README.md and docs/zh/README.md begin', async () => {
     const output = await drover('demo');
     expect(output).toContain('Demo succeeded');
     expect(output).not.toContain('npx drover');
@@ -206,7 +206,9 @@ describe('installed from a tarball', { timeout: SLOW_MS }, () => {
     await writeFile(join(other, 'package.json'), '{}');
     await run(other, 'npm', 'install', await gitUrl());
     expect(await filesIn(join(other, 'node_modules', 'drover'))).toEqual(await filesIn(installed));
-    expect(await run(other, join(other, 'node_modules/.bin/drover'), '--version')).toContain(packageVersion());
+    expect(await run(other, join(other, 'node_modules/.bin/drover'), '--version')).toContain(
+      packageVersion(),
+    );
   });
 
   it.each([
@@ -216,9 +218,9 @@ describe('installed from a tarball', { timeout: SLOW_MS }, () => {
     const prefix = await mkdtemp(join(work, 'global-'));
     const empty = join(prefix, 'empty');
     await mkdir(empty);
-    expect(await run(empty, 'npm', 'install', '--global', '--prefix', prefix, await getSource())).not.toContain(
-      'EBADENGINE',
-    );
+    expect(
+      await run(empty, 'npm', 'install', '--global', '--prefix', prefix, await getSource()),
+    ).not.toContain('EBADENGINE');
     const global = (...args: string[]) => run(empty, join(prefix, 'bin', 'drover'), ...args);
     onTestFinished(async () => void (await global('down')));
     expect(await run(empty, join(prefix, 'bin', 'kubectl-dr'), '--version')).toContain(packageVersion());

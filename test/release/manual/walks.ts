@@ -46,8 +46,8 @@ kubectl wait --for=condition=Established -f deploy/crds
 kubectl apply -f deploy/rbac/bridge.yaml -f deploy/rbac/worker.yaml -f deploy/rbac/users.yaml
 `;
 
-const firstHour = (page: string): Walkthrough => ({
-  page,
+const FIRST_HOUR: Walkthrough = {
+  page: 'docs/start/first-hour.md',
   files: { 'shop.yaml': 0, 'plan.yaml': 1 },
   steps: [
     { begins: 'kubectl config current-context', ownCluster: true },
@@ -66,7 +66,7 @@ const firstHour = (page: string): Walkthrough => ({
     { begins: 'drover revert first-move', ownCluster: true, shows: [/web-a +\d\/2/, /web-b +\d\/0/] },
     { begins: 'kubectl delete namespace first-hour', ownCluster: true },
   ],
-});
+};
 
 const example = (name: string, ...steps: WalkthroughStep[]): Walkthrough => ({
   page: `examples/${name}/README.md`,
@@ -75,7 +75,7 @@ const example = (name: string, ...steps: WalkthroughStep[]): Walkthrough => ({
 const UP: WalkthroughStep = { begins: 'drover up' };
 /** The first steps of the English and Chinese READMEs. */
 const FIRST_RUN: WalkthroughStep[] = [
-  { begins: 'drover demo', shows: [/Demo succeeded/] },
+  { begins: 'drover demo', by: 'test/release/package.test.ts' },
   { ...UP, shows: [/hello-1 created/, /Succeeded/] },
 ];
 
@@ -171,7 +171,7 @@ drover cancel drill`,
     page: 'docs/operate/encryption.md',
     steps: [{ begins: 'kubectl create secret generic drover-encryption', before: 'drover up' }],
   },
-  firstHour('docs/start/first-hour.md'),
+  FIRST_HOUR,
   {
     page: 'docs/operator-kit/oceanbase.md',
     steps: [{ ...UP, shows: [/Succeeded/, /switchover to primary +done/] }],
@@ -346,7 +346,10 @@ drover watch shop-install -n shop-modes
       { begins: 'drover import', before: 'kubectl apply -f deploy/crds', ownCluster: true },
     ],
   },
-  firstHour('docs/zh/first-hour.md'),
+  {
+    page: 'docs/zh/first-hour.md',
+    steps: FIRST_HOUR.steps.map(({ begins }) => ({ begins, by: 'test/release/manual/start.test.ts' })),
+  },
   example(
     'failing',
     { ...UP, shows: [/Failed/] },

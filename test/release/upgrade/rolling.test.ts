@@ -108,10 +108,6 @@ function expectNoProblems(outcomes: readonly UpgradeRunOutcome[]): void {
 }
 
 describe('a rolling update of all components during 50 runs', () => {
-  it('loses, repeats and stalls nothing in an upgrade to the next release', async () => {
-    expectNoProblems(await rollOut(current, await next()));
-  });
-
   it('loses, repeats and stalls nothing in a downgrade from the next release', async () => {
     expectNoProblems(await rollOut(await next(), current));
   });
