@@ -5,18 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { goTarget } from '../../runtime/go-target.js';
-import { buildOpenTofu } from '../../local/binaries.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
+import { ensureRealProviders } from '../terraform/support/real-providers.js';
 
-/** Builds anything that is missing, which takes minutes the first time, and restarts the worker. */
+/** Installs the engines, builds the provider, and restarts the worker. */
 export async function prepareEngines(): Promise<void> {
-  const { engines } = await findEngines(process.env);
-  if (!engines.some(({ name }) => name === 'opentofu'))
-    await buildOpenTofu({ progress: ({ message }) => void process.stderr.write(`${message}\n`) });
+  const { workerEnv } = await ensureRealProviders();
   const cliConfig = await buildMirror();
   await stop('worker');
-  await restartDeadComponents({}, { DROVER_IAC_CLI_CONFIG: cliConfig });
+  await restartDeadComponents({}, { ...workerEnv, DROVER_IAC_CLI_CONFIG: cliConfig });
 }
 
 /**
