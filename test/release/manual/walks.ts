@@ -42,7 +42,7 @@ cp examples/switchover/10-workflows.yaml examples/switchover/20-plan.yaml plans
 cp examples/minimal/plan.yaml plan.yaml
 `;
 const INSTALL_MANIFESTS = `kubectl apply -f deploy/crds
-kubectl wait --for=condition=Established -f deploy/crds
+kubectl wait --for=condition=Established --recursive=false -f deploy/crds
 kubectl apply -f deploy/rbac/bridge.yaml -f deploy/rbac/worker.yaml -f deploy/rbac/users.yaml
 `;
 
