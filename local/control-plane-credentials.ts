@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { KeyPair } from '../runtime/x509.js';
 import { CertificateAuthority, ensureServiceAccountKeys } from './certificates.js';
 import { renderKubeconfig } from './kubeconfig.js';
+import { writeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
 import { localIdentities } from './rbac.js';
 import { writePrivateFileAtomically } from './state.js';
@@ -53,17 +54,15 @@ export async function issueControlPlaneCredentials(
     ca.issue({ name: 'admin', commonName: ADMIN, organizations: ['system:masters'], usage: ['client'] }),
     ensureServiceAccountKeys(paths.pki),
   ]);
-  const write = (file: string, user: string, pair: KeyPair): Promise<void> =>
-    writePrivateFileAtomically(
-      file,
-      renderKubeconfig({ name: 'drover', server, ca: ca.certificate, user, ...pair }),
-    );
+  const render = (user: string, pair: KeyPair): string =>
+    renderKubeconfig({ name: 'drover', server, ca: ca.certificate, user, ...pair });
   const files = Object.entries(USERS).map(async ([name, user]) => {
     const file = join(paths.pki, `${name}.kubeconfig`);
-    await write(file, user, await ca.issue({ name, commonName: user, usage: ['client'] }));
+    const pair = await ca.issue({ name, commonName: user, usage: ['client'] });
+    await writePrivateFileAtomically(file, render(user, pair));
     return [name, file] as const;
   });
-  await write(paths.kubeconfig, ADMIN, admin);
+  await writeOwnKubeconfig(paths, render(ADMIN, admin));
   return {
     etcdClient: { ca: etcdCa.certificate, ...etcdClient },
     admin: { ca: ca.certificate, ...admin },

@@ -1,7 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from '../runtime/file-lock.js';
+import { removeOwnKubeconfig } from './own-kubeconfig.js';
 import { dataPaths } from './paths.js';
-import { stopSimClusters } from './placement/records.js';
+import { removeEphemeralClusters, stopSimClusters } from './placement/records.js';
 import { stopProcess, type StopOutcome } from './processes.js';
 import type { LocalProgress } from './progress.js';
 import { readState, writeJson, type ProcessName, type LocalState } from './state.js';
@@ -60,9 +61,9 @@ export async function down(options: DownOptions): Promise<DownResult> {
     const stopped: LocalState = { ...state, processes: {} };
     await writeJson(paths.state, stopped);
     await rm(paths.endpoints, { force: true });
-    // Do not leave a copy of the user's own credentials behind.
-    if (state.mode.cluster !== 'embedded') await rm(paths.kubeconfig, { force: true });
+    if (state.mode.cluster !== 'embedded') await removeOwnKubeconfig(paths, state, options.progress);
     if (state.mode.ephemeral) {
+      await removeEphemeralClusters(paths);
       await rm(paths.etcdEphemeral, { recursive: true, force: true });
       await rm(paths.oceanbaseJournal, { force: true });
       await rm(paths.server.storeEphemeral, { recursive: true, force: true });

@@ -5,6 +5,8 @@ import { join, resolve } from 'node:path';
 export interface DataPaths {
   root: string;
   kubeconfig: string;
+  /** The SHA-256 of the kubeconfig as Drover wrote it. */
+  kubeconfigDigest: string;
   endpoints: string;
   state: string;
   lock: string;
@@ -52,6 +54,7 @@ export function dataPaths(dataDir: string): DataPaths {
   return {
     root,
     kubeconfig: join(root, 'kubeconfig'),
+    kubeconfigDigest: join(root, '.kubeconfig.sha256'),
     endpoints: join(root, 'endpoints.json'),
     state: join(root, 'state.json'),
     lock: join(root, 'up.lock'),

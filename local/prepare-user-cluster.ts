@@ -2,8 +2,8 @@ import { KubeError } from '../kube/error.js';
 import type { TypedObject } from '../kube/object.js';
 import { applyCrds, readObjects, wouldApplyChange } from './apply.js';
 import type { UpOptions } from './options.js';
+import { writeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
-import { writePrivateFileAtomically } from './state.js';
 import type { UserCluster } from './user-cluster.js';
 
 /**
@@ -27,7 +27,7 @@ export async function prepareUserCluster(
     options.progress({ kind: 'notice', subject: 'cluster', message: what });
     await applyCrds(cluster.kube, crds);
   }
-  await writePrivateFileAtomically(paths.kubeconfig, cluster.kubeconfig);
+  await writeOwnKubeconfig(paths, cluster.kubeconfig);
 }
 
 async function verifyAccess({ kube, context, server }: UserCluster): Promise<void> {

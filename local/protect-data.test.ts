@@ -1,7 +1,10 @@
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { down } from './down.js';
+import { backUpForeignKubeconfig, writeOwnKubeconfig } from './own-kubeconfig.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { refuseDataLoss } from './protect-data.js';
 import { writeJson } from './state.js';
@@ -12,9 +15,17 @@ beforeEach(async () => {
 });
 afterEach(() => rm(paths.root, { recursive: true }));
 
+const writeState = (root: string, mode: object) =>
+  writeJson(dataPaths(root).state, {
+    version: 1,
+    mode: { ephemeral: false, cluster: 'embedded', temporal: 'embedded', ...mode },
+    ports: {},
+    processes: {},
+  });
+const stop = () => down({ dataDir: paths.root, progress: () => undefined });
+
 it('refuses an ephemeral start only over durable clusters', async () => {
-  const mode = { ephemeral: false, cluster: 'embedded', temporal: 'embedded' };
-  await writeJson(paths.state, { version: 1, mode, ports: {}, processes: {} });
+  await writeState(paths.root, {});
   await refuseDataLoss(paths, { ephemeral: true });
   await mkdir(join(paths.root, 'clusters'));
   await refuseDataLoss(paths, { ephemeral: false });
@@ -22,5 +33,39 @@ it('refuses an ephemeral start only over durable clusters', async () => {
 });
 
 it("refuses a user's kubeconfig in the place of Drover's copy", async () => {
-  await expect(refuseDataLoss(paths, { kubeconfig: paths.kubeconfig })).rejects.toThrow('move the file');
+  await writeFile(paths.kubeconfig, 'mine');
+  await expect(refuseDataLoss(paths, {})).rejects.toThrow('move the file');
+});
+
+it('keeps a copy of a kubeconfig only if Drover did not write it', async () => {
+  const notices: string[] = [];
+  await writeOwnKubeconfig(paths, 'own');
+  await backUpForeignKubeconfig(paths, ({ message }) => notices.push(message));
+  await writeFile(paths.kubeconfig, 'mine');
+  await backUpForeignKubeconfig(paths, ({ message }) => notices.push(message));
+  expect(notices).toHaveLength(1);
+  expect(await readFile(notices[0].split(' a copy is in ')[1], 'utf8')).toBe('mine');
+});
+
+it("down removes Drover's copy of a kubeconfig, and no other file", async () => {
+  await writeState(paths.root, { cluster: 'user: test' });
+  for (const isOwn of [false, true, false]) {
+    await (isOwn ? writeOwnKubeconfig(paths, 'own') : writeFile(paths.kubeconfig, 'mine'));
+    await stop();
+    expect(existsSync(paths.kubeconfig)).toBe(!isOwn);
+  }
+});
+
+it.each([
+  { ephemeral: false, east: false, left: ['east', 'hub-a', 'mine', 'shared'] },
+  { ephemeral: true, east: false, left: ['east', 'mine', 'shared'] },
+  { ephemeral: true, east: true, left: ['mine'] },
+])('beside an ephemeral hub, down leaves $left', async ({ ephemeral, east, left }) => {
+  const clusters = join(paths.root, 'clusters');
+  await writeState(paths.root, { ephemeral });
+  await writeState(join(clusters, 'hub-a'), { ephemeral: true });
+  await writeState(join(clusters, 'east'), { ephemeral: east });
+  for (const name of ['shared', 'mine']) await mkdir(join(clusters, name));
+  await stop();
+  expect((await readdir(clusters)).sort()).toEqual(left);
 });

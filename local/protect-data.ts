@@ -1,18 +1,19 @@
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { UpOptions } from './options.js';
+import { readForeignKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
 import { readState } from './state.js';
 
-/** @throws Error if the `down` after this start would delete something that the user means to keep */
+/** @throws Error if this start, or the `down` after it, would delete something that the user means to keep */
 export async function refuseDataLoss(
   paths: DataPaths,
-  { ephemeral, kubeconfig }: Pick<UpOptions, 'ephemeral' | 'kubeconfig'>,
+  { ephemeral }: Pick<UpOptions, 'ephemeral'>,
 ): Promise<void> {
   const state = await readState(paths.state);
-  if (state === undefined && kubeconfig !== undefined && resolve(kubeconfig) === paths.kubeconfig)
+  if (state === undefined && (await readForeignKubeconfig(paths)) !== undefined)
     throw new Error(
-      `${paths.kubeconfig} is where Drover keeps a copy of your kubeconfig, which "drover down" deletes; move the file, or use another data dir`,
+      `${paths.kubeconfig} exists, and Drover would replace it with its own; move the file, or use another data dir`,
     );
   // Unlike etcd and the state store, these have one place for both modes.
   const shared = [join(paths.root, 'clusters'), paths.oceanbaseJournal].filter((path) => existsSync(path));

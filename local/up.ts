@@ -14,6 +14,7 @@ import { hubPaths } from './hubs/records.js';
 import { chooseHubs, startLocalHubs } from './hubs/environment.js';
 import { UpInterrupted, type UpOptions, type UpResult } from './options.js';
 import { findStartedOperator } from './operator.js';
+import { backUpForeignKubeconfig } from './own-kubeconfig.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { hasSimClusters, listSimClusterAddresses } from './placement/records.js';
 import { startSimClusters } from './placement/environment.js';
@@ -72,6 +73,7 @@ export async function up(options: UpOptions): Promise<UpResult> {
     });
   return withLock(paths.lock, { timeoutMs: lockTimeoutMs, onWait }, async () => {
     await refuseDataLoss(paths, options);
+    await backUpForeignKubeconfig(paths, options.progress);
     const undo = await prepareUndo(paths, options.progress);
     try {
       const result = await startEnvironment(options, paths);

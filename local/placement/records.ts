@@ -1,11 +1,14 @@
 import { existsSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dataPaths, type DataPaths } from '../paths.js';
 import { readState, writeJson, type ProcessRecord, type LocalState } from '../state.js';
 
 /** The simulated managed clusters of the test environment. */
 export const SIM_CLUSTERS = ['east', 'west'] as const;
+
+/** The folders beside those of the clusters: their shared storage, and the data of Kafka. */
+const SHARED_FOLDERS = ['shared', '.kafka'];
 
 /** The data directory of a managed cluster, inside its hub's. */
 export const simClusterDir = (hub: DataPaths, name: string): string => join(hub.root, 'clusters', name);
@@ -44,14 +47,13 @@ export async function listSimClusterProcesses(hub: DataPaths): Promise<ProcessRe
   return states.flatMap((state) => Object.values(state?.processes ?? {}));
 }
 
-/** Stops the managed clusters of a data directory by calling `stop`, and deletes their data if they are ephemeral. */
+/** Stops the managed clusters of a data directory by calling `stop`. */
 export async function stopSimClusters(
   hub: DataPaths,
   stop: (processes: LocalState['processes'], site: string) => Promise<unknown>,
 ): Promise<void> {
   const folder = join(hub.root, 'clusters');
   if (!existsSync(folder)) return;
-  const isEphemeral: boolean[] = [];
   await Promise.all(
     (await readdir(folder)).map(async (name) => {
       const paths = dataPaths(join(folder, name));
@@ -59,8 +61,23 @@ export async function stopSimClusters(
       if (state === undefined) return;
       await stop(state.processes, name);
       await writeJson(paths.state, { ...state, processes: {} } satisfies LocalState);
-      isEphemeral.push(state.mode.ephemeral);
     }),
   );
-  if (isEphemeral.some(Boolean)) await rm(folder, { recursive: true, force: true });
+}
+
+/** Deletes the data of ephemeral clusters. What clusters share is kept as long as one of them is durable. */
+export async function removeEphemeralClusters(hub: DataPaths): Promise<void> {
+  const folder = join(hub.root, 'clusters');
+  if (!existsSync(folder)) return;
+  const clusters = await Promise.all(
+    (await readdir(folder)).map(async (name) => {
+      const { root, state } = dataPaths(join(folder, name));
+      return { root, mode: (await readState(state))?.mode };
+    }),
+  );
+  const removed = clusters.filter(({ mode }) => mode?.ephemeral === true).map(({ root }) => root);
+  if (removed.length > 0 && clusters.every(({ mode }) => mode?.ephemeral !== false))
+    removed.push(...SHARED_FOLDERS.map((name) => join(folder, name)));
+  for (const path of removed) await rm(path, { recursive: true, force: true });
+  if ((await readdir(folder)).length === 0) await rmdir(folder);
 }

@@ -1,0 +1,53 @@
+/** Tells the kubeconfig that Drover wrote into a data directory from a file that a user put there or edited. */
+import { existsSync } from 'node:fs';
+import { readFile, rm } from 'node:fs/promises';
+import { sha256 } from '../api/core/sha256.js';
+import type { DataPaths } from './paths.js';
+import type { LocalProgress } from './progress.js';
+import { writePrivateFileAtomically, type LocalState } from './state.js';
+
+export async function writeOwnKubeconfig(paths: DataPaths, content: string): Promise<void> {
+  await writePrivateFileAtomically(paths.kubeconfigDigest, sha256(content));
+  await writePrivateFileAtomically(paths.kubeconfig, content);
+}
+
+/** @returns the content of the kubeconfig, unless there is none or Drover is known to have written it */
+export async function readForeignKubeconfig(paths: DataPaths): Promise<string | undefined> {
+  if (!existsSync(paths.kubeconfig)) return undefined;
+  const content = await readFile(paths.kubeconfig, 'utf8');
+  const isOwn =
+    existsSync(paths.kubeconfigDigest) &&
+    (await readFile(paths.kubeconfigDigest, 'utf8')) === sha256(content);
+  return isOwn ? undefined : content;
+}
+
+/** Call it before a start replaces the file. An edit, such as `kubectl config set-context`, must not fail the start. */
+export async function backUpForeignKubeconfig(paths: DataPaths, progress: LocalProgress): Promise<void> {
+  const content = await readForeignKubeconfig(paths);
+  if (content === undefined) return;
+  const copy = `${paths.kubeconfig}.${sha256(content).slice(0, 8)}.bak`;
+  await writePrivateFileAtomically(copy, content);
+  progress({
+    kind: 'notice',
+    subject: 'kubeconfig',
+    message: `${paths.kubeconfig} may hold your changes, and is replaced; a copy is in ${copy}`,
+  });
+}
+
+/** Removes Drover's copy of the user's credentials. */
+export async function removeOwnKubeconfig(
+  paths: DataPaths,
+  { processes }: LocalState,
+  progress: LocalProgress,
+): Promise<void> {
+  // Releases up to 0.2.0 record no digest. They write the file before they start a process.
+  const isOfRelease = !existsSync(paths.kubeconfigDigest) && Object.keys(processes).length > 0;
+  if (isOfRelease || (await readForeignKubeconfig(paths)) === undefined)
+    await rm(paths.kubeconfig, { force: true });
+  else
+    progress({
+      kind: 'notice',
+      subject: 'kubeconfig',
+      message: `${paths.kubeconfig} is kept, because it is not the file that Drover wrote`,
+    });
+}
