@@ -5,7 +5,7 @@ import { createRuns } from '../client/runs/runs.js';
 import { createWorkflows } from '../client/runs/workflows.js';
 import { authorizePaths } from '../kube/caller.js';
 import { ownNamespace } from '../kube/own-namespace.js';
-import { publishBridgeVersion } from '../kube/published-version.js';
+import { publishBridgeInfo } from '../kube/published-version.js';
 import { packageVersion } from '../runtime/package-version.js';
 import { installTemporalRuntime } from '../runtime/install-sdk.js';
 import { createComponentMetrics } from '../runtime/program-metrics.js';
@@ -76,11 +76,10 @@ async function run({ config, log, stopped, tracing }: ComponentContext<BridgeCon
         ? 'bridge is ready'
         : `bridge has synced its caches; waiting for: ${missing.join('; ')}`,
     );
-    publishBridgeVersion(kube, await ownNamespace(config.namespace), packageVersion()).catch(
-      (error: unknown) => {
-        log.warn({ err: error }, 'cannot publish the version for "drover version"');
-      },
-    );
+    const info = { bridge: packageVersion(), cluster };
+    publishBridgeInfo(kube, await ownNamespace(config.namespace), info).catch((error: unknown) => {
+      log.warn({ err: error }, 'cannot publish the version for "drover version"');
+    });
     await Promise.race([stopRequested, bridge.done, claim.lost]);
   } finally {
     clearInterval(check);

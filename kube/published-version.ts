@@ -1,4 +1,4 @@
-/** The bridge's version, in a ConfigMap that users may read without access to Deployments (O12.8). */
+/** The bridge's version and cluster ID, in a ConfigMap for users who may not read Deployments and Namespaces (O12.8). */
 import { FIELD_MANAGER } from '../api/core/group.js';
 import type { KubeClient } from './client.js';
 import { isForbidden } from './error.js';
@@ -6,29 +6,35 @@ import { isForbidden } from './error.js';
 export const VERSION_CONFIG_MAP = 'drover-version';
 const TYPE = { apiVersion: 'v1', kind: 'ConfigMap' };
 
+interface Published {
+  /** The version. */
+  bridge?: string;
+  cluster?: string;
+}
+
 /** The replica that started last wins. */
-export async function publishBridgeVersion(
+export async function publishBridgeInfo(
   kube: KubeClient,
   namespace: string,
-  version: string,
+  data: Required<Published>,
 ): Promise<void> {
   const metadata = { namespace, name: VERSION_CONFIG_MAP };
   await kube.patch(
     { ...TYPE, ...metadata },
-    { ...TYPE, metadata, data: { bridge: version } },
+    { ...TYPE, metadata, data },
     { kind: 'apply', force: true, fieldManager: FIELD_MANAGER },
   );
 }
 
-/** Returns undefined if no bridge has published its version, or if the user may not read it. */
-export async function readBridgeVersion(kube: KubeClient, namespace: string): Promise<string | undefined> {
+/** Returns undefined if no bridge has published it, or if the user may not read it. */
+export async function readBridgeInfo(kube: KubeClient, namespace: string): Promise<Published | undefined> {
   try {
-    const found = await kube.get<{ data?: { bridge?: string } }>({
+    const found = await kube.get<{ data?: Published }>({
       ...TYPE,
       namespace,
       name: VERSION_CONFIG_MAP,
     });
-    return found?.data?.bridge;
+    return found?.data;
   } catch (error) {
     if (isForbidden(error)) return undefined;
     throw error;

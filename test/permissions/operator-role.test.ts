@@ -147,6 +147,7 @@ it('drills, steers, approves and reverts a run, and verifies its report', async 
 
 it("reads the bridge's version [O12.8]", async () => {
   expect(await cli('version')).toContain(`${packageVersion()} (ConfigMap drover-system/drover-version)`);
+  expect(await cli(`doctor --temporal ${servers.temporal}`)).toMatch(/worker +polled Temporal/);
 });
 
 it('sees Events in the console, which claims nothing about lists that it could not read, and cancels the run', async () => {

@@ -3,7 +3,10 @@ import { clusterId } from '../../../api/core/cluster-id.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
+import { isForbidden } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { ownNamespace } from '../../../kube/own-namespace.js';
+import { readBridgeInfo } from '../../../kube/published-version.js';
 import { findDataDirForServer, type ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../core/temporal.js';
@@ -93,11 +96,26 @@ async function probeTemporal(context: CommandContext, cluster: ClusterConnection
     });
     const pollers = await attempt(
       "Temporal's pollers cannot be listed",
-      readClusterUid(cluster.kube).then((uid) => access.runs.pollers(clusterId(uid))),
+      findClusterId(context, cluster.kube).then((id) => access.runs.pollers(id)),
     );
     await access.close();
     return { kind: 'connected', address: target.address, namespace: target.namespace, pollers };
   } catch (error) {
     return { kind: 'failed', why: errorMessage(error) };
+  }
+}
+
+/** The operator role may not read the Namespace from which the ID is derived. */
+async function findClusterId({ environment }: CommandContext, kube: KubeClient): Promise<string> {
+  try {
+    return clusterId(await readClusterUid(kube));
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    const info = await readBridgeInfo(
+      kube,
+      await ownNamespace(environment.env['DROVER_NAMESPACE'] || undefined),
+    );
+    if (info?.cluster === undefined) throw error;
+    return info.cluster;
   }
 }

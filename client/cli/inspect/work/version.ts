@@ -2,7 +2,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { ownNamespace } from '../../../../kube/own-namespace.js';
-import { readBridgeVersion, VERSION_CONFIG_MAP } from '../../../../kube/published-version.js';
+import { readBridgeInfo, VERSION_CONFIG_MAP } from '../../../../kube/published-version.js';
 import { NoClusterError, type ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -68,7 +68,7 @@ async function findPublishedBridge(
 ): Promise<ComponentVersion> {
   const namespace = await ownNamespace(environment.env['DROVER_NAMESPACE'] || undefined);
   const where = `ConfigMap ${namespace}/${VERSION_CONFIG_MAP}`;
-  const version = await readBridgeVersion(kube, namespace);
+  const version = (await readBridgeInfo(kube, namespace))?.bridge;
   const refusal = 'you may not list Deployments in all namespaces';
   if (version === undefined)
     throw new Error(

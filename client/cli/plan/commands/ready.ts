@@ -10,7 +10,10 @@ export function addReady(program: Command, perform: CommandRunner): void {
       'Show the latest readiness checks of a plan that has spec.readiness. Exits with code 1 unless the condition RecoveryReady is True.',
     )
     .argument('<plan>', 'name of the plan')
-    .option('--now', 'request a new evaluation and wait for it (requires permission to patch the plan)')
+    .option(
+      '--now',
+      'request a new evaluation and wait for it (requires permission to run or patch the plan)',
+    )
     .addOption(outputOption())
     .action((plan: string, options: ReadyOptions, self: Command) =>
       perform(self, async (context) =>
