@@ -82,7 +82,10 @@ function planSoak(seed) {
     });
   const compile = (name) =>
     check(`build-${name}`, ['tsc', '-p', `tsconfig.${name}.json`, '--noCheck'], { isPrerequisite: true });
+  // Load tests measure delays, so they need the machine for themselves.
+  const alone = { DROVER_TEST_STACKS: '1' };
   const smallLoad = {
+    ...alone,
     DROVER_BIG_EXECUTIONS: '500',
     DROVER_BIG_PLANS: '50',
     DROVER_BIG_WORKSPACES: '15',
@@ -121,7 +124,7 @@ function planSoak(seed) {
       faults('long-kafka', 30, 'migration --kafka'),
       fuzz('long-admission', 20, `--seed ${seed} --cases 100000`),
       models('long-models', 30, '10000'),
-      taking(60, onServers('long-load', filesOf('load'), { DROVER_TEST_STACKS: '1' })),
+      taking(60, onServers('long-load', filesOf('load'), alone)),
     ),
   ];
 }
