@@ -19,6 +19,13 @@ describe('drover demo', () => {
     await expect(assertDemoDataDir(paths)).rejects.toThrow('holds data that no demo created');
   });
 
+  it('rejects the directory of an earlier demo in which "drover up" has stored data', async () => {
+    const paths = dataPaths(dir);
+    await resetDataDir(paths);
+    await mkdir(paths.etcd, { recursive: true });
+    await expect(assertDemoDataDir(paths)).rejects.toThrow('durable data');
+  });
+
   it('replaces the data of an earlier demo', async () => {
     const paths = dataPaths(join(dir, 'data'));
     await resetDataDir(paths);

@@ -7,7 +7,12 @@ import { DEMO_DATA_DIR, type DataPaths } from '../local/paths.js';
 const MARKER = 'created-by-demo';
 
 /** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */
-export async function assertDemoDataDir({ root, state }: DataPaths): Promise<void> {
+export async function assertDemoDataDir({ root, state, etcd, temporalDb }: DataPaths): Promise<void> {
+  // Demos are ephemeral, so these come from a `drover up` after the demo.
+  if (existsSync(etcd) || existsSync(temporalDb))
+    throw new Error(
+      `${root} holds the durable data of "drover up"; choose another directory with --data-dir`,
+    );
   if (!existsSync(root) || existsSync(join(root, MARKER))) return;
   // Release 0.1.0 wrote no marker.
   if (basename(root) === DEMO_DATA_DIR && existsSync(state)) return;

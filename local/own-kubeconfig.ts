@@ -12,7 +12,7 @@ export async function writeOwnKubeconfig(paths: DataPaths, content: string): Pro
 }
 
 /** @returns the content of the kubeconfig, unless there is none or Drover is known to have written it */
-export async function readForeignKubeconfig(paths: DataPaths): Promise<string | undefined> {
+async function readForeignKubeconfig(paths: DataPaths): Promise<string | undefined> {
   if (!existsSync(paths.kubeconfig)) return undefined;
   const content = await readFile(paths.kubeconfig, 'utf8');
   const isOwn =

@@ -25,16 +25,35 @@ const writeState = (root: string, mode: object) =>
 const stop = () => down({ dataDir: paths.root, progress: () => undefined });
 
 it('refuses an ephemeral start only over durable clusters', async () => {
-  await writeState(paths.root, {});
+  await writeState(paths.root, { ephemeral: true });
   await refuseDataLoss(paths, { ephemeral: true });
-  await mkdir(join(paths.root, 'clusters'));
+  await writeState(join(paths.root, 'clusters/east'), {});
   await refuseDataLoss(paths, { ephemeral: false });
   await expect(refuseDataLoss(paths, { ephemeral: true })).rejects.toThrow('omit --ephemeral');
 });
 
-it("refuses a user's kubeconfig in the place of Drover's copy", async () => {
-  await writeFile(paths.kubeconfig, 'mine');
-  await expect(refuseDataLoss(paths, {})).rejects.toThrow('move the file');
+it('takes the data of a simulated database for durable if the state file is gone', async () => {
+  await writeJson(paths.oceanbaseJournal, {});
+  await expect(refuseDataLoss(paths, { ephemeral: true })).rejects.toThrow('omit --ephemeral');
+});
+
+it.each([
+  'kubeconfig',
+  'endpoints.json',
+  'clusters/west/app.json',
+  'clusters/shared/app.json',
+  'clusters/hub-a/app.json',
+])("refuses to replace a user's %s", async (file) => {
+  await writeJson(join(paths.root, file), {});
+  await expect(refuseDataLoss(paths, { placement: {}, hubs: { names: ['hub-a'] } })).rejects.toThrow(
+    'move the files',
+  );
+});
+
+it('accepts its own kubeconfig without a state file, and cluster folders that it does not use', async () => {
+  for (const file of [paths.kubeconfig, paths.sealKeyring, join(paths.root, 'clusters/west/app.json')])
+    await writeJson(file, {});
+  await expect(refuseDataLoss(paths, { ephemeral: true })).resolves.toBeUndefined();
 });
 
 it('keeps a copy of a kubeconfig only if Drover did not write it', async () => {

@@ -1,24 +1,52 @@
+/** Refuses a start that, alone or with the `down` after it, would destroy what the user means to keep. */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdir } from 'node:fs/promises';
 import type { UpOptions } from './options.js';
-import { readForeignKubeconfig } from './own-kubeconfig.js';
-import type { DataPaths } from './paths.js';
+import { dataPaths, type DataPaths } from './paths.js';
+import { listStoredClusters, SIM_CLUSTERS, simClusterDir } from './placement/records.js';
 import { readState } from './state.js';
 
-/** @throws Error if this start, or the `down` after it, would delete something that the user means to keep */
-export async function refuseDataLoss(
-  paths: DataPaths,
-  { ephemeral }: Pick<UpOptions, 'ephemeral'>,
-): Promise<void> {
-  const state = await readState(paths.state);
-  if (state === undefined && (await readForeignKubeconfig(paths)) !== undefined)
+type Request = Pick<UpOptions, 'ephemeral' | 'placement' | 'hubs'>;
+
+export async function refuseDataLoss(paths: DataPaths, request: Request): Promise<void> {
+  const foreign = [...findForeignFiles(paths), ...(await findForeignClusterFolders(paths, request))];
+  if (foreign.length > 0)
     throw new Error(
-      `${paths.kubeconfig} exists, and Drover would replace it with its own; move the file, or use another data dir`,
+      `Drover would replace ${foreign.join(', ')}, which it did not create; move the files, or use another data dir`,
     );
-  // Unlike etcd and the state store, these have one place for both modes.
-  const shared = [join(paths.root, 'clusters'), paths.oceanbaseJournal].filter((path) => existsSync(path));
-  if (ephemeral === true && state?.mode.ephemeral === false && shared.length > 0)
+  const durable = request.ephemeral === true ? await findDurableData(paths) : [];
+  if (durable.length > 0)
     throw new Error(
-      `${paths.root} has durable data that an ephemeral environment would delete (${shared.join(', ')}); omit --ephemeral, or use another data dir`,
+      `${paths.root} has durable data that an ephemeral environment would delete (${durable.join(', ')}); omit --ephemeral, or use another data dir`,
     );
+}
+
+function findForeignFiles({ state, sealKeyring, kubeconfig, endpoints }: DataPaths): string[] {
+  const wasStarted = existsSync(state) || existsSync(sealKeyring);
+  return wasStarted ? [] : [kubeconfig, endpoints].filter((path) => existsSync(path));
+}
+
+/** A GitOps repository that is used as the data directory may have `clusters/east` too. */
+async function findForeignClusterFolders(paths: DataPaths, { placement, hubs }: Request): Promise<string[]> {
+  const names = [...(placement === undefined ? [] : SIM_CLUSTERS), ...(hubs?.names ?? [])];
+  if (names.length > 0 && (await listStoredClusters(paths)).length === 0) names.push('shared');
+  const folders = names.map((name) => simClusterDir(paths, name));
+  const isForeign = await Promise.all(folders.map(holdsForeignFiles));
+  return folders.filter((_, index) => isForeign[index]);
+}
+
+async function holdsForeignFiles(folder: string): Promise<boolean> {
+  const { state, pki } = dataPaths(folder);
+  if (!existsSync(folder) || existsSync(state) || existsSync(pki)) return false;
+  return (await readdir(folder, { recursive: true, withFileTypes: true })).some(
+    (entry) => !entry.isDirectory(),
+  );
+}
+
+/** Unlike etcd and the state store, these have one place for both modes. Data of an unknown mode counts as durable. */
+async function findDurableData(paths: DataPaths): Promise<string[]> {
+  const clusters = (await listStoredClusters(paths)).filter(({ isDurable }) => isDurable);
+  const hasJournal =
+    existsSync(paths.oceanbaseJournal) && (await readState(paths.state))?.mode.ephemeral !== true;
+  return [...clusters.map(({ root }) => root), ...(hasJournal ? [paths.oceanbaseJournal] : [])];
 }

@@ -65,19 +65,28 @@ export async function stopSimClusters(
   );
 }
 
-/** Deletes the data of ephemeral clusters. What clusters share is kept as long as one of them is durable. */
-export async function removeEphemeralClusters(hub: DataPaths): Promise<void> {
+/** Lists the additional clusters whose data is in a data directory, whether or not they are running. */
+export async function listStoredClusters(hub: DataPaths): Promise<{ root: string; isDurable: boolean }[]> {
   const folder = join(hub.root, 'clusters');
-  if (!existsSync(folder)) return;
   const clusters = await Promise.all(
-    (await readdir(folder)).map(async (name) => {
-      const { root, state } = dataPaths(join(folder, name));
-      return { root, mode: (await readState(state))?.mode };
+    (existsSync(folder) ? await readdir(folder) : []).map(async (name) => {
+      const { root, state, etcd } = dataPaths(join(folder, name));
+      if (existsSync(etcd)) return [{ root, isDurable: true }];
+      return existsSync(state)
+        ? [{ root, isDurable: (await readState(state))?.mode.ephemeral !== true }]
+        : [];
     }),
   );
-  const removed = clusters.filter(({ mode }) => mode?.ephemeral === true).map(({ root }) => root);
-  if (removed.length > 0 && clusters.every(({ mode }) => mode?.ephemeral !== false))
-    removed.push(...SHARED_FOLDERS.map((name) => join(folder, name)));
-  for (const path of removed) await rm(path, { recursive: true, force: true });
+  return clusters.flat();
+}
+
+/** Deletes the data of ephemeral clusters. What clusters share is kept as long as one of them is durable. */
+export async function removeEphemeralClusters(hub: DataPaths): Promise<void> {
+  const clusters = await listStoredClusters(hub);
+  if (clusters.length === 0) return;
+  const folder = join(hub.root, 'clusters');
+  const ephemeral = clusters.filter(({ isDurable }) => !isDurable).map(({ root }) => root);
+  const shared = ephemeral.length === clusters.length ? SHARED_FOLDERS.map((name) => join(folder, name)) : [];
+  for (const path of [...shared, ...ephemeral]) await rm(path, { recursive: true, force: true });
   if ((await readdir(folder)).length === 0) await rmdir(folder);
 }
