@@ -57,7 +57,12 @@ export function createArchiveWriter(
           else resolve();
         });
       }),
-    ]);
+    ]).catch(async (error: unknown) => {
+      // A failed destination also destroys the entry, whose own error can arrive first and hides the cause.
+      tar.destroy(error as Error);
+      await written;
+      throw error;
+    });
 
   return {
     async add(category, objects) {
