@@ -116,7 +116,11 @@ async function createTeamNamespace({ kube }: ChartCluster): Promise<void> {
     })
     .catch(() => undefined);
   await createAccount(kube, { namespace: SHOP, name: 'shop-dr' }, [
-    { apiGroups: [''], resources: ['configmaps'], verbs: ['get', 'list', 'watch', 'create', 'patch', 'update', 'delete'] },
+    {
+      apiGroups: [''],
+      resources: ['configmaps'],
+      verbs: ['get', 'list', 'watch', 'create', 'patch', 'update', 'delete'],
+    },
   ]);
 }
 
@@ -167,7 +171,12 @@ step(`upgrades with ${LOAD} active runs`, async () => {
   for (const name of names) {
     await plan(first.cluster, name, [
       http('before', `${recorder.url}/${name}/before`),
-      { name: 'wait', type: 'Wait', timeout: '10m', wait: { for: UPGRADED, condition: 'has(object.metadata.uid)' } },
+      {
+        name: 'wait',
+        type: 'Wait',
+        timeout: '10m',
+        wait: { for: UPGRADED, condition: 'has(object.metadata.uid)' },
+      },
       http('after', `${recorder.url}/${name}/after`),
     ]);
     await create(first.cluster, 'DRPlanExecution', name, { planRef: name, operationType: 'Execute' });

@@ -73,7 +73,7 @@ describe.each(UPGRADES)(
         target: { version: packageVersion() },
         direction: release.version === packageVersion() ? 'same' : 'upgrade',
         isSafe: isAdjacent,
-obstacles: isAdjacent ? [] : [{ reason: 'skipped' }],
+        obstacles: isAdjacent ? [] : [{ reason: 'skipped' }],
       });
     });
 
