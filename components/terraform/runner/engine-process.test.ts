@@ -86,7 +86,7 @@ describe('an engine process', () => {
   });
 
   it('is not killed without an interrupt or before the grace period ends', async () => {
-    const end = run('trap "" INT; echo up; exec sleep 0.6');
+    const end = run('trap "" INT; echo up; exec sleep 30');
     await waitUntilUp();
     interruption.kill({ reason: 'asked' });
     await sleep(250);
