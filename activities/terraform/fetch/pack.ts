@@ -8,6 +8,7 @@ import { checkArchive } from '../../../api/terraform/archive.js';
 import { isConfigFile, validateConfigFiles } from '../../../api/terraform/config-scan.js';
 import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
 import { OperationRefused, throwIfRefusal } from '../../../components/terraform/runner/refused.js';
+import { queueTarEntry } from '../../../runtime/tar-entry.js';
 import type { SourceEntry } from './source.js';
 
 /**
@@ -48,13 +49,13 @@ const FIXED_MTIME = new Date(0);
 async function add(archive: ReturnType<typeof pack>, entry: SourceEntry): Promise<void> {
   const { path: name } = entry;
   if (entry.kind === 'symlink') {
-    archive.entry({ name, type: 'symlink', linkname: entry.target, mtime: FIXED_MTIME });
+    queueTarEntry(archive, { name, type: 'symlink', linkname: entry.target, mtime: FIXED_MTIME });
     return;
   }
   const mode = entry.isExecutable ? 0o755 : 0o644;
   const stream = entry.content.stream();
   if (Buffer.isBuffer(stream)) {
-    archive.entry({ name, mode, mtime: FIXED_MTIME }, stream);
+    queueTarEntry(archive, { name, mode, mtime: FIXED_MTIME }, stream);
     return;
   }
   const sink = archive.entry({ name, mode, size: entry.size, mtime: FIXED_MTIME });

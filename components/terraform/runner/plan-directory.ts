@@ -11,6 +11,7 @@ import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { checkArchive, PLAN_DIRECTORY_RULES, type ArchiveEntry } from '../../../api/terraform/archive.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
+import { queueTarEntry } from '../../../runtime/tar-entry.js';
 import { PRIVATE_FILE } from '../shared/durable-files.js';
 
 export interface PlanDirectory {
@@ -103,7 +104,12 @@ async function addEntries(
     const header = { name, mode, mtime: MTIME };
     if (kind === 'file')
       await pipeline(createReadStream(join(root, name)), archive.entry({ ...header, size }));
-    else archive.entry({ ...header, type: kind === 'folder' ? 'directory' : 'symlink', linkname: target });
+    else
+      queueTarEntry(archive, {
+        ...header,
+        type: kind === 'folder' ? 'directory' : 'symlink',
+        linkname: target,
+      });
   }
   archive.finalize();
 }

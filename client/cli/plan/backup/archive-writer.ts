@@ -52,10 +52,12 @@ export function createArchiveWriter(
     Promise.race([
       failed,
       new Promise<void>((resolve, reject) => {
-        tar.entry({ name, size: data.length, mode: MODE, mtime: time }, data, (error) => {
-          if (error) reject(error);
-          else resolve();
-        });
+        tar
+          .entry({ name, size: data.length, mode: MODE, mtime: time }, data, (error) => {
+            if (error) reject(error);
+            else resolve();
+          })
+          .on('error', reject);
       }),
     ]).catch(async (error: unknown) => {
       // A failed destination also destroys the entry, whose own error can arrive first and hides the cause.

@@ -4,6 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { REMOTE_DATA_FOLDER } from '../../../../api/terraform/archive.js';
+import { queueTarEntry } from '../../../../runtime/tar-entry.js';
 
 /** Compresses a run's archive, and omits the outputs of other workspaces, which are not shared with the task. */
 export function buildConfigurationDownload(archive: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
@@ -16,7 +17,7 @@ export function buildConfigurationDownload(archive: AsyncIterable<Uint8Array>): 
       if (name.split('/').includes(REMOTE_DATA_FOLDER)) entry.resume();
       else if (type === 'file') await pipeline(entry, packed.entry(header));
       else {
-        packed.entry(header);
+        queueTarEntry(packed, header);
         entry.resume();
       }
     }
