@@ -106,7 +106,7 @@ async function probeTemporal(context: CommandContext, cluster: ClusterConnection
 }
 
 /** The operator role may not read the Namespace from which the ID is derived. */
-async function findClusterId({ environment }: CommandContext, kube: KubeClient): Promise<string> {
+export async function findClusterId({ environment }: CommandContext, kube: KubeClient): Promise<string> {
   try {
     return clusterId(await readClusterUid(kube));
   } catch (error) {

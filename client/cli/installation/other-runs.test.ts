@@ -14,7 +14,7 @@ it('finds runs of other clusters by ID, and skips its own runs and workflows tha
     await Promise.resolve();
     for (const workflowId of ids) yield { workflowId, memo: undefined };
   }
-  expect(await findOtherClusterRuns({ listOpen }, 'c0ffee00-0000-4000-8000-000000000000')).toEqual([
+  expect(await findOtherClusterRuns({ listOpen }, 'c0ffee00')).toEqual([
     { cluster: 'aaaaaaaa', workflowIds: ['dr/aaaaaaaa/shop/one/33333333'] },
     {
       cluster: 'bbbbbbbb',

@@ -2,7 +2,6 @@
  * Finds open runs of other clusters in this cluster's Temporal namespace. This installation neither sweeps nor executes
  * them.
  */
-import { clusterId } from '../../../api/core/cluster-id.js';
 import type { Runs } from '../../runs/runs.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
 
@@ -18,16 +17,15 @@ const ID = /^dr\/([^/]+)\/[^/]+\/[^/]+\/[0-9a-f]{8}$/;
 /** Lists the open runs of other clusters, grouped by cluster and sorted. */
 export async function findOtherClusterRuns(
   runs: Pick<Runs, 'listOpen'>,
-  ownUid: string,
+  ownId: string,
 ): Promise<OtherClusterRuns[]> {
-  const own = clusterId(ownUid);
   const found = new Map<string, string[]>();
   for await (const { workflowId } of runs.listOpen({
     workflowType: WORKFLOW_TYPES.execution,
     idPrefix: 'dr/',
   })) {
     const cluster = ID.exec(workflowId)?.[1];
-    if (cluster === undefined || cluster === own) continue;
+    if (cluster === undefined || cluster === ownId) continue;
     found.set(cluster, [...(found.get(cluster) ?? []), workflowId]);
   }
   return [...found]

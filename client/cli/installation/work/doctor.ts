@@ -18,13 +18,12 @@ import type { OutputFormat } from '../../core/output-format.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { probeWebhooks } from '../../core/serving-bridge.js';
-import { readClusterUid } from '../../../../kube/cluster-id.js';
 import { GLOBAL_HUB_NAMESPACE } from '../../../../api/migration/names.js';
 import { findGlobalHubManager } from '../../../../components/migration/shared/global-hub-manager.js';
 import { formatTerminateRunsCommand, findOtherClusterRuns } from '../other-runs.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../../core/temporal.js';
 import { findDroverWebhooks } from '../uninstall.js';
-import { gatherEvidence } from '../component-evidence.js';
+import { findClusterId, gatherEvidence } from '../component-evidence.js';
 import { evaluateComponents } from '../component-health.js';
 import { CRD_DIR } from './status.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
@@ -126,7 +125,7 @@ async function otherRunsFindings(context: CommandContext): Promise<DoctorFinding
       whose: 'this cluster',
     });
     try {
-      const others = await findOtherClusterRuns(access.runs, await readClusterUid(cluster.kube));
+      const others = await findOtherClusterRuns(access.runs, await findClusterId(context, cluster.kube));
       return others.map(({ cluster: id, workflowIds }) => ({
         subject: 'runs of other clusters',
         level: 'ok',

@@ -349,7 +349,7 @@ async function reportUnmanagedRuns({ context, cluster, archive, found }: Restore
       whose: 'the archive',
     });
     try {
-      for (const { cluster: id, workflowIds } of await findOtherClusterRuns(access.runs, found.cluster.uid)) {
+      for (const { cluster: id, workflowIds } of await findOtherClusterRuns(access.runs, found.cluster.id)) {
         terminal.out(`open Temporal runs of cluster ${id}: ${workflowIds.join(', ')}`);
         terminal.note(
           '  this cluster will not resume or clean up these runs; if that cluster is permanently lost:',
