@@ -30,6 +30,8 @@ export interface DataPaths {
   /** The data of `drover-server` and of the engine hosts. */
   server: ServerPaths;
   temporalDb: string;
+  /** Holds a nested data directory for each additional cluster. */
+  clusters: string;
 }
 
 /** The locations of the Terraform state store, its keys and its access tokens. */
@@ -78,6 +80,7 @@ export function dataPaths(dataDir: string): DataPaths {
       work: join(data, 'iac'),
     },
     temporalDb: join(data, 'temporal.db'),
+    clusters: join(root, 'clusters'),
   };
 }
 

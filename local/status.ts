@@ -1,6 +1,3 @@
-import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import { fetch } from 'undici';
 import { readEndpoints, type Endpoints } from './endpoints.js';
 import { inspectInstalled, type InstalledStatus } from './installed.js';
@@ -15,6 +12,7 @@ import {
 } from './state.js';
 import { checkTemporal } from './temporal-server.js';
 import { pingKubernetes } from './ping.js';
+import { listClusterFolders } from './placement/records.js';
 import { isPortFree } from './ports.js';
 
 /** One process of a data dir. */
@@ -59,11 +57,8 @@ export async function status(options: { dataDir: string; crdDir?: string }): Pro
   const state = await readState(paths.state);
   const endpoints = await readEndpoints(paths.endpoints);
   const processes = await listProcesses(state);
-  const clusters = join(paths.root, 'clusters');
-  for (const cluster of existsSync(clusters) ? await readdir(clusters) : [])
-    processes.push(
-      ...(await listProcesses(await readState(dataPaths(join(clusters, cluster)).state), cluster)),
-    );
+  for (const cluster of await listClusterFolders(paths))
+    processes.push(...(await listProcesses(await readState(cluster.paths.state), cluster.name)));
   const running = processes.some((p) => p.state === 'running');
   const services =
     endpoints === undefined ? [] : await Promise.all(serviceChecks(endpoints, state, paths.kubeconfig));

@@ -1,9 +1,9 @@
 /** Stops what a failed or interrupted `up` started, in a data directory and in those of its additional clusters. */
 import { existsSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
-import { dataPaths, type DataPaths } from './paths.js';
+import type { DataPaths } from './paths.js';
+import { listClusterFolders } from './placement/records.js';
 import type { LocalProgress } from './progress.js';
 import {
   isRecordedProcessAlive,
@@ -57,10 +57,9 @@ async function readBaseline(file: string): Promise<Baseline> {
 
 /** Additional clusters come first, because hubs use the main etcd. */
 async function listStateFiles(paths: DataPaths): Promise<{ file: string; prefix: string }[]> {
-  const folder = join(paths.root, 'clusters');
-  const clusters = existsSync(folder) ? await readdir(folder) : [];
+  const clusters = await listClusterFolders(paths);
   return [
-    ...clusters.map((name) => ({ file: dataPaths(join(folder, name)).state, prefix: `${name}: ` })),
+    ...clusters.map(({ name, paths: { state } }) => ({ file: state, prefix: `${name}: ` })),
     { file: paths.state, prefix: '' },
   ];
 }

@@ -38,7 +38,7 @@ export async function startKafka(
   const { paths, ports, runner, progress } = options;
   const address = `127.0.0.1:${ports.kafka}`;
   // Stored next to the hubs, and deleted with them.
-  const folder = join(paths.root, 'clusters', '.kafka');
+  const folder = join(paths.clusters, '.kafka');
   await runner.ensure({
     name: 'kafka',
     ...(await prepareKafka({ folder, ports, progress })),

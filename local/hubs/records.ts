@@ -7,7 +7,7 @@ import { dataPaths, type DataPaths } from '../paths.js';
 import { readState, type ProcessRecord } from '../state.js';
 
 export const hubPaths = (global: DataPaths, name: string): DataPaths =>
-  dataPaths(join(global.root, 'clusters', name));
+  dataPaths(join(global.clusters, name));
 
 /** Lists the processes of all hubs. */
 export async function listHubProcesses(global: DataPaths): Promise<ProcessRecord[]> {

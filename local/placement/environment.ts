@@ -61,7 +61,7 @@ export async function startSimClusters(options: {
   });
   const sites = [east, west];
   const stores = Object.fromEntries(sites.map(({ name, store }) => [s3ProfileNameOf(name), store]));
-  const shared = join(paths.root, 'clusters', 'shared');
+  const shared = join(paths.clusters, 'shared');
   const common = { programs, ephemeral, hubKubeconfig: paths.kubeconfig, stores, knobs, leaseMs, shared };
   await awaitAllOrThrow([
     startSimCluster(east, { ...common, peer: west }),

@@ -11,7 +11,13 @@ export const SIM_CLUSTERS = ['east', 'west'] as const;
 const SHARED_FOLDERS = ['shared', '.kafka'];
 
 /** The data directory of a managed cluster, inside its hub's. */
-export const simClusterDir = (hub: DataPaths, name: string): string => join(hub.root, 'clusters', name);
+export const simClusterDir = (hub: DataPaths, name: string): string => join(hub.clusters, name);
+
+/** Lists the folders that may hold an additional cluster. Those without a state file do not. */
+export async function listClusterFolders(hub: DataPaths): Promise<{ name: string; paths: DataPaths }[]> {
+  const names = existsSync(hub.clusters) ? await readdir(hub.clusters) : [];
+  return names.map((name) => ({ name, paths: dataPaths(simClusterDir(hub, name)) }));
+}
 
 /** Whether a data directory has managed clusters that are running, or that died without being shut down. */
 export async function hasSimClusters(hub: DataPaths): Promise<boolean> {
@@ -52,11 +58,8 @@ export async function stopSimClusters(
   hub: DataPaths,
   stop: (processes: LocalState['processes'], site: string) => Promise<unknown>,
 ): Promise<void> {
-  const folder = join(hub.root, 'clusters');
-  if (!existsSync(folder)) return;
   await Promise.all(
-    (await readdir(folder)).map(async (name) => {
-      const paths = dataPaths(join(folder, name));
+    (await listClusterFolders(hub)).map(async ({ name, paths }) => {
       const state = await readState(paths.state);
       if (state === undefined) return;
       await stop(state.processes, name);
@@ -67,10 +70,8 @@ export async function stopSimClusters(
 
 /** Lists the additional clusters whose data is in a data directory, whether or not they are running. */
 export async function listStoredClusters(hub: DataPaths): Promise<{ root: string; isDurable: boolean }[]> {
-  const folder = join(hub.root, 'clusters');
   const clusters = await Promise.all(
-    (existsSync(folder) ? await readdir(folder) : []).map(async (name) => {
-      const { root, state, etcd } = dataPaths(join(folder, name));
+    (await listClusterFolders(hub)).map(async ({ paths: { root, state, etcd } }) => {
       if (existsSync(etcd)) return [{ root, isDurable: true }];
       return existsSync(state)
         ? [{ root, isDurable: (await readState(state))?.mode.ephemeral !== true }]
@@ -84,7 +85,7 @@ export async function listStoredClusters(hub: DataPaths): Promise<{ root: string
 export async function removeEphemeralClusters(hub: DataPaths): Promise<void> {
   const clusters = await listStoredClusters(hub);
   if (clusters.length === 0) return;
-  const folder = join(hub.root, 'clusters');
+  const folder = hub.clusters;
   const ephemeral = clusters.filter(({ isDurable }) => !isDurable).map(({ root }) => root);
   const shared = ephemeral.length === clusters.length ? SHARED_FOLDERS.map((name) => join(folder, name)) : [];
   for (const path of [...shared, ...ephemeral]) await rm(path, { recursive: true, force: true });
