@@ -11,6 +11,7 @@ import { dataPaths } from '../../local/paths.js';
 import { poll } from '../support/poll.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import { servers } from '../support/servers.js';
+import { identitySettings } from '../support/shipped-rbac.js';
 
 const OLD_VERSION = '1.24.3';
 
@@ -56,7 +57,7 @@ async function startOldVersionProxy(target: string): Promise<string> {
 
 function startBridge(address: string): { waitForOutcome: () => Promise<string>; exited: Promise<unknown[]> } {
   const env = {
-    DROVER_KUBECONFIG: servers.kubeconfig,
+    ...identitySettings(servers.dataDir, 'bridge'),
     DROVER_SEAL_RING: dataPaths(servers.dataDir).sealKeyring,
     DROVER_HEALTH_PORT: '0',
     TEMPORAL_ADDRESS: address,
