@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createTestCli } from '../client/cli/testing/command-line.js';
-import { dataPaths } from '../local/paths.js';
+import { dataPaths, type DataPaths } from '../local/paths.js';
 import { assertDemoDataDir, resetDataDir } from './data-dir.js';
 
 let dir: string;
@@ -19,10 +19,17 @@ describe('drover demo', () => {
     await expect(assertDemoDataDir(paths)).rejects.toThrow('holds data that no demo created');
   });
 
-  it('rejects the directory of an earlier demo in which "drover up" has stored data', async () => {
+  it.each([
+    ['etcd data', (paths: DataPaths) => mkdir(paths.etcd, { recursive: true })],
+    ['Terraform state', (paths: DataPaths) => mkdir(paths.server.store, { recursive: true })],
+    [
+      'only keys',
+      (paths: DataPaths) => writeFile(paths.state, '{ "version": 1, "mode": { "ephemeral": false } }'),
+    ],
+  ])('rejects the directory of an earlier demo in which "drover up" has stored %s', async (_, store) => {
     const paths = dataPaths(dir);
     await resetDataDir(paths);
-    await mkdir(paths.etcd, { recursive: true });
+    await store(paths);
     await expect(assertDemoDataDir(paths)).rejects.toThrow('durable data');
   });
 

@@ -2,22 +2,29 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { DEMO_DATA_DIR, type DataPaths } from '../local/paths.js';
+import { readState } from '../local/state.js';
 
 /** The file that marks a data directory as safe for the next demo to delete. */
 const MARKER = 'created-by-demo';
 
 /** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */
-export async function assertDemoDataDir({ root, state, etcd, temporalDb }: DataPaths): Promise<void> {
-  // Demos are ephemeral, so these come from a `drover up` after the demo.
-  if (existsSync(etcd) || existsSync(temporalDb))
-    throw new Error(
-      `${root} holds the durable data of "drover up"; choose another directory with --data-dir`,
-    );
-  if (!existsSync(root) || existsSync(join(root, MARKER))) return;
+export async function assertDemoDataDir(paths: DataPaths): Promise<void> {
+  const { root, state } = paths;
+  if (!existsSync(root) || (await readdir(root)).length === 0) return;
   // Release 0.1.0 wrote no marker.
-  if (basename(root) === DEMO_DATA_DIR && existsSync(state)) return;
-  if ((await readdir(root)).length > 0)
+  const isOfDemo = existsSync(join(root, MARKER)) || (basename(root) === DEMO_DATA_DIR && existsSync(state));
+  if (!isOfDemo)
     throw new Error(`${root} holds data that no demo created; choose another directory with --data-dir`);
+  if (await holdsDurableData(paths))
+    throw new Error(
+      `${root} holds the durable data of "drover up"; choose another directory with --data-dir, or stop that environment and delete its directory`,
+    );
+}
+
+/** Demos are ephemeral, so this comes from a later `drover up`. With external servers, it is only the keyrings. */
+async function holdsDurableData({ state, etcd, temporalDb, server }: DataPaths): Promise<boolean> {
+  if ([etcd, temporalDb, server.store].some((path) => existsSync(path))) return true;
+  return (await readState(state))?.mode.ephemeral === false;
 }
 
 /** Empties the data directory, so that objects from an earlier demo are not mistaken for effects of this one. */

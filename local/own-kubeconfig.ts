@@ -21,10 +21,18 @@ async function readForeignKubeconfig(paths: DataPaths): Promise<string | undefin
   return isOwn ? undefined : content;
 }
 
-/** Call it before a start replaces the file. An edit, such as `kubectl config set-context`, must not fail the start. */
-export async function backUpForeignKubeconfig(paths: DataPaths, progress: LocalProgress): Promise<void> {
+/**
+ * Call it before a start replaces the file. An edit, such as `kubectl config set-context`, must not fail the start.
+ *
+ * @param replacement the new content, if it is known. A needless copy of the user's credentials would outlive `down`.
+ */
+export async function backUpForeignKubeconfig(
+  paths: DataPaths,
+  progress: LocalProgress,
+  replacement?: string,
+): Promise<void> {
   const content = await readForeignKubeconfig(paths);
-  if (content === undefined) return;
+  if (content === undefined || content === replacement) return;
   const copy = `${paths.kubeconfig}.${sha256(content).slice(0, 8)}.bak`;
   await writePrivateFileAtomically(copy, content);
   progress({

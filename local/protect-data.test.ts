@@ -62,6 +62,7 @@ it('keeps a copy of a kubeconfig only if Drover did not write it', async () => {
   await backUpForeignKubeconfig(paths, ({ message }) => notices.push(message));
   await writeFile(paths.kubeconfig, 'mine');
   await backUpForeignKubeconfig(paths, ({ message }) => notices.push(message));
+  await backUpForeignKubeconfig(paths, ({ message }) => notices.push(message), 'mine');
   expect(notices).toHaveLength(1);
   expect(await readFile(notices[0].split(' a copy is in ')[1], 'utf8')).toBe('mine');
 });
@@ -87,4 +88,11 @@ it.each([
   for (const name of ['shared', 'mine']) await mkdir(join(clusters, name));
   await stop();
   expect((await readdir(clusters)).sort()).toEqual(left);
+});
+
+it("down keeps a user's clusters/shared if only hubs ran", async () => {
+  for (const root of [paths.root, join(paths.clusters, 'hub-a')]) await writeState(root, { ephemeral: true });
+  await mkdir(join(paths.clusters, 'shared'));
+  await stop();
+  expect(await readdir(paths.clusters)).toEqual(['shared']);
 });

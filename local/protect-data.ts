@@ -17,7 +17,7 @@ export async function refuseDataLoss(paths: DataPaths, request: Request): Promis
   const durable = request.ephemeral === true ? await findDurableData(paths) : [];
   if (durable.length > 0)
     throw new Error(
-      `${paths.root} has durable data that an ephemeral environment would delete (${durable.join(', ')}); omit --ephemeral, or use another data dir`,
+      `${paths.root} has durable data that an ephemeral environment would delete (${durable.join(', ')}); omit --ephemeral, use another data dir, or run "drover down" and delete that data`,
     );
 }
 
@@ -29,15 +29,20 @@ function findForeignFiles({ state, sealKeyring, kubeconfig, endpoints }: DataPat
 /** A GitOps repository that is used as the data directory may have `clusters/east` too. */
 async function findForeignClusterFolders(paths: DataPaths, { placement, hubs }: Request): Promise<string[]> {
   const names = [...(placement === undefined ? [] : SIM_CLUSTERS), ...(hubs?.names ?? [])];
-  if (names.length > 0 && (await listStoredClusters(paths)).length === 0) names.push('shared');
+  const hasOwnStorage = SIM_CLUSTERS.some((name) => isDataDir(simClusterDir(paths, name)));
+  if (placement !== undefined && !hasOwnStorage) names.push('shared');
   const folders = names.map((name) => simClusterDir(paths, name));
   const isForeign = await Promise.all(folders.map(holdsForeignFiles));
   return folders.filter((_, index) => isForeign[index]);
 }
 
-async function holdsForeignFiles(folder: string): Promise<boolean> {
+function isDataDir(folder: string): boolean {
   const { state, pki } = dataPaths(folder);
-  if (!existsSync(folder) || existsSync(state) || existsSync(pki)) return false;
+  return existsSync(state) || existsSync(pki);
+}
+
+async function holdsForeignFiles(folder: string): Promise<boolean> {
+  if (!existsSync(folder) || isDataDir(folder)) return false;
   return (await readdir(folder, { recursive: true, withFileTypes: true })).some(
     (entry) => !entry.isDirectory(),
   );

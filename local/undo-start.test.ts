@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { hubPaths } from './hubs/records.js';
+import { writeOwnKubeconfig } from './own-kubeconfig.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { startDetached, stopProcess } from './processes.js';
 import {
@@ -77,4 +78,17 @@ it('deletes nothing that existed before', async () => {
 
   await undo();
   expect([paths.kubeconfig, paths.oceanbaseJournal].map(existsSync)).toEqual([true, true]);
+});
+
+it("removes ephemeral clusters, a new journal, and the user's credentials from a used directory", async () => {
+  const paths = await createPaths();
+  await writeOwnKubeconfig(paths, 'embedded');
+  const undo = await prepareUndo(paths, () => undefined);
+  await start(paths, 'worker');
+  await start(hubPaths(paths, 'new'), 'apiserver');
+  await writeOwnKubeconfig(paths, 'production');
+  await writeJson(paths.oceanbaseJournal, {});
+
+  await undo();
+  expect([paths.kubeconfig, paths.clusters, paths.oceanbaseJournal].filter(existsSync)).toEqual([]);
 });

@@ -2,8 +2,9 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
+import { removeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
-import { listClusterFolders } from './placement/records.js';
+import { listClusterFolders, removeEphemeralClusters } from './placement/records.js';
 import type { LocalProgress } from './progress.js';
 import {
   isRecordedProcessAlive,
@@ -33,9 +34,12 @@ export async function prepareUndo(
   const before = new Map<string, Baseline>();
   for (const { file } of await listStateFiles(paths)) before.set(file, await readBaseline(file));
   const wasDown = [...before.values()].every(({ records }) => Object.keys(records).length === 0);
-  const absent = [paths.kubeconfig, paths.etcdEphemeral, paths.server.storeEphemeral].filter(
-    (path) => !existsSync(path),
-  );
+  const absent = [
+    paths.kubeconfig,
+    paths.etcdEphemeral,
+    paths.server.storeEphemeral,
+    paths.oceanbaseJournal,
+  ].filter((path) => !existsSync(path));
   return async () => {
     const stopped: string[] = [];
     for (const { file, prefix } of await listStateFiles(paths)) {
@@ -43,10 +47,18 @@ export async function prepareUndo(
       const names = await stopNewProcesses(file, before.get(file) ?? { records: {}, alive: [] }, report);
       stopped.push(...names.map((name) => prefix + name));
     }
-    // A user does not run `down` after a failed start, so credentials and ephemeral data would stay.
-    if (wasDown) for (const path of absent) await rm(path, { recursive: true, force: true });
+    if (wasDown) await removeLeftovers(paths, absent, progress);
     return stopped;
   };
+}
+
+/** A user does not run `down` after a failed start, so credentials and ephemeral data would stay. */
+async function removeLeftovers(paths: DataPaths, created: string[], progress: LocalProgress): Promise<void> {
+  for (const path of created) await rm(path, { recursive: true, force: true });
+  const state = await readState(paths.state);
+  if (state === undefined) return;
+  if (state.mode.cluster !== 'embedded') await removeOwnKubeconfig(paths, state, progress);
+  if (state.mode.ephemeral) await removeEphemeralClusters(paths);
 }
 
 async function readBaseline(file: string): Promise<Baseline> {

@@ -73,7 +73,6 @@ export async function up(options: UpOptions): Promise<UpResult> {
     });
   return withLock(paths.lock, { timeoutMs: lockTimeoutMs, onWait }, async () => {
     await refuseDataLoss(paths, options);
-    await backUpForeignKubeconfig(paths, options.progress);
     const undo = await prepareUndo(paths, options.progress);
     try {
       const result = await startEnvironment(options, paths);
@@ -123,6 +122,7 @@ async function startEnvironment(
   await ensureSealKeyring(paths.sealKeyring);
   if (options.server !== undefined) await ensureServerFiles(paths);
 
+  await backUpForeignKubeconfig(paths, progress, userCluster?.kubeconfig);
   const cluster: ControlPlane | UserCluster =
     userCluster ?? (await prepareControlPlane({ paths, ports, programs, ephemeral: mode.ephemeral }));
   const temporal = options.temporal ?? `127.0.0.1:${ports.temporal}`;

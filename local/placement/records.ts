@@ -7,9 +7,6 @@ import { readState, writeJson, type ProcessRecord, type LocalState } from '../st
 /** The simulated managed clusters of the test environment. */
 export const SIM_CLUSTERS = ['east', 'west'] as const;
 
-/** The folders beside those of the clusters: their shared storage, and the data of Kafka. */
-const SHARED_FOLDERS = ['shared', '.kafka'];
-
 /** The data directory of a managed cluster, inside its hub's. */
 export const simClusterDir = (hub: DataPaths, name: string): string => join(hub.clusters, name);
 
@@ -87,7 +84,10 @@ export async function removeEphemeralClusters(hub: DataPaths): Promise<void> {
   if (clusters.length === 0) return;
   const folder = hub.clusters;
   const ephemeral = clusters.filter(({ isDurable }) => !isDurable).map(({ root }) => root);
-  const shared = ephemeral.length === clusters.length ? SHARED_FOLDERS.map((name) => join(folder, name)) : [];
+  // Only managed clusters have shared storage. Without them, a folder of that name is the user's.
+  const hasStorage = SIM_CLUSTERS.some((name) => ephemeral.includes(simClusterDir(hub, name)));
+  const sharedNames = hasStorage ? ['shared', '.kafka'] : ['.kafka'];
+  const shared = ephemeral.length === clusters.length ? sharedNames.map((name) => join(folder, name)) : [];
   for (const path of [...shared, ...ephemeral]) await rm(path, { recursive: true, force: true });
   if ((await readdir(folder)).length === 0) await rmdir(folder);
 }
