@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createTestCli } from '../client/cli/testing/command-line.js';
 import { dataPaths, type DataPaths } from '../local/paths.js';
+import { writePrivateFileAtomically } from '../local/state.js';
 import { assertDemoDataDir, resetDataDir } from './data-dir.js';
 
 let dir: string;
@@ -20,6 +21,7 @@ describe('drover demo', () => {
   });
 
   it.each([
+    ['its marker', (paths: DataPaths) => writePrivateFileAtomically(paths.durableMarker, '')],
     ['etcd data', (paths: DataPaths) => mkdir(paths.etcd, { recursive: true })],
     ['Terraform state', (paths: DataPaths) => mkdir(paths.server.store, { recursive: true })],
     [

@@ -21,9 +21,15 @@ export async function assertDemoDataDir(paths: DataPaths): Promise<void> {
     );
 }
 
-/** Demos are ephemeral, so this comes from a later `drover up`. With external servers, it is only the keyrings. */
-async function holdsDurableData({ state, etcd, temporalDb, server }: DataPaths): Promise<boolean> {
-  if ([etcd, temporalDb, server.store].some((path) => existsSync(path))) return true;
+/** Demos are ephemeral, so this comes from a later `drover up`. Releases up to 0.2.0 write no marker. */
+async function holdsDurableData({
+  state,
+  durableMarker,
+  etcd,
+  temporalDb,
+  server,
+}: DataPaths): Promise<boolean> {
+  if ([durableMarker, etcd, temporalDb, server.store].some((path) => existsSync(path))) return true;
   return (await readState(state))?.mode.ephemeral === false;
 }
 

@@ -17,6 +17,8 @@ export interface DataPaths {
   /** If this file exists, it is the API server's AuthenticationConfiguration, for example with an OIDC issuer. */
   authentication: string;
   data: string;
+  /** Exists once the directory has been started without `--ephemeral`, so that no demo deletes its keys. */
+  durableMarker: string;
   etcd: string;
   /** The etcd data of an ephemeral `up`. It is separate from the durable data, so that deleting it is safe. */
   etcdEphemeral: string;
@@ -65,6 +67,7 @@ export function dataPaths(dataDir: string): DataPaths {
     auditLog: join(root, 'logs', 'audit.log'),
     authentication: join(root, 'authentication.yaml'),
     data,
+    durableMarker: join(data, 'durable'),
     etcd: join(data, 'etcd'),
     etcdEphemeral: join(data, 'etcd-ephemeral'),
     oceanbaseJournal: join(data, 'oceanbase.jsonl'),

@@ -2,7 +2,7 @@ import { KubeError } from '../kube/error.js';
 import type { TypedObject } from '../kube/object.js';
 import { applyCrds, readObjects, wouldApplyChange } from './apply.js';
 import type { UpOptions } from './options.js';
-import { writeOwnKubeconfig } from './own-kubeconfig.js';
+import { backUpForeignKubeconfig, writeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
 import type { UserCluster } from './user-cluster.js';
 
@@ -27,6 +27,7 @@ export async function prepareUserCluster(
     options.progress({ kind: 'notice', subject: 'cluster', message: what });
     await applyCrds(cluster.kube, crds);
   }
+  await backUpForeignKubeconfig(paths, options.progress, cluster.kubeconfig);
   await writeOwnKubeconfig(paths, cluster.kubeconfig);
 }
 

@@ -80,15 +80,22 @@ it('deletes nothing that existed before', async () => {
   expect([paths.kubeconfig, paths.oceanbaseJournal].map(existsSync)).toEqual([true, true]);
 });
 
-it("removes ephemeral clusters, a new journal, and the user's credentials from a used directory", async () => {
-  const paths = await createPaths();
-  await writeOwnKubeconfig(paths, 'embedded');
-  const undo = await prepareUndo(paths, () => undefined);
-  await start(paths, 'worker');
-  await start(hubPaths(paths, 'new'), 'apiserver');
-  await writeOwnKubeconfig(paths, 'production');
-  await writeJson(paths.oceanbaseJournal, {});
+it.each([true, false])(
+  "removes the user's credentials, keeps the logs, and removes new data if it is ephemeral: %s",
+  async (ephemeral) => {
+    const paths = await createPaths();
+    const east = hubPaths(paths, 'east');
+    await writeOwnKubeconfig(paths, 'embedded');
+    const undo = await prepareUndo(paths, () => undefined);
+    await writeJson(paths.state, { version: 1, mode: { ephemeral, cluster: 'user: test' }, processes: {} });
+    await writeOwnKubeconfig(paths, 'production');
+    const data = [paths.oceanbaseJournal, east.etcdEphemeral];
+    for (const path of [...data, east.logs]) await writeJson(path, {});
 
-  await undo();
-  expect([paths.kubeconfig, paths.clusters, paths.oceanbaseJournal].filter(existsSync)).toEqual([]);
-});
+    await undo();
+    expect([paths.kubeconfig, east.logs, ...data].filter(existsSync)).toEqual([
+      east.logs,
+      ...(ephemeral ? [] : data),
+    ]);
+  },
+);

@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
 import { removeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
-import { listClusterFolders, removeEphemeralClusters } from './placement/records.js';
+import { listClusterFolders } from './placement/records.js';
 import type { LocalProgress } from './progress.js';
 import {
   isRecordedProcessAlive,
@@ -34,12 +34,7 @@ export async function prepareUndo(
   const before = new Map<string, Baseline>();
   for (const { file } of await listStateFiles(paths)) before.set(file, await readBaseline(file));
   const wasDown = [...before.values()].every(({ records }) => Object.keys(records).length === 0);
-  const absent = [
-    paths.kubeconfig,
-    paths.etcdEphemeral,
-    paths.server.storeEphemeral,
-    paths.oceanbaseJournal,
-  ].filter((path) => !existsSync(path));
+  const existing = [paths.kubeconfig, ...(await listEphemeralData(paths))].filter((path) => existsSync(path));
   return async () => {
     const stopped: string[] = [];
     for (const { file, prefix } of await listStateFiles(paths)) {
@@ -47,18 +42,29 @@ export async function prepareUndo(
       const names = await stopNewProcesses(file, before.get(file) ?? { records: {}, alive: [] }, report);
       stopped.push(...names.map((name) => prefix + name));
     }
-    if (wasDown) await removeLeftovers(paths, absent, progress);
+    if (wasDown) await removeLeftovers(paths, progress, (path) => !existing.includes(path));
     return stopped;
   };
 }
 
-/** A user does not run `down` after a failed start, so credentials and ephemeral data would stay. */
-async function removeLeftovers(paths: DataPaths, created: string[], progress: LocalProgress): Promise<void> {
-  for (const path of created) await rm(path, { recursive: true, force: true });
+/** A user does not run `down` after a failed start, so credentials and ephemeral data would stay. The logs must stay. */
+async function removeLeftovers(
+  paths: DataPaths,
+  progress: LocalProgress,
+  isNew: (path: string) => boolean,
+): Promise<void> {
   const state = await readState(paths.state);
   if (state === undefined) return;
-  if (state.mode.cluster !== 'embedded') await removeOwnKubeconfig(paths, state, progress);
-  if (state.mode.ephemeral) await removeEphemeralClusters(paths);
+  if (isNew(paths.kubeconfig)) await rm(paths.kubeconfig, { force: true });
+  else if (state.mode.cluster !== 'embedded') await removeOwnKubeconfig(paths, state, progress);
+  if (!state.mode.ephemeral) return;
+  for (const path of (await listEphemeralData(paths)).filter(isNew))
+    await rm(path, { recursive: true, force: true });
+}
+
+async function listEphemeralData(paths: DataPaths): Promise<string[]> {
+  const clusters = (await listClusterFolders(paths)).map((cluster) => cluster.paths.etcdEphemeral);
+  return [paths.etcdEphemeral, paths.server.storeEphemeral, paths.oceanbaseJournal, ...clusters];
 }
 
 async function readBaseline(file: string): Promise<Baseline> {

@@ -31,6 +31,7 @@ import {
   processNames,
   readState,
   writeJson,
+  writePrivateFileAtomically,
   type LocalMode,
   type LocalState,
 } from './state.js';
@@ -120,9 +121,10 @@ async function startEnvironment(
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
   await runner.save();
   await ensureSealKeyring(paths.sealKeyring);
+  if (!mode.ephemeral) await writePrivateFileAtomically(paths.durableMarker, '');
   if (options.server !== undefined) await ensureServerFiles(paths);
 
-  await backUpForeignKubeconfig(paths, progress, userCluster?.kubeconfig);
+  if (userCluster === undefined) await backUpForeignKubeconfig(paths, progress);
   const cluster: ControlPlane | UserCluster =
     userCluster ?? (await prepareControlPlane({ paths, ports, programs, ephemeral: mode.ephemeral }));
   const temporal = options.temporal ?? `127.0.0.1:${ports.temporal}`;
