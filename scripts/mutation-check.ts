@@ -60,12 +60,20 @@ function run(root: string, program: string, args: readonly string[]): Promise<nu
 
 const bin = (name: string): string => join('node_modules', '.bin', name);
 
-async function build(root: string): Promise<void> {
-  if ((await run(root, bin('tsc'), ['-p', 'tsconfig.build.json'])) !== 0) {
+/**
+ * A mutation that uses an outdated name would fail any test, and so count as detected. One check covers all mutations,
+ * so their edits must not overlap.
+ */
+async function checkTypes(root: string, mutations: readonly Mutation[]): Promise<void> {
+  const restores = mutations.map((mutation) => mutate(root, mutation));
+  if ((await run(root, bin('tsc'), ['-p', 'tsconfig.check.json'])) !== 0)
     throw new Error('the mutated source does not compile: a mutation must change only behavior');
-  }
-  if ((await run(root, process.execPath, ['dist/scripts/bundle.js'])) !== 0)
-    throw new Error('bundling failed');
+  for (const restore of restores.reverse()) restore();
+}
+
+async function build(root: string): Promise<void> {
+  if ((await run(root, 'npm', ['run', '--silent', 'build:unchecked'])) !== 0)
+    throw new Error('the build failed');
 }
 
 /** Vitest also exits with 1 if it finds no test or cannot start the servers, which detects nothing. */
@@ -118,7 +126,9 @@ const root = copySource();
 const lines: string[] = [];
 let survived = 0;
 try {
-  for (const mutation of MUTATIONS.filter(({ name }) => wanted.length === 0 || wanted.includes(name))) {
+  const selected = MUTATIONS.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
+  await checkTypes(root, selected);
+  for (const mutation of selected) {
     const restore = mutate(root, mutation);
     for (const guard of mutation.guards.filter(isWantedGuard)) {
       const guardName = guard.kind === 'faults' ? `faults ${guard.args.join(' ')}` : guard.files.join(', ');

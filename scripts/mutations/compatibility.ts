@@ -24,7 +24,7 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
       {
         file: 'workflows/plan/action.ts',
         from: "const captured = await recordPrior(series);\n    if ('ended' in captured) return captured.ended;\n    prior = captured.prior;",
-        to: 'const outcome = await carryOut({ ...series, input: { ...input, capture: false } });\n    await recordPrior(series);\n    return outcome;',
+        to: 'const outcome = await runActionActivity({ ...series, input: { ...input, capture: false } });\n    await recordPrior(series);\n    return outcome;',
       },
     ],
     guards: REPLAY,
@@ -79,7 +79,7 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
       {
         file: 'workflows/migration/cleaning.ts',
         from: "  ledger.set(released.done, 'Migrated');\n",
-        to: "  const leftovers = await removeShared(run, deadline);\n  ledger.set(released.done, 'Migrated');\n",
+        to: "  const leftovers = await removeSharedObjects(run, deadline);\n  ledger.set(released.done, 'Migrated');\n",
       },
     ],
     guards: REPLAY,
