@@ -160,7 +160,7 @@ const IAC = group('Terraform runs', {
     description: "for an agent: first eight characters of the UID of the cluster's kube-system namespace",
   }),
   'iac-max-operations': optional(count({ max: 1000 }), {
-    description: 'maximum number of concurrent engines on this host',
+    description: 'maximum number of concurrent plans and applies on this host',
     otherwise: '2 per CPU and at least 4, but at most 1 per 512 MiB of memory beyond the first 512 MiB',
   }),
   'iac-pass-env': setting(listOf({ ...text, placeholder: 'name' }), '', {

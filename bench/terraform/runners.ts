@@ -14,8 +14,8 @@ export interface RunnerWatch {
   runners: Map<number, { cpuSeconds: number; peakMiB: number }>;
   /** Each step, such as `init`, is a process. */
   engines: Map<number, Lifetime>;
-  /** The maximum number of engines that ran at the same time. */
-  maxEngines(): number;
+  /** The maximum number of runners that had an engine at the same time. Saving a plan takes two `show` processes. */
+  maxOperations(): number;
   stop(): void;
 }
 
@@ -41,7 +41,7 @@ export const ownCpuSeconds = (pid: number): number => ownCpuSecondsOf(read(pid, 
 export function watchRunners(worker: number, everyMs: number): RunnerWatch {
   const runners: RunnerWatch['runners'] = new Map();
   const engines: RunnerWatch['engines'] = new Map();
-  let maxEngines = 0;
+  let maxOperations = 0;
   const timer = setInterval(() => {
     const now = performance.now();
     const alive = childrenOf(worker).filter((pid) => read(pid, 'cmdline').includes('runner.js'));
@@ -50,9 +50,9 @@ export function watchRunners(worker: number, everyMs: number): RunnerWatch {
       const { peakMiB } = parseMemory(read(pid, 'status'));
       if (peakMiB > 0) runners.set(pid, { cpuSeconds, peakMiB });
     }
-    const working = alive.flatMap(childrenOf);
-    for (const pid of working) engines.set(pid, { from: engines.get(pid)?.from ?? now, to: now });
-    maxEngines = Math.max(maxEngines, working.length);
+    const working = alive.map(childrenOf).filter((children) => children.length > 0);
+    for (const pid of working.flat()) engines.set(pid, { from: engines.get(pid)?.from ?? now, to: now });
+    maxOperations = Math.max(maxOperations, working.length);
   }, everyMs);
-  return { runners, engines, maxEngines: () => maxEngines, stop: () => clearInterval(timer) };
+  return { runners, engines, maxOperations: () => maxOperations, stop: () => clearInterval(timer) };
 }

@@ -101,17 +101,15 @@ function planSoak(seed) {
           5,
           `--seed ${seed} --faults 40 --journeys 5 --seconds 120 --pause 10 --piece selector-apply`,
         ),
-      ],
-      [
-        fuzz('fuzz-admission', 1, `--seed ${seed} --cases 10000`),
+        fuzz('fuzz-admission', 2, `--seed ${seed} --cases 10000`),
         fuzz('fuzz-undo', 1, `--seed ${seed} --cases 2000 --undo`),
-        mutate('mutations-unit', 4, '--guards tests,built'),
+        models('fuzz-models', 3, '1000'),
       ],
+      [mutate('mutations-unit', 12, '--guards tests,built')],
     ],
     ...inOrder(
-      taking(10, onServers('fault-samples', filesOf('fault-samples'))),
-      taking(12, onServers('load', filesOf('load'), smallLoad)),
-      models('fuzz-models', 3, '1000'),
+      taking(6, onServers('fault-samples', filesOf('fault-samples'))),
+      taking(18, onServers('load', filesOf('load'), smallLoad)),
       mutate('mutations-servers', 25, '--guards servers'),
       mutate('mutations-faults', 25, '--guards faults'),
       // The same kinds of runs at their full sizes.

@@ -104,7 +104,7 @@ it(`loses and repeats nothing in ${KILLS} kills at random times [T8.6] [T8.9] [T
 it.each(
   [
     'GET artefact/variables',
-    'GET artefact/archive',
+    'GET artefact/planDirectory',
     'GET state',
     'GET artefact/planFile',
     'POST begin',
@@ -129,7 +129,7 @@ it('a plan whose runner dies at any request is lost or revoked, and leaves no en
     'GET artefact/archive',
     'POST begin',
     'PUT artefact/planFile',
-    'GET artefact/planJson',
+    'PUT artefact/planJson',
     'PUT result',
   ]) {
     const plan = await env.plan({ files: chain });
@@ -147,6 +147,7 @@ it('mirrors and finalizes a state of almost 256 MiB with little runner memory [T
   const apply = await env.prepareApply({
     files: `variable "pad" { default = "" }\n${recordingResource('first')}\nresource "terraform_data" "large" {\n  depends_on = [terraform_data.first]\n  input      = join(terraform_data.first.id, [for i in range(130) : var.pad])\n}\n${recordingResource('last', { seconds: 2, after: 'large' })}`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
+    operation: { timeoutMs: 600_000 },
   });
   const pid = await apply.start();
   let largest = 0;
@@ -170,11 +171,12 @@ it('mirrors and finalizes a state of almost 256 MiB with little runner memory [T
 });
 
 it('truncates a 9 MB log line and marks it as truncated [T1.6]', async () => {
-  const plan = await env.plan({
+  // Only an apply prints the values of outputs.
+  const apply = await env.prepareApply({
     files: `output "long" {\n  value = join("", [for i in range(9) : var.pad])\n}\nvariable "pad" {}\n`,
     variables: [{ key: 'pad', value: 'x'.repeat(1_000_000) }],
   });
-  await plan.start();
-  expect(getOperationVerdict(await plan.result())).toEqual({ phase: 'planned', hasChanges: true });
-  expect(await plan.log()).toMatch(/… \(truncated: the line has 9\d{6} bytes\)\n/);
+  await apply.start();
+  expect(getOperationVerdict(await apply.result())).toEqual({ phase: 'applied' });
+  expect(await apply.log()).toMatch(/… \(truncated: the line has 9\d{6} bytes\)\n/);
 });

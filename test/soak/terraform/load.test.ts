@@ -90,6 +90,6 @@ it(`${names.length} workspaces with ${rounds.length} runs each: all are applied 
     applies.findLastIndex(([, round]) => round === '0'),
   );
   expect.soft(early.filter(([, round]) => Number(round) >= 3)).toEqual([]);
-  expect(host.maxEngines()).toBeGreaterThan(0);
-  expect(host.maxEngines()).toBeLessThanOrEqual(MAX_OPERATIONS);
+  expect(host.maxOperations()).toBeGreaterThan(0);
+  expect(host.maxOperations()).toBeLessThanOrEqual(MAX_OPERATIONS);
 });

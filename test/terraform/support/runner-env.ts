@@ -94,7 +94,7 @@ export interface RunnerTestEnv {
    * Kills a runner when it sends `request`: either before the server receives it, or after the server handles it and
    * before the response is sent.
    *
-   * @returns a promise that resolves once the runner has been killed
+   * @returns a promise that resolves once the runner has been killed, and rejects if it ends without that request
    */
   killAt: (wrapOperation: TestOperation, request: string, when: 'before' | 'after') => Promise<void>;
   /** Stops injecting faults. */
@@ -288,9 +288,13 @@ export async function createRunnerTestEnv(cache: PlanCache = new Map()): Promise
       return wrapOperation(await prepareApply(server, run, given), given);
     },
     killAt: (target, request, when) =>
-      new Promise((resolve) => {
+      new Promise((resolve, reject) => {
         const hook: RunnerFaultHook = async ({ what, operation }) => {
-          if (what !== request || operation !== target.id) return undefined;
+          if (operation !== target.id) return undefined;
+          if (what !== request) {
+            if (what === 'PUT result') reject(new Error(`the runner ended without the request "${request}"`));
+            return undefined;
+          }
           const { pid } = JSON.parse(await readFile(target.paths.lock, 'utf8')) as { pid: number };
           signalIfAlive(pid, 'SIGKILL');
           resolve();
