@@ -35,13 +35,13 @@ describe('drover demo', () => {
     await expect(assertDemoDataDir(paths)).rejects.toThrow('durable data');
   });
 
-  it('replaces the data of an earlier demo', async () => {
+  it("replaces the data of an earlier demo, and keeps the user's files", async () => {
     const paths = dataPaths(join(dir, 'data'));
     await resetDataDir(paths);
-    await mkdir(paths.logs);
+    for (const name of ['logs', 'report', 'my-plan']) await mkdir(join(paths.root, name));
     await assertDemoDataDir(paths);
     await resetDataDir(paths);
-    expect(await readdir(paths.root)).toEqual(['created-by-demo']);
+    expect(await readdir(paths.root)).toEqual(['created-by-demo', 'my-plan']);
   });
 
   it('rejects an unknown system and the --context flag', async () => {

@@ -4,8 +4,18 @@ import { basename, join } from 'node:path';
 import { DEMO_DATA_DIR, type DataPaths } from '../local/paths.js';
 import { readState } from '../local/state.js';
 
-/** The file that marks a data directory as safe for the next demo to delete. */
+/** The file that marks a data directory as a demo's. */
 const MARKER = 'created-by-demo';
+/** What the demos write beside the environment's own files, and do not simply overwrite. */
+const DEMO_ENTRIES = [
+  'flag',
+  'git',
+  'postgres-demo.json',
+  'prod.tfstate',
+  'report',
+  'test-traffic-manager.json',
+  'traffic-manager.json',
+];
 
 /** @throws Error if the directory holds anything but an earlier demo, such as the data of `drover up` */
 export async function assertDemoDataDir(paths: DataPaths): Promise<void> {
@@ -33,12 +43,18 @@ async function holdsDurableData({
   return (await readState(state))?.mode.ephemeral === false;
 }
 
-/** Empties the data directory, so that objects from an earlier demo are not mistaken for effects of this one. */
-export async function resetDataDir({ root }: DataPaths): Promise<void> {
+/** Deletes an earlier demo's data, so that it is not mistaken for effects of this one. The user's files stay. */
+export async function resetDataDir(paths: DataPaths): Promise<void> {
+  const { root, data, logs, clusters, endpoints, kubeconfig, kubeconfigDigest, auditPolicy, state } = paths;
+  const own = [data, logs, clusters, endpoints, kubeconfig, kubeconfigDigest, auditPolicy, state];
   try {
-    await rm(root, { recursive: true, force: true });
     await mkdir(root, { recursive: true, mode: 0o700 });
-    await writeFile(join(root, MARKER), 'The next demo deletes this directory.\n');
+    await writeFile(
+      join(root, MARKER),
+      'The next demo deletes the files and folders that this one creates.\n',
+    );
+    for (const path of [...own, ...DEMO_ENTRIES.map((name) => join(root, name))])
+      await rm(path, { recursive: true, force: true });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new Error(`cannot write to ${root} (${code}); choose a writable directory with --data-dir`, {

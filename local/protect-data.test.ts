@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { down } from './down.js';
 import { backUpForeignKubeconfig, writeOwnKubeconfig } from './own-kubeconfig.js';
 import { dataPaths, type DataPaths } from './paths.js';
-import { refuseDataLoss } from './protect-data.js';
+import { markDataToKeep, refuseDataLoss } from './protect-data.js';
 import { writeJson } from './state.js';
 
 let paths: DataPaths;
@@ -95,4 +95,23 @@ it("down keeps a user's clusters/shared if only hubs ran", async () => {
   await mkdir(join(paths.clusters, 'shared'));
   await stop();
   expect(await readdir(paths.clusters)).toEqual(['shared']);
+});
+
+it("keeps a release's durable keys and edited kubeconfig after a start in another mode", async () => {
+  await writeState(paths.root, {});
+  await writeFile(paths.kubeconfig, 'edited');
+  const mode = { ephemeral: true, cluster: 'user: test', temporal: 'embedded' };
+  await markDataToKeep(paths, mode);
+  const processes = { bridge: { pid: process.pid, identity: 'before a reboot' } };
+  await writeJson(paths.state, { version: 1, mode, ports: {}, processes });
+
+  await stop();
+  expect([paths.durableMarker, paths.kubeconfig].map(existsSync)).toEqual([true, true]);
+});
+
+it("leaves a user's file in the place of the durable marker", async () => {
+  await mkdir(paths.data);
+  await writeFile(paths.durableMarker, 'mine');
+  await markDataToKeep(paths, { ephemeral: false, cluster: 'embedded', temporal: 'embedded' });
+  expect(await readFile(paths.durableMarker, 'utf8')).toBe('mine');
 });

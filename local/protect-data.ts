@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import type { UpOptions } from './options.js';
 import { dataPaths, type DataPaths } from './paths.js';
 import { listStoredClusters, SIM_CLUSTERS, simClusterDir } from './placement/records.js';
-import { readState } from './state.js';
+import { readState, writePrivateFileAtomically, type LocalMode } from './state.js';
 
 type Request = Pick<UpOptions, 'ephemeral' | 'placement' | 'hubs'>;
 
@@ -19,6 +19,18 @@ export async function refuseDataLoss(paths: DataPaths, request: Request): Promis
     throw new Error(
       `${paths.root} has durable data that an ephemeral environment would delete (${durable.join(', ')}); omit --ephemeral, use another data dir, or run "drover down" and delete that data`,
     );
+}
+
+/** Call it before `mode` is stored. In a directory of a release up to 0.2.0, only the stored mode shows what to keep. */
+export async function markDataToKeep(paths: DataPaths, mode: LocalMode): Promise<void> {
+  const previous = (await readState(paths.state))?.mode ?? mode;
+  if (!mode.ephemeral || !previous.ephemeral) await createIfAbsent(paths.durableMarker);
+  // An empty digest matches no file, so `down` does not mistake the old kubeconfig for a copy of the new one.
+  if (previous.cluster !== mode.cluster) await createIfAbsent(paths.kubeconfigDigest);
+}
+
+async function createIfAbsent(file: string): Promise<void> {
+  if (!existsSync(file)) await writePrivateFileAtomically(file, '');
 }
 
 function findForeignFiles({ state, sealKeyring, kubeconfig, endpoints }: DataPaths): string[] {

@@ -59,7 +59,8 @@ it('keeps the replacement of a running process', async () => {
 
 it.each([false, true])('keeps credentials and ephemeral data only if it was up before: %s', async (wasUp) => {
   const paths = await createPaths();
-  if (wasUp) await start(paths, 'bridge');
+  const bridge = await start(paths, 'bridge');
+  if (!wasUp) await stopProcess(bridge, 0);
   const undo = await prepareUndo(paths, () => undefined);
   await start(paths, 'worker');
   await writeFile(paths.kubeconfig, '');
@@ -72,7 +73,8 @@ it.each([false, true])('keeps credentials and ephemeral data only if it was up b
 it('deletes nothing that existed before', async () => {
   const paths = await createPaths();
   await mkdir(paths.etcd, { recursive: true });
-  for (const file of [paths.kubeconfig, paths.oceanbaseJournal]) await writeFile(file, '');
+  await writeFile(paths.oceanbaseJournal, '');
+  await writeOwnKubeconfig(paths, 'embedded');
   const undo = await prepareUndo(paths, () => undefined);
   await start(paths, 'worker');
 

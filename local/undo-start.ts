@@ -1,6 +1,6 @@
 /** Stops what a failed or interrupted `up` started, in a data directory and in those of its additional clusters. */
 import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
 import { removeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
@@ -21,6 +21,12 @@ interface Baseline {
   alive: ProcessName[];
 }
 
+/** The content of the kubeconfig, and the paths of ephemeral data, before the start. */
+interface Existing {
+  kubeconfig: string | undefined;
+  data: string[];
+}
+
 /**
  * Notes which processes are recorded now. The caller holds the data directory's lock.
  *
@@ -33,8 +39,11 @@ export async function prepareUndo(
 ): Promise<() => Promise<string[]>> {
   const before = new Map<string, Baseline>();
   for (const { file } of await listStateFiles(paths)) before.set(file, await readBaseline(file));
-  const wasDown = [...before.values()].every(({ records }) => Object.keys(records).length === 0);
-  const existing = [paths.kubeconfig, ...(await listEphemeralData(paths))].filter((path) => existsSync(path));
+  const wasDown = [...before.values()].every(({ alive }) => alive.length === 0);
+  const existing: Existing = {
+    kubeconfig: await readKubeconfig(paths),
+    data: (await listEphemeralData(paths)).filter((path) => existsSync(path)),
+  };
   return async () => {
     const stopped: string[] = [];
     for (const { file, prefix } of await listStateFiles(paths)) {
@@ -42,25 +51,25 @@ export async function prepareUndo(
       const names = await stopNewProcesses(file, before.get(file) ?? { records: {}, alive: [] }, report);
       stopped.push(...names.map((name) => prefix + name));
     }
-    if (wasDown) await removeLeftovers(paths, progress, (path) => !existing.includes(path));
+    if (wasDown) await removeLeftovers(paths, progress, existing);
     return stopped;
   };
 }
 
 /** A user does not run `down` after a failed start, so credentials and ephemeral data would stay. The logs must stay. */
-async function removeLeftovers(
-  paths: DataPaths,
-  progress: LocalProgress,
-  isNew: (path: string) => boolean,
-): Promise<void> {
+async function removeLeftovers(paths: DataPaths, progress: LocalProgress, existing: Existing): Promise<void> {
   const state = await readState(paths.state);
   if (state === undefined) return;
-  if (isNew(paths.kubeconfig)) await rm(paths.kubeconfig, { force: true });
-  else if (state.mode.cluster !== 'embedded') await removeOwnKubeconfig(paths, state, progress);
+  if (existing.kubeconfig === undefined) await rm(paths.kubeconfig, { force: true });
+  else if (state.mode.cluster !== 'embedded' && (await readKubeconfig(paths)) !== existing.kubeconfig)
+    await removeOwnKubeconfig(paths, state, progress);
   if (!state.mode.ephemeral) return;
-  for (const path of (await listEphemeralData(paths)).filter(isNew))
-    await rm(path, { recursive: true, force: true });
+  for (const path of await listEphemeralData(paths))
+    if (!existing.data.includes(path)) await rm(path, { recursive: true, force: true });
 }
+
+const readKubeconfig = async ({ kubeconfig }: DataPaths): Promise<string | undefined> =>
+  existsSync(kubeconfig) ? readFile(kubeconfig, 'utf8') : undefined;
 
 async function listEphemeralData(paths: DataPaths): Promise<string[]> {
   const clusters = (await listClusterFolders(paths)).map((cluster) => cluster.paths.etcdEphemeral);

@@ -20,7 +20,7 @@ import { hasSimClusters, listSimClusterAddresses } from './placement/records.js'
 import { startSimClusters } from './placement/environment.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
 import { awaitAllOrThrow } from './progress.js';
-import { refuseDataLoss } from './protect-data.js';
+import { markDataToKeep, refuseDataLoss } from './protect-data.js';
 import { ProcessRunner } from './runner.js';
 import { ensureSealKeyring } from './seal-keyring.js';
 import { chooseSystems, startChildren } from './start-children.js';
@@ -31,7 +31,6 @@ import {
   processNames,
   readState,
   writeJson,
-  writePrivateFileAtomically,
   type LocalMode,
   type LocalState,
 } from './state.js';
@@ -119,9 +118,9 @@ async function startEnvironment(
   await updateConsoleState(state, options);
   state.hubs = chooseHubs(state, options.hubs);
   const runner = new ProcessRunner({ state, paths, progress, signal: options.signal });
+  await markDataToKeep(paths, mode);
   await runner.save();
   await ensureSealKeyring(paths.sealKeyring);
-  if (!mode.ephemeral) await writePrivateFileAtomically(paths.durableMarker, '');
   if (options.server !== undefined) await ensureServerFiles(paths);
 
   if (userCluster === undefined) await backUpForeignKubeconfig(paths, progress);
