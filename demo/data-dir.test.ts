@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -37,11 +37,13 @@ describe('drover demo', () => {
 
   it("replaces the data of an earlier demo, and keeps the user's files", async () => {
     const paths = dataPaths(join(dir, 'data'));
+    await mkdir(paths.root, { mode: 0o755 });
     await resetDataDir(paths);
     for (const name of ['logs', 'report', 'my-plan']) await mkdir(join(paths.root, name));
     await assertDemoDataDir(paths);
     await resetDataDir(paths);
     expect(await readdir(paths.root)).toEqual(['created-by-demo', 'my-plan']);
+    expect((await stat(paths.root)).mode & 0o777).toBe(0o700);
   });
 
   it('rejects an unknown system and the --context flag', async () => {

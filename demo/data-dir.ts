@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { DEMO_DATA_DIR, type DataPaths } from '../local/paths.js';
 import { readState } from '../local/state.js';
@@ -49,10 +49,8 @@ export async function resetDataDir(paths: DataPaths): Promise<void> {
   const own = [data, logs, clusters, endpoints, kubeconfig, kubeconfigDigest, auditPolicy, state];
   try {
     await mkdir(root, { recursive: true, mode: 0o700 });
-    await writeFile(
-      join(root, MARKER),
-      'The next demo deletes the files and folders that this one creates.\n',
-    );
+    await chmod(root, 0o700);
+    await writeFile(join(root, MARKER), 'The next demo replaces the data of this one.\n');
     for (const path of [...own, ...DEMO_ENTRIES.map((name) => join(root, name))])
       await rm(path, { recursive: true, force: true });
   } catch (error) {
