@@ -28,6 +28,9 @@ export interface PodReader {
 const DIAGNOSIS_TIMEOUT_MS = 5000;
 const MAX_LOG_LINES = 10;
 const MAX_LOG_BYTES = 256 * 1024;
+/** The kubelet sends its own errors in place of the log, with status 200. They name the container's ID or its log file. */
+const KUBELET_LOG_ERROR =
+  /^(unable to retrieve container logs for |failed to [\w ]+ "[^"]*_[\da-f-]{36}\/[^"/]+\/\d+\.log": )/;
 const MAX_ERROR_CHARACTERS = 200;
 /** A younger pod is probably just starting. */
 const SLOW_START_MS = 30_000;
@@ -63,9 +66,8 @@ export async function readPodLog(reader: PodReader, pod: Pod): Promise<Evidence>
     // The byte limit drops the last line, which matters most.
     if (Buffer.byteLength(text) >= MAX_LOG_BYTES)
       text = await readLogTail(reader, pod, { ...source, tailLines: 1 });
-    // The kubelet sends this with status 200.
-    if (text.startsWith('unable to retrieve container logs for '))
-      return { kind: 'unread', why: 'the node has already removed its log' };
+    if (KUBELET_LOG_ERROR.test(text))
+      return { kind: 'unread', why: 'the node has removed its log, or cannot read it' };
     return { kind: 'read', text: formatLastLines(text) };
   } catch (error) {
     return { kind: 'unread', why: describeFailedRead(reader, 'log', error) };

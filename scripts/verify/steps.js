@@ -108,8 +108,8 @@ function planSoak(seed) {
       [mutate('mutations-unit', 12, '--guards tests,built')],
     ],
     ...inOrder(
-      taking(6, onServers('fault-samples', filesOf('fault-samples'))),
-      taking(18, onServers('load', filesOf('load'), smallLoad)),
+      taking(10, onServers('fault-samples', filesOf('fault-samples'))),
+      taking(15, onServers('load', filesOf('load'), smallLoad)),
       mutate('mutations-servers', 25, '--guards servers'),
       mutate('mutations-faults', 25, '--guards faults'),
       // The same kinds of runs at their full sizes.

@@ -1,6 +1,6 @@
 /** Terraform runs whose engine runs in a pod. */
 import type { KubeObject } from '../../../kube/object.js';
-import { IMAGES } from '../../support/image/images.js';
+import { findImageEngine, IMAGES } from '../../support/image/images.js';
 import { poll } from '../../support/poll.js';
 import { SHOP, site } from './site.js';
 
@@ -30,6 +30,7 @@ export async function runTerraform(
     kind: 'Workspace',
     metadata,
     spec: {
+      engine: (await findImageEngine()).name,
       executionMode: 'k8s',
       serviceAccountName: 'shop-dr',
       autoApply: true,

@@ -25,7 +25,7 @@ const MAX_CACHED_BUILDS = 3;
 /** Returns the archive of each image. */
 export async function ensureImages(): Promise<Record<keyof typeof IMAGES, string>> {
   const builds = join(cacheDir(), 'images');
-  const engine = await findEngine();
+  const { path: engine } = await findImageEngine();
   const folder = await ensureCached(join(builds, await hashInputs(engine)), async (output, scratch) => {
     await removeOldBuilds(builds);
     const buildah = await openBuildah(join(scratch, 'store'));
@@ -36,11 +36,12 @@ export async function ensureImages(): Promise<Record<keyof typeof IMAGES, string
   return { drover: join(folder, 'drover.tar'), terraform: join(folder, 'terraform.tar') };
 }
 
-async function findEngine(): Promise<string> {
+/** The engine in the Terraform image. */
+export async function findImageEngine(): Promise<{ name: string; path: string }> {
   const [engine] = (await findEngines(await ensureEngine({ progress: () => undefined }))).engines;
   if (engine === undefined)
     throw new Error('no Terraform engine was found: put terraform or tofu on the PATH');
-  return engine.path;
+  return engine;
 }
 
 /** Hashes the build context, the code in this folder, and the binaries that the images take from this machine. */

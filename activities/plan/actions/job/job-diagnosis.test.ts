@@ -6,6 +6,7 @@ import { isLivePod } from '../../../../api/core/pod-status.js';
 import { createSecretRedactor } from '../../../../api/core/redact.js';
 import { truncateAttemptMessage } from '../../attempt/series.js';
 import { explainBlockedPods, explainPodFailure } from './job-diagnosis.js';
+import { createPodReader, readPodLog } from '../../../core/pod-diagnosis.js';
 import { recordJobPods } from './job-recorder.js';
 import { listJobPods } from './job-state.js';
 import type { Job } from './job-state.js';
@@ -258,5 +259,18 @@ describe('a pod that Kubernetes deletes before its Job fails [S3.28]', () => {
     const getRecordedPod = recordJobPods(kube, job, stop.signal);
     await setImmediate();
     expect(await explainPodFailure(api([], [failedMount]), job, getRecordedPod())).toContain(expected);
+  });
+
+  const file = '/var/log/pods/shop_step-q6ftt_006cd9ab-dc98-4001-9382-d90400ad4202/main/0.log';
+  it.each([
+    [
+      `failed to try resolving symlinks in path "${file}": lstat ${file}: no such file or directory`,
+      'unread',
+    ],
+    [`failed to open log file "${file}": open ${file}: no such file or directory`, 'unread'],
+    ['failed to open log file "/data/0.log": permission denied', 'read'],
+  ])("tells the kubelet's errors from its log: %s", async (text, kind) => {
+    const kube = { text: () => Promise.resolve(text) } as unknown as KubeClient;
+    expect(await readPodLog(createPodReader(kube, 'shop'), killed)).toMatchObject({ kind });
   });
 });
