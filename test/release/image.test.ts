@@ -20,7 +20,7 @@ import { expectConsolePages } from '../local/console-pages.js';
 import { createWorkspaceHelpers } from '../terraform/support/workspaces.js';
 import { openBuildah, terminatePod } from '../support/image/buildah.js';
 import type { Container } from '../support/image/buildah.js';
-import { ensureImages } from '../support/image/images.js';
+import { ensureImages, findImageEngine } from '../support/image/images.js';
 
 const SYSTEM = 'drover-system';
 const NODE = '/nodejs/bin/node';
@@ -166,7 +166,11 @@ it('a worker from the Terraform image has git and a shell, and applies a configu
   const configuration =
     'resource "terraform_data" "user" {\n provisioner "local-exec" { command = "id -u > /tmp/uid" }\n}';
   const run = await iac.start(
-    await iac.workspace(configuration, { serviceAccountName: 'infra', executionMode: 'local' }),
+    await iac.workspace(configuration, {
+      engine: (await findImageEngine()).name,
+      serviceAccountName: 'infra',
+      executionMode: 'local',
+    }),
   );
   expect(await iac.ended(run)).toMatchObject({ phase: 'applied', changesAdd: 1 });
   expect(await readFile(join(site.release, 'worker', 'tmp', 'uid'), 'utf8')).toBe('1000\n');

@@ -1,5 +1,6 @@
 /** Runs both engines through the whole stack with a real provider. */
 import { spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
 import { startCounter, thing, type Counter } from '../../iac/counter.js';
@@ -11,6 +12,8 @@ import { restartDeadComponents, stop } from '../../support/stack-processes.js';
 import { servers } from '../../support/servers.js';
 import { openStack, poll, condition, unique, type Stack } from '../../support/stack.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from '../../terraform/support/workspaces.js';
+
+const KILL_AFTER_MS = 1000;
 
 let stack: Stack;
 let iac: WorkspaceHelpers;
@@ -126,7 +129,7 @@ describe('a runner that stops sending heartbeats', () => {
     await stop('bridge');
     await restartDeadComponents({
       DROVER_IAC_HOST_SILENCE: '10s',
-      DROVER_IAC_KILL_AFTER: '1s',
+      DROVER_IAC_KILL_AFTER: `${KILL_AFTER_MS}ms`,
       DROVER_SILENCE: '3s',
     });
   });
@@ -174,10 +177,9 @@ describe('a runner that stops sending heartbeats', () => {
     await iac.annotate('TerraformRun', run, { 'iac.drover.dev/kill': 'too early' });
     await iac.event(run, 'InterruptFirst');
     await tf('cancel', run, '--interrupt', '--yes');
-    await poll(
-      () => drover('tf', 'kill', run, '--reason', 'it hangs', '--yes', '-n', stack.namespace),
-      ({ code }) => code === 0,
-    );
+    await iac.event(run, 'RequestDone');
+    await sleep(KILL_AFTER_MS);
+    await tf('kill', run, '--reason', 'it hangs', '--yes');
     expect(await iac.ended(run)).toMatchObject({ phase: 'apply_unknown', reason: 'EngineKilled' });
   });
 });

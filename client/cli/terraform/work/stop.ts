@@ -81,6 +81,7 @@ function buildWarnings(verb: Verb, { metadata, status }: TerraformRun, { interru
     case 'kill':
       return [
         'the outcome of operations in progress will be lost: the run will end as apply_unknown and must be reconciled',
+        'a kill that comes too soon after the interrupt (one minute by default) is refused with the Event InterruptFirst, and must be repeated',
       ];
     case 'release':
       return [
