@@ -121,7 +121,7 @@ describe('the egress policy with a proxy', () => {
   });
 
   it('keeps the greeting of a server that speaks first, as SMTP does', async () => {
-    const server = createServer((socket) => socket.end('220 ready\r\n'));
+    const server = createServer((socket) => socket.on('error', () => socket.destroy()).end('220 ready\r\n'));
     await listen(server, { host: '127.0.0.1', port: 0, setting: 'test' });
     onTestFinished(() => void server.close());
     const { port } = server.address() as AddressInfo;

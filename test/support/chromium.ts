@@ -95,6 +95,8 @@ async function startRecordingProxy(): Promise<{ port: number; asked: string[]; c
   });
   server.on('connect', (request, socket) => {
     asked.push(request.url ?? '');
+    // The server no longer handles this socket's errors, and a browser that exits resets it.
+    socket.on('error', () => socket.destroy());
     socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
