@@ -14,7 +14,7 @@ import { KINDS as OWN_KINDS } from '../../../api/kinds.js';
 import { REPORT_TYPE } from '../../../api/plan/report/names.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { isConflict, isNotFound, KubeError } from '../../../kube/error.js';
+import { isConflict, isForbidden, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
 
@@ -49,6 +49,7 @@ type Type = Pick<ObjectKey, 'apiVersion' | 'kind'>;
 
 const KNOWN_FINALIZERS: readonly string[] = Object.values(FINALIZERS);
 const COMPONENT_SELECTOR = 'app.kubernetes.io/name=drover';
+const POLLS_PER_REQUEUE = 20;
 const WEBHOOKS = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration'];
 
 /**
@@ -183,10 +184,25 @@ export async function deleteAllAndWait(
   for (const key of keys)
     await kube.delete(key, { propagationPolicy: key.kind === 'Deployment' ? 'Foreground' : 'Background' });
   const until = performance.now() + timeoutMs;
-  for (;;) {
+  for (let polls = 1; ; polls += 1) {
     const remaining = await filterExisting(kube, keys);
     if (remaining.length === 0 || performance.now() >= until) return remaining;
+    if (polls % POLLS_PER_REQUEUE === 0) await requeueCrds(kube, remaining);
     await sleep(everyMs);
+  }
+}
+
+/**
+ * If the API server's first cleanup of a CRD fails and its retry conflicts, it waits for a resync, which takes up to five
+ * minutes. Any change to the CRD enqueues it again.
+ */
+async function requeueCrds(kube: KubeClient, keys: readonly ObjectKey[]): Promise<void> {
+  const patch = { metadata: { annotations: { [`${GROUP}/requeued-at`]: new Date().toISOString() } } };
+  for (const key of keys.filter(({ kind }) => kind === 'CustomResourceDefinition')) {
+    await kube.patch(key, patch, { kind: 'merge', fieldManager: FIELD_MANAGER }).catch((error: unknown) => {
+      // The deletion itself needs no permission to patch.
+      if (!isNotFound(error) && !isForbidden(error)) throw error;
+    });
   }
 }
 

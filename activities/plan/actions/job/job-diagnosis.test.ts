@@ -269,7 +269,7 @@ describe('a pod that Kubernetes deletes before its Job fails [S3.28]', () => {
     ],
     [`failed to open log file "${file}": open ${file}: no such file or directory`, 'unread'],
     ['failed to open log file "/data/0.log": permission denied', 'read'],
-  ])("tells the kubelet's errors from its log: %s", async (text, kind) => {
+  ])("distinguishes the kubelet's errors from its log: %s", async (text, kind) => {
     const kube = { text: () => Promise.resolve(text) } as unknown as KubeClient;
     expect(await readPodLog(createPodReader(kube, 'shop'), killed)).toMatchObject({ kind });
   });
