@@ -74,6 +74,8 @@ async function reconcile({ own, operator }: SimAgentContext, key: string): Promi
       observedGeneration: generation,
     }),
   };
+  // An operator that was removed during the reads writes nothing more.
+  if (!operator.isRunning()) return OPERATOR_STOPPED_MS;
   if (toSortedJson(status) !== toSortedJson(config.status))
     await own.replace({ ...config, status }, { subresource: 'status' });
   return undefined;
