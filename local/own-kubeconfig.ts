@@ -11,10 +11,13 @@ export async function writeOwnKubeconfig(paths: DataPaths, content: string): Pro
   await writePrivateFileAtomically(paths.kubeconfig, content);
 }
 
+export const readKubeconfig = async ({ kubeconfig }: DataPaths): Promise<string | undefined> =>
+  existsSync(kubeconfig) ? readFile(kubeconfig, 'utf8') : undefined;
+
 /** @returns the content of the kubeconfig, unless there is none or Drover is known to have written it */
 async function readForeignKubeconfig(paths: DataPaths): Promise<string | undefined> {
-  if (!existsSync(paths.kubeconfig)) return undefined;
-  const content = await readFile(paths.kubeconfig, 'utf8');
+  const content = await readKubeconfig(paths);
+  if (content === undefined) return undefined;
   const isOwn =
     existsSync(paths.kubeconfigDigest) &&
     (await readFile(paths.kubeconfigDigest, 'utf8')) === sha256(content);

@@ -1,8 +1,8 @@
 /** Stops what a failed or interrupted `up` started, in a data directory and in those of its additional clusters. */
 import { existsSync } from 'node:fs';
-import { readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
-import { removeOwnKubeconfig } from './own-kubeconfig.js';
+import { readKubeconfig, removeOwnKubeconfig } from './own-kubeconfig.js';
 import type { DataPaths } from './paths.js';
 import { listClusterFolders } from './placement/records.js';
 import type { LocalProgress } from './progress.js';
@@ -67,9 +67,6 @@ async function removeLeftovers(paths: DataPaths, progress: LocalProgress, existi
   for (const path of await listEphemeralData(paths))
     if (!existing.data.includes(path)) await rm(path, { recursive: true, force: true });
 }
-
-const readKubeconfig = async ({ kubeconfig }: DataPaths): Promise<string | undefined> =>
-  existsSync(kubeconfig) ? readFile(kubeconfig, 'utf8') : undefined;
 
 async function listEphemeralData(paths: DataPaths): Promise<string[]> {
   const clusters = (await listClusterFolders(paths)).map((cluster) => cluster.paths.etcdEphemeral);
