@@ -111,6 +111,9 @@ export function buildKwokStages(): string {
         matchExpressions: [
           exists('.metadata.deletionTimestamp', true),
           exists(annotation(fakePodAnnotations.neverStops), false),
+          // kwok deletes by name, with no grace period. If that change matched again, a second deletion would hit
+          // whichever pod has the name by then.
+          exists('.metadata.deletionGracePeriodSeconds | select(. > 0)', true),
         ],
       },
       delay: {
