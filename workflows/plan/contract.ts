@@ -88,7 +88,7 @@ export interface RunIdentity {
     sealKey?: string;
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
-  revision?: 2;
+  revision?: 2 | 3;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
   snapshot: SnapshotRef;

@@ -25,9 +25,11 @@ const withoutCluster = ({ stage, workflow, action }: ActionAddress): ActionAddre
 /** The seal of a run covers all other fields of its identity. */
 export const sealedRun = ({ seal: _, ...run }: RunIdentity): Omit<RunIdentity, 'seal'> => run;
 
+type RunSealPurpose = 'run' | 'run-2' | 'run-3';
+
 /** A worker that does not know a run's revision checks another purpose, and so rejects the run. */
-export const runSealPurpose = ({ revision }: Pick<RunIdentity, 'revision'>): 'run' | 'run-2' =>
-  revision === 2 ? 'run-2' : 'run';
+export const runSealPurpose = ({ revision }: Pick<RunIdentity, 'revision'>): RunSealPurpose =>
+  revision === 2 || revision === 3 ? `run-${revision}` : 'run';
 
 /** The seal of a settlement covers all other fields of its input. */
 export const sealedSettlement = ({ seal: _, ...input }: SettlementInput): Omit<SettlementInput, 'seal'> =>
@@ -102,7 +104,7 @@ export const isEmptyEffect = (trace: EffectTrace | undefined): boolean =>
 
 /** Verifies a seal. */
 export type SealCheck = (
-  purpose: 'run' | 'run-2' | 'body' | 'undo' | 'cluster' | 'effect' | 'override',
+  purpose: RunSealPurpose | 'body' | 'undo' | 'cluster' | 'effect' | 'override',
   value: unknown,
   seal: unknown,
 ) => Promise<{ kind: 'sealed' } | { kind: 'unknownKey'; keyId: string } | { kind: 'wrong' }>;
@@ -149,7 +151,7 @@ export async function verifyRunSeal(
 
 /** A value that a seal must cover. */
 interface Claim {
-  purpose: Exclude<Parameters<SealCheck>[0], 'run' | 'run-2'>;
+  purpose: Exclude<Parameters<SealCheck>[0], RunSealPurpose>;
   what: string;
   value: unknown;
   seal: unknown;

@@ -13,7 +13,10 @@ export interface ServiceRejection {
 
 const SYSTEM_BUSY = -1;
 /** Besides {@link SYSTEM_BUSY}, these are the codes for too many messages or concurrent calls. */
-const TEMPORARY_CODES = { WeCom: [SYSTEM_BUSY, 45_009, 45_033], DingTalk: [SYSTEM_BUSY, 130_101, 410_100] };
+const TEMPORARY_CODES = {
+  WeCom: [SYSTEM_BUSY, 45_009, 45_033],
+  DingTalk: [SYSTEM_BUSY, 130_101, 410_100, 660_026],
+};
 
 /** Checks the body of a 2xx response. Returns undefined if the service accepted the message. */
 export function findServiceRejection(service: MessagingService, body: string): ServiceRejection | undefined {

@@ -17,6 +17,8 @@ export interface DeletionOptions {
   signal: AbortSignal;
   /** Timeout when waiting for finalizers, measured from the object's deletionTimestamp. */
   finalizerWaitMs: number;
+  /** Replaces the object's own grace period, even if it is already terminating. */
+  gracePeriodSeconds?: number | undefined;
   /** When to stop waiting, in Unix milliseconds. */
   deadline: number;
   /** Called just before the object is deleted. */
@@ -36,18 +38,23 @@ export async function deleteObject(
   options: DeletionOptions,
 ): Promise<Deletion> {
   const { key } = object;
-  const { signal } = options;
+  const { signal, gracePeriodSeconds } = options;
   const found = await getObjectIfServed(kube, key, signal);
   if (found === undefined) return { kind: 'absent' };
   const uid = object.uid ?? found.metadata.uid ?? '';
   if (found.metadata.uid !== uid) return { kind: 'absent', replacedBy: found };
 
   let since = Date.parse(found.metadata.deletionTimestamp ?? '');
-  if (Number.isNaN(since)) {
+  if (Number.isNaN(since) || gracePeriodSeconds !== undefined) {
     options.beforeEffect();
     since = kube.now();
     try {
-      const existed = await kube.delete(key, { uid, propagationPolicy: 'Background', signal });
+      const existed = await kube.delete(key, {
+        uid,
+        propagationPolicy: 'Background',
+        gracePeriodSeconds,
+        signal,
+      });
       if (!existed) return { kind: 'deleted' };
     } catch (error) {
       // The UID no longer matched: another client recreated the object between the two calls.

@@ -26,6 +26,8 @@ export interface ObjectTask {
   force?: boolean | undefined;
   /** Patch only. Determines how lists are merged. The default, `merge`, replaces them. */
   patchType?: 'merge' | 'strategic' | undefined;
+  /** Delete only. Replaces the object's own grace period. */
+  gracePeriodSeconds?: number | undefined;
   /** How unknown fields are handled. The default, Strict, rejects them. */
   fieldValidation?: FieldValidation | undefined;
   /** Apply and Patch only. The subresource to write instead of the object itself. */

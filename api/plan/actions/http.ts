@@ -91,6 +91,14 @@ const httpActionSchema = z
       .describe(
         'CEL condition on response that fails the action without a retry, such as response.json.success == false.',
       ),
+    retryWhen: z
+      .string()
+      .min(1)
+      .max(4096)
+      .optional()
+      .describe(
+        'CEL condition on response that retries the request under retryPolicy, whatever its status code. Checked before failWhen.',
+      ),
     sensitive: z
       .boolean()
       .optional()
@@ -126,8 +134,9 @@ export const http = {
   bulk: ['httpResponse', 'body'],
   // The excerpt of the response (S3.19). Whole bodies have a limit for the run instead (S3.61).
   outputBytes: 4 * 1024,
-  conditions: ['until', 'failWhen'],
+  conditions: ['until', 'retryWhen', 'failWhen'],
   revision2Fields: ['tls', 'auth', 'escape', 'until', 'failWhen', 'sensitive'],
+  revision3Fields: ['retryWhen'],
   resultVariables: () => ['response'],
   polls: ({ until }) => until !== undefined,
   check: checkHttp,
@@ -201,6 +210,10 @@ function checkPoll(block: HTTPAction, step: StepFields, path: string): Problem[]
     const message = `is not shorter than the action's timeout of ${step.timeout}, so only one request is sent`;
     problems.push(warning(`${path}.interval`, 'SuspectField', message));
   }
+  if (block.retryWhen !== undefined) {
+    const message = 'cannot be used with until, which already repeats the request; remove one of them';
+    problems.push(error(`${path}.retryWhen`, 'InvalidField', message));
+  }
   if (block.successCodes !== undefined) {
     const message = 'has no effect with until; test response.status in the condition';
     problems.push(warning(`${path}.successCodes`, 'IgnoredField', message));
@@ -211,12 +224,13 @@ function checkPoll(block: HTTPAction, step: StepFields, path: string): Problem[]
 export const describeUnsafePoll = (method: string): string =>
   `would repeat a ${method} request, which may change something each time; poll with GET or HEAD, or set pollUnsafe: true`;
 
-function summarizeHttp({ method, url, auth, tls, until, failWhen }: HTTPAction): string {
+function summarizeHttp({ method, url, auth, tls, until, retryWhen, failWhen }: HTTPAction): string {
   return [
     `${method ?? 'GET'} ${redactUrl(url)}`,
     ...Object.keys(auth ?? {}).map((name) => `auth ${name}`),
     ...(tls?.secretRef === undefined ? [] : [`TLS from Secret ${tls.secretRef.name}`]),
     ...(until === undefined ? [] : [`until ${until}`]),
+    ...(retryWhen === undefined ? [] : [`retries when ${retryWhen}`]),
     ...(failWhen === undefined ? [] : [`fails when ${failWhen}`]),
   ].join('; ');
 }

@@ -70,6 +70,13 @@ const resourceActionSchema = z
       .describe(
         'Patch only. merge (default): lists are replaced whole; strategic: list items are merged by name (built-in Kubernetes kinds only).',
       ),
+    gracePeriodSeconds: z
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        "Delete only. Replaces a pod's grace period. With 0, a pod on a dead node is removed at once, although it may still be running.",
+      ),
     fieldValidation: z
       .enum(['Strict', 'Warn'])
       .optional()
@@ -90,6 +97,7 @@ export const kubernetesResource = {
   operations: OPERATIONS,
   undoesPatchWith: ['selector', 'subresource'],
   revision2Fields: ['selector', 'subresource', 'onConflict'],
+  revision3Fields: ['gracePeriodSeconds'],
   resultVariables: () => ['object', 'objects'],
   summary: summarizeResource,
   creates: true,
@@ -186,7 +194,7 @@ function checkOperationFields(
   operation: string,
   path: string,
 ): Problem[] {
-  const owners = { force: 'Apply', patchType: 'Patch' } as const;
+  const owners = { force: 'Apply', patchType: 'Patch', gracePeriodSeconds: 'Delete' } as const;
   const problems = Object.entries(owners).flatMap(([field, owner]) =>
     resource[field as keyof typeof owners] === undefined || operation === owner
       ? []

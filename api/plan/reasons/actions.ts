@@ -89,7 +89,7 @@ export const NETWORK_ACTIONS: ReasonGroup = {
       'Use the final URL in the action.',
     ],
     ResponseRejected: [
-      'The response matches `failWhen`, or the condition cannot be evaluated on it.',
+      'The response matches `failWhen`, still matches `retryWhen` after the last retry, or one of them cannot be evaluated on it.',
       'Check the endpoint and the condition.',
     ],
     SecretHostRefused: [

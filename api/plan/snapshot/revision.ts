@@ -9,22 +9,23 @@ import type { Action } from '../types.js';
 import type { Snapshot } from './snapshot-types.js';
 import { drillSpecOf } from '../drill/fenced.js';
 
-/** Whether a snapshot uses a field that a worker of release 0.1.0 would ignore. */
-export function needsRevision2({ plan, workflows, runMode }: Snapshot): boolean {
+/** Returns 3 if a snapshot uses a field that release 0.2.0 would ignore, and otherwise 2 if 0.1.0 would. */
+export function findRequiredRevision({ plan, workflows, runMode }: Snapshot): 2 | 3 | undefined {
   const actions = Object.values(workflows).flatMap(({ spec }) => spec.actions);
-  return (
+  const withRollbacks = [...actions, ...actions.flatMap((action) => rollbackOf(action) ?? [])];
+  if (withRollbacks.some((action) => usesAnyField(action, 'revision3Fields'))) return 3;
+  const needsRevision2 =
     plan.spec.steering !== undefined ||
     drillSpecOf({ plan, runMode }) !== undefined ||
     (runMode === 'Emergency' && actions.some(({ emergency }) => emergency !== undefined)) ||
     plan.spec.stages.some((stage) => stage.workflows.some(({ forEach }) => forEach !== undefined)) ||
-    actions.some((action) => usesNewField(action) || usesNewField(rollbackOf(action)))
-  );
+    withRollbacks.some((action) => action.outputs !== undefined || usesAnyField(action, 'revision2Fields'));
+  return needsRevision2 ? 2 : undefined;
 }
 
-function usesNewField(action: Action | undefined): boolean {
-  if (action === undefined) return false;
+function usesAnyField(action: Action, list: 'revision2Fields' | 'revision3Fields'): boolean {
   const valueAt = (path: string): unknown =>
     path.split('.').reduce((value, key) => (isObject(value) ? value[key] : undefined), blockOf(action));
-  const fields = findDescriptor(action.type)?.revision2Fields ?? [];
-  return action.outputs !== undefined || fields.some((path) => valueAt(path) !== undefined);
+  const fields = findDescriptor(action.type)?.[list] ?? [];
+  return fields.some((path) => valueAt(path) !== undefined);
 }

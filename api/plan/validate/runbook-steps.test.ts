@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { compileRun } from '../snapshot/compile.js';
-import { needsRevision2 } from '../snapshot/revision.js';
+import { findRequiredRevision } from '../snapshot/revision.js';
 import { takeSnapshot } from '../snapshot/snapshot.js';
 import { resolveRevertChoices } from '../undo/revert-choices.js';
 import { validatePlan } from './plan.js';
@@ -255,7 +255,9 @@ describe('a plan', () => {
     [true, wait({ for: { ...pods, selector }, condition: 'true' })],
     [true, resource({})],
   ])('needs a current worker: %s (%#) [S8.21]', (expected, action) => {
-    expect(needsRevision2(check(undefined, { actions: [action] }).snapshot)).toBe(expected);
+    expect(findRequiredRevision(check(undefined, { actions: [action] }).snapshot)).toBe(
+      expected ? 2 : undefined,
+    );
   });
 });
 

@@ -51,7 +51,9 @@ export function buildRunIdentity(
     ...(account !== undefined && { serviceAccountName: account }),
     ...(work.target !== undefined && { target: work.target }),
     // An older worker would run the actions of a preview.
-    ...((work.revision !== undefined || execution.spec.runMode === 'Preview') && { revision: 2 }),
+    ...((work.revision !== undefined || execution.spec.runMode === 'Preview') && {
+      revision: work.revision ?? 2,
+    }),
     ...(nesting !== undefined && { nesting }),
     snapshot,
   };

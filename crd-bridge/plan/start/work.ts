@@ -19,7 +19,7 @@ import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } fro
 import { estimateSealBytes } from './seal-input.js';
 import { expandStages, hasLostOutputs } from '../status/size-guard.js';
 import type { CachedExecution, DrDeps } from '../types.js';
-import { needsRevision2 } from '../../../api/plan/snapshot/revision.js';
+import { findRequiredRevision } from '../../../api/plan/snapshot/revision.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { compileRunControls } from './run-controls.js';
 import { withoutOverridesOf } from '../../../api/plan/steering/params.js';
@@ -181,7 +181,7 @@ export function compileWork(
   const { stages, failurePolicy, onFailure, maxConcurrentStages } = compiled;
   const plan = { failurePolicy, onFailure, maxConcurrentStages };
   const actions = countActions(stages);
-  const revision = needsRevision2(snapshot) ? 2 : undefined;
+  const revision = findRequiredRevision(snapshot);
   const { fence, ...controls } = compileRunControls(snapshot);
   if (target === undefined) {
     const statuses = stages.map(pendingStage);
@@ -220,7 +220,7 @@ export function compileWork(
     statuses,
     actions,
     fence,
-    revision: choices.overwrite === undefined ? revision : 2,
+    revision: choices.overwrite === undefined ? revision : (revision ?? 2),
     target: {
       ...choices,
       name: target.metadata.name,

@@ -1,7 +1,8 @@
-/** Evaluates `http.until` and `http.failWhen` (S8.6, S8.8). */
+/** Evaluates `http.until`, `http.retryWhen` and `http.failWhen` (S8.6, S8.8). */
 import { quoteCondition } from '../../../../api/core/cel.js';
 import { evaluateResultExpression } from '../../../../api/plan/when/result-expression.js';
 import type { Attempt, AttemptResult, OutputSource } from '../../attempt/handler.js';
+import { retryResponse } from './http-response.js';
 import type { ResponseReport } from './http-response.js';
 import type { Answered } from './http-send.js';
 
@@ -25,13 +26,43 @@ export function evaluateResponseCondition(
     : { holds: result.value === true };
 }
 
-/** The result for a response that `failWhen` rejects, or on which it fails with `error`. */
+/**
+ * Applies `retryWhen` and then `failWhen` to the response of a request that is not polled. The error page of a failed
+ * request rarely has the fields that they read, so an evaluation error counts only if the status is a success.
+ */
+export function applyResponseConditions(
+  { sent, report, source }: { sent: Answered; report: ResponseReport; source: Required<OutputSource> },
+  { method, isSuccess }: { method: string; isSuccess: boolean },
+  attempt: Pick<Attempt, 'action' | 'scope'>,
+): AttemptResult | undefined {
+  for (const field of ['retryWhen', 'failWhen'] as const) {
+    const text = attempt.action.http?.[field];
+    if (text === undefined) continue;
+    const { holds, error } = evaluateResponseCondition(text, source, attempt);
+    if (!holds && (error === undefined || !isSuccess)) continue;
+    const rejected = rejectResponse(sent, report, { method, field, text, error });
+    if (!holds || field === 'failWhen') return rejected;
+    return retryResponse(sent, {
+      reason: rejected.reason,
+      message: rejected.message,
+      outputs: report.outputs,
+    });
+  }
+  return undefined;
+}
+
+/** The result for a response that a condition rejects, or on which it fails with `error`. */
 export function rejectResponse(
   { shown }: Answered,
   { outputs, answer }: ResponseReport,
-  { method, failWhen, error }: { method: string; failWhen: string; error?: string | undefined },
+  {
+    method,
+    field,
+    text,
+    error,
+  }: { method: string; field: 'retryWhen' | 'failWhen'; text: string; error?: string | undefined },
 ): Extract<AttemptResult, { kind: 'failed' }> {
-  const condition = `http.failWhen ${quoteCondition(failWhen)}`;
+  const condition = `http.${field} ${quoteCondition(text)}`;
   const why = error === undefined ? `${condition} is true` : `${condition} cannot be evaluated: ${error}`;
   return {
     kind: 'failed',

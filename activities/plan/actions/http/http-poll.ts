@@ -58,10 +58,14 @@ export async function pollUntil(
   const waitingFor = quoteCondition(poll.http.until);
   let last: NotYet | undefined;
   for (let start = Date.now(); start < end && !signal.aborted; start = Date.now()) {
-    counter.add();
-    const timeoutMs = Math.min(POLL_REQUEST_TIMEOUT_MS, end - start);
-    const result = await withBoundedSignal(signal, timeoutMs, (bounded) =>
-      pollOnce(poll, { ...attempt, signal: bounded }, outgoing, last),
+    const send = (bounded: AbortSignal): Promise<Ended | NotYet> => {
+      counter.add();
+      return pollOnce(poll, { ...attempt, signal: bounded }, outgoing, last);
+    };
+    const leftMs = end - start;
+    const mayBeLast = isReadMethod(poll.request.method) && leftMs <= POLL_REQUEST_TIMEOUT_MS;
+    const result = await withBoundedSignal(signal, Math.min(POLL_REQUEST_TIMEOUT_MS, leftMs), (bounded) =>
+      mayBeLast ? sendHedged(send, Math.max(intervalMs, leftMs / 2), bounded) : send(bounded),
     );
     if (result.kind === 'succeeded')
       return { ...result, message: `${result.message} after ${counter.text()}` };
@@ -73,10 +77,10 @@ export async function pollUntil(
     if (last === undefined || Date.now() < end) last = result;
     report(
       last.state,
-      `waiting for ${waitingFor}; ${counter.text()} by ${new Date().toISOString()}, the last: ${last.message}`,
+      `waiting for ${waitingFor}; ${counter.text()} by ${new Date().toISOString()}, the last: ${describeLast(last)}`,
     );
     if (isOverdue(attempt)) break;
-    const next = Math.max(start + intervalMs, Date.now() + (last.afterMs ?? 0));
+    const next = Math.max(start + intervalMs, limitRetryAfter(last, end, attempt));
     await sleep(Math.min(Math.min(next, end) - Date.now(), MAX_SLEEP_MS), undefined, { signal }).catch(
       () => undefined,
     );
@@ -85,8 +89,39 @@ export async function pollUntil(
   const effect = isReadMethod(poll.request.method) ? 'None' : 'Unknown';
   const outputs = last?.outputs === undefined ? {} : { outputs: last.outputs };
   if (signal.aborted && signal.reason !== 'timeout') return { kind: 'interrupted', effect, ...outputs };
-  const message = `${waitingFor} did not hold within ${formatDuration(attempt.task.timeoutMs)}; ${counter.text()}${last === undefined ? '' : `, the last: ${last.message}`}`;
+  const message = `${waitingFor} did not hold within ${formatDuration(attempt.task.timeoutMs)}; ${counter.text()}${last === undefined ? '' : `, the last: ${describeLast(last)}`}`;
   return { kind: 'failed', reason: 'Timeout', message, effect, ...outputs };
+}
+
+const describeLast = ({ message, afterMs = 0 }: NotYet): string =>
+  afterMs === 0 ? message : `${message}, with Retry-After ${formatDuration(afterMs)}`;
+
+/** Returns when the server may be asked again. If that is too late, it is asked once more shortly before the end. */
+function limitRetryAfter({ afterMs = 0 }: NotYet, end: number, { task }: Attempt): number {
+  const marginMs = Math.min(LAST_REQUEST_MS, task.timeoutMs / 4);
+  const [now, lastChance] = [Date.now(), end - marginMs];
+  return now + afterMs >= end && now < lastChance - DEADLINE_MARGIN_MS ? lastChance : now + afterMs;
+}
+
+/** Sends a second request if the first hangs. The first stays open, because the server may only be slow. */
+async function sendHedged<T>(
+  send: (signal: AbortSignal) => Promise<T>,
+  afterMs: number,
+  signal: AbortSignal,
+): Promise<T> {
+  const both = new AbortController();
+  const abort = (): void => both.abort('ended');
+  signal.addEventListener('abort', abort, { once: true });
+  let timer: NodeJS.Timeout | undefined;
+  const second = new Promise<T>((resolve) => {
+    timer = setTimeout(() => resolve(send(both.signal)), Math.min(afterMs, MAX_SLEEP_MS));
+  });
+  try {
+    return await Promise.race([send(both.signal), second]);
+  } finally {
+    clearTimeout(timer);
+    abort();
+  }
 }
 
 /** Whether the timeout passed before this attempt started. */
@@ -163,7 +198,7 @@ function evaluateAnswer(
   const { failWhen, until } = http;
   const guard = failWhen === undefined ? undefined : evaluateResponseCondition(failWhen, source, attempt);
   if (failWhen !== undefined && guard?.holds === true)
-    return rejectResponse(sent, report, { method: request.method, failWhen });
+    return rejectResponse(sent, report, { method: request.method, field: 'failWhen', text: failWhen });
   const { holds, error } = evaluateResponseCondition(until, source, attempt);
   const message = `${shown} returned ${report.answer}`;
   // A field that reports an error is usually absent from a good response, but it may also be misspelled.

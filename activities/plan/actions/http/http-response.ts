@@ -9,6 +9,7 @@ import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { firstHeaderValue, MAX_BODY_BYTES } from '../../../core/http-body.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
 import type { Attempt, AttemptResult, OutputSource } from '../../attempt/handler.js';
+import { findAwsError } from './aws-errors.js';
 import { sendFollowingRedirects } from './http-send.js';
 import type { Answered, HttpResponse, HttpSendPlan, Sender } from './http-send.js';
 
@@ -49,9 +50,10 @@ export async function sendWithRedirects(
 }
 
 export function reportResponse(
-  { status, text, isUndecodable }: HttpResponse,
+  response: HttpResponse,
   { redact, isSensitive, bodyBytes = 0 }: Disclosure,
 ): ResponseReport {
+  const { status, text, isUndecodable } = response;
   if (isSensitive === true)
     return { outputs: { httpResponse: { statusCode: status } }, answer: String(status) };
   const body = withoutControls(redact(text));
@@ -59,34 +61,43 @@ export function reportResponse(
   const excerpt = withBodyExcerpt(whole);
   const shown = printable(redactSecretFields(excerpt.httpResponse.body, SECRET_NAME));
   const quoted = cutText(shown, QUOTED_CHARACTERS, '…');
+  // The XML before the code is longer than the quote.
+  const code = redact(findAwsError(response)?.code ?? '');
   return {
     outputs: Buffer.byteLength(body) <= bodyBytes ? whole : excerpt,
-    answer: `${status}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`,
+    answer: `${status}${quoted.includes(code) ? '' : ` ${code}`}${quoted === '' ? '' : ` (${JSON.stringify(quoted)})`}`,
   };
 }
 
 export function evaluateStatus(
-  { response, shown, redirected, refusal }: Answered,
+  sent: Answered,
   { outputs, answer }: ResponseReport,
   isSuccess: HttpSendPlan['isSuccess'],
 ): AttemptResult {
+  const { response, shown, redirected, refusal } = sent;
   if (refusal !== undefined) return { kind: 'failed', ...refusal, outputs, effect: 'Unknown' };
   const message = `${shown} returned ${answer}`;
   if (isSuccess(response.status)) return { kind: 'succeeded', outputs, message };
-  if (isRetryableStatus(response.status)) {
-    const afterMs = retryAfterOf(response);
-    return {
-      kind: 'retry',
-      reason: 'HTTPStatus',
-      message,
-      outputs,
-      round: redirected || isAmbiguousStatus(response.status) ? 'Unclear' : 'Refused',
-      effect: redirected || response.status >= 500 ? 'Unknown' : 'None',
-      ...(afterMs !== undefined && { afterMs }),
-    };
-  }
+  if (isRetryableStatus(response.status) || findAwsError(response)?.isThrottling === true)
+    return retryResponse(sent, { reason: 'HTTPStatus', message, outputs });
   const effect = redirected || response.status < 400 ? 'Unknown' : 'None';
   return { kind: 'failed', reason: 'HTTPStatus', message, outputs, effect };
+}
+
+/** The result for a response after which the request is sent again. */
+export function retryResponse(
+  { response, redirected }: Answered,
+  failure: { reason: string; message: string; outputs: ActionOutputs },
+): Extract<AttemptResult, { kind: 'retry' }> {
+  const { status } = response;
+  const afterMs = retryAfterOf(response);
+  return {
+    kind: 'retry',
+    ...failure,
+    round: redirected || isAmbiguousStatus(status) ? 'Unclear' : 'Refused',
+    effect: redirected || status < 400 || status >= 500 ? 'Unknown' : 'None',
+    ...(afterMs !== undefined && { afterMs }),
+  };
 }
 
 /** Makes a response available to CEL as `response`. The body is parsed only if an expression reads it. */

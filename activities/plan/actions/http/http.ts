@@ -4,7 +4,7 @@ import type { EgressPolicy } from '../../../core/egress.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
-import { evaluateResponseCondition, rejectResponse } from './http-conditions.js';
+import { applyResponseConditions } from './http-conditions.js';
 import { pollUntil } from './http-poll.js';
 import { preflightRequest } from './http-preflight.js';
 import { buildHttpRequest } from './http-request.js';
@@ -50,7 +50,7 @@ async function send(attempt: Attempt, outgoing: OutboundDeps, tokens: TokenCache
   const built = await buildHttpRequest(http, attempt, tokens);
   if ('kind' in built) return built;
   const { request, redact } = built;
-  const { until, failWhen, successCodes = [] } = http;
+  const { until, successCodes = [] } = http;
   const disclosure = { redact, isSensitive: http.sensitive, bodyBytes: attempt.bodyBytes };
   if (until !== undefined)
     return pollUntil({ http: { ...http, until }, request, disclosure }, attempt, outgoing);
@@ -62,11 +62,8 @@ async function send(attempt: Attempt, outgoing: OutboundDeps, tokens: TokenCache
   const report = reportResponse(sent.response, disclosure);
   const result = evaluateStatus(sent, report, isSuccess);
   const source = toOutputSource(sent.response, disclosure);
-  if (failWhen !== undefined) {
-    const { holds, error } = evaluateResponseCondition(failWhen, source, attempt);
-    // The error page of a failed request rarely has the fields that the condition reads, and may still be retried.
-    if (holds || (error !== undefined && result.kind === 'succeeded'))
-      return rejectResponse(sent, report, { method: request.method, failWhen, error });
-  }
+  const verdict = { method: request.method, isSuccess: result.kind === 'succeeded' };
+  const rejected = applyResponseConditions({ sent, report, source }, verdict, attempt);
+  if (rejected !== undefined) return rejected;
   return result.kind === 'succeeded' && declaresOutputs(attempt) ? { ...result, source } : result;
 }

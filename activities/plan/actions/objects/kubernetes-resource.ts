@@ -90,6 +90,7 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
     patchType,
     fieldValidation,
     subresource,
+    gracePeriodSeconds: resource.gracePeriodSeconds,
   }));
   const [template] = tasks;
   if (selector === undefined || template === undefined) return { ok: true, written: located.objects, tasks };

@@ -4,6 +4,7 @@ import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { undoneUid } from '../../../../workflows/plan/contract.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import type { ObjectTask } from '../../objects/object-task.js';
 import type { PriorOwner } from '../../objects/prior-secret.js';
 import type { EffectBounds } from './object-effect.js';
 
@@ -54,4 +55,17 @@ export function undoneOwner({ task }: Attempt): PriorOwner {
     execution: { name: target?.name ?? name, uid: undoneUid(task.run) },
     at: task.at,
   };
+}
+
+/** A pod that is deleted without a grace period is gone from the API before its kubelet has stopped it. */
+export function describeForcedPods(
+  tasks: readonly ObjectTask[],
+  deleted: readonly ObjectReference[],
+): Pick<ActionOutputs, 'stopUnconfirmed'> {
+  if (!tasks.some(({ operation, gracePeriodSeconds }) => operation === 'Delete' && gracePeriodSeconds === 0))
+    return {};
+  const pods = deleted.filter(({ kind, uid }) => kind === 'Pod' && uid !== undefined);
+  return pods.length === 0
+    ? {}
+    : { stopUnconfirmed: pods.map(({ namespace, name }) => `pod ${namespace}/${name}`) };
 }

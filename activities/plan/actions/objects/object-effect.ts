@@ -307,6 +307,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
     attempt.kube,
     { key, uid: prior?.metadata.uid },
     {
+      gracePeriodSeconds: task.gracePeriodSeconds,
       signal: attempt.signal,
       deadline: attempt.deadline,
       finalizerWaitMs: bounds.finalizerWaitMs,

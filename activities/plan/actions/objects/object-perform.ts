@@ -7,7 +7,7 @@ import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { isSameKey, keyFromReference, withoutServerFields } from '../../objects/objects.js';
 import type { AfterDocument, PriorDocument, PriorState } from '../../objects/prior.js';
-import { forwardOwner, isUnsealedRun, refusalResult } from './object-action.js';
+import { describeForcedPods, forwardOwner, isUnsealedRun, refusalResult } from './object-action.js';
 import type { OutputsBuilder } from './object-action.js';
 import { readPriorDocuments } from './object-capture.js';
 import type { ObjectEffect } from './object-effect.js';
@@ -50,6 +50,7 @@ export async function performObjectTasks(
       outputs: {
         ...options.outputsOf(references, created),
         ...(ref !== undefined && { priorRef: ref }),
+        ...describeForcedPods(tasks, references),
       },
       notes: notes.length === 0 ? undefined : notes.join('; '),
       state,

@@ -13,7 +13,7 @@ import {
   withoutServerFields,
 } from '../../objects/objects.js';
 import type { AfterDocument, PriorDocument } from '../../objects/prior.js';
-import { forwardOwner, isUnsealedRun } from './object-action.js';
+import { describeForcedPods, forwardOwner, isUnsealedRun } from './object-action.js';
 import type { OutputsBuilder } from './object-action.js';
 import { withObjectSource } from './object-source.js';
 import { describeGoneObject } from './selected-effect.js';
@@ -64,7 +64,11 @@ export async function settleObjectTasks(
 
   const references = done.map(({ reference }) => reference);
   const created = done.filter((one) => one.created).map(({ reference }) => reference);
-  const outputs = { ...outputsOf(references, created), ...(ref !== undefined && { priorRef: ref }) };
+  const outputs = {
+    ...outputsOf(references, created),
+    ...(ref !== undefined && { priorRef: ref }),
+    ...describeForcedPods(tasks, references),
+  };
   if (notDone.length === 0) {
     const message = [
       done.length === 0

@@ -1,5 +1,6 @@
 /** Decides, from the objects that a Wait watches, whether it ends or continues. */
 import { readJsonPath } from '../../../../api/core/json-path.js';
+import { isObject } from '../../../../api/core/json.js';
 import { readsObjectList } from '../../../../api/core/object-condition.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';
@@ -17,7 +18,7 @@ import type { Evaluator, WaitResult } from './wait-condition.js';
 
 /** The state of a wait. `detail` follows the name of what is watched in a message. */
 export type WaitVerdict =
-  | { kind: 'met' }
+  | { kind: 'met'; note?: string }
   | { kind: 'failed'; reason: 'FailWhen' | 'NeverReady'; detail: string }
   /** `isReported` means that status shows `why` while the wait continues, and not only after a timeout. */
   | { kind: 'waiting'; why: string | undefined; isReported: boolean };
@@ -49,7 +50,28 @@ export function createWaitJudge(
     wait.for?.selector === undefined
       ? judgeOne(wait, { evaluate, fails, failure })
       : judgeAll(wait, { evaluate: memoize(evaluate), fails: fails && memoize(fails), failure });
-  return { shown, judge };
+  const ignoresReplaced = wait.ready === true && wait.for?.selector !== undefined && failWhen === undefined;
+  return { shown, judge: ignoresReplaced ? withoutReplacedPods(judge) : judge };
+}
+
+/** A ReplicaSet replaces an evicted pod under another name, and leaves the failed one until it is garbage-collected. */
+function withoutReplacedPods(judge: WaitJudge['judge']): WaitJudge['judge'] {
+  const isReplaced = ({ kind, metadata, status }: KubeObject): boolean =>
+    kind === 'Pod' &&
+    isObject(status) &&
+    status.phase === 'Failed' &&
+    metadata.ownerReferences?.some((owner) => owner.kind === 'ReplicaSet') === true;
+  return (objects) => {
+    const names = objects.filter(isReplaced).map(({ metadata }) => metadata.name);
+    if (names.length === 0) return judge(objects);
+    const listed = formatTruncatedList(names, NAMED_OBJECTS);
+    if (names.length === objects.length)
+      return stillWaiting(`the failed pods have not been replaced: ${listed}`);
+    const verdict = judge(objects.filter((object) => !isReplaced(object)));
+    return verdict.kind === 'met'
+      ? { ...verdict, note: `ignoring failed pods of a ReplicaSet: ${listed}` }
+      : verdict;
+  };
 }
 
 interface Tests {

@@ -96,7 +96,11 @@ async function watchUntilDecided(
   switch (verdict.kind) {
     case 'met': {
       const source = declaresOutputs(attempt) && { source: { variables: watched.variablesOf(objects) } };
-      return { kind: 'succeeded', message: `${watched.shown}: ${shown}`, ...source };
+      return {
+        kind: 'succeeded',
+        message: `${watched.shown}: ${shown}${inParentheses(verdict.note)}`,
+        ...source,
+      };
     }
     case 'failed':
       return failed(verdict.reason, `${watched.shown} ${verdict.detail}`);

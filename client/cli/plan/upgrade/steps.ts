@@ -58,7 +58,13 @@ export const BREAKING_CHANGES: readonly BreakingChange[] = [
     since: '0.3.0',
     // A run that has not recorded the patch `skips-keep-order` yet can still do so after the check.
     concerns: ({ build }) => !(build?.isPinned === true && /^0\.[12]\./.test(build.buildId)),
-    harm: 'an older worker cannot continue a run once it has kept its order across a skipped action or in a retry: the run stalls',
+    harm: 'an older worker cannot continue a run once it has kept its order across a skipped action or in a retry, has watched a site, or has given up an action: the run stalls',
+  },
+  {
+    id: 'outages',
+    since: '0.3.0',
+    concerns: ({ revision = 0 }) => revision >= 3,
+    harm: 'an older build rejects a run that uses http.retryWhen or gracePeriodSeconds: it fails with NotSealed',
   },
 ];
 
