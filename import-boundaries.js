@@ -141,7 +141,7 @@ const SANDBOX_API = [
   'core/(duration|graph|group|json|phase|refusal|schema|sha256|text|trace-context)',
   'placement/(control|names|recorded-plan|requests|situation|steps|token)',
   'migration/(hub-link|messages|names|schema|signed-token|stages|works-warning)',
-  'plan/(progress|types)',
+  'plan/(outage|progress|types)',
   'plan/actions/(approval-answers|default-retry|step-input|traits)',
   'plan/drill/placed-inputs',
   'plan/order/(hooks|nesting)',

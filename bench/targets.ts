@@ -75,6 +75,10 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
   { scenario: 'cancel', figure: 'request to terminal phase p50', must: { atMost: 1000 } },
   { scenario: 'cancel', figure: 'calls aborted', must: { atLeast: 1 } },
   { scenario: 'cancel', figure: 'status right', must: { atLeast: 1 } },
+  { scenario: 'outage', figure: 'slowest emergency step beyond its limit', must: { atMost: 5 } },
+  { scenario: 'outage', figure: 'start to the target named in status', must: { atMost: 10 } },
+  { scenario: 'outage', figure: 'preemption to start', must: { atMost: 10 } },
+  { scenario: 'outage', figure: 'beside against alone', must: { atMost: 1.5 }, sizes: { hanging: 500 } },
   { scenario: 'resume', figure: 'worker killed: finished actions repeated', must: { atMost: 0 } },
   {
     scenario: 'resume',

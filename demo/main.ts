@@ -19,6 +19,7 @@ import { runCli } from './cli.js';
 import { assertDemoDataDir, resetDataDir } from './data-dir.js';
 import { demoMigration } from './migration.js';
 import { demoOceanbase } from './oceanbase.js';
+import { demoOutage } from './outage.js';
 import { demoPlacement } from './placement.js';
 import { demoPlans } from './plans.js';
 import { demoPostgres, preparePostgres } from './postgres/demo.js';
@@ -55,6 +56,7 @@ const DEMOS: Record<DemoSystem, Demo> = {
     run: demoDrill,
     explore: 'describe plan/shop-failover -n shop',
   },
+  outage: { up: [], run: demoOutage, explore: 'describe ledger-emergency' },
   postgres: { prepare: preparePostgres, up: [], run: demoPostgres, explore: 'get executions -n database' },
   terraform: {
     prepare: () => prepareEngine(terminal),

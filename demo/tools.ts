@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import type { ObjectAddress } from '../api/core/console-path.js';
 import { DR_KIND_NAMES } from '../api/plan/kind-names.js';
@@ -72,6 +73,9 @@ export const buildCheck = (what: string, passed: boolean, found: unknown): Check
   ok: passed,
   ...(!passed && { problem: `found ${JSON.stringify(found) ?? 'nothing'}` }),
 });
+
+export const checkEqual = (what: string, found: unknown, wanted: unknown): Check =>
+  buildCheck(what, isDeepStrictEqual(found, wanted), found);
 
 /** Identifies an execution, for a link to its page in the console. */
 export const executionAddress = (namespace: string, name: string): ObjectAddress => ({

@@ -195,7 +195,7 @@ interface ResourceLocation {
 interface Requester {
   identity: Record<string, string | string[]>;
   transport: Transport;
-  pathOf: (location: ResourceLocation, subresource?: string) => Promise<string>;
+  pathOf: (location: ResourceLocation, signal?: AbortSignal, subresource?: string) => Promise<string>;
   json: <T>(raw: RawRequest) => Promise<T>;
   /** Sends a request to the API path of a kind. */
   at: <T>(location: ResourceLocation, request: Omit<RawRequest, 'path'>, subresource?: string) => Promise<T>;
@@ -209,8 +209,12 @@ function createRequester(
   const json: Requester['json'] = (raw) =>
     transport.json({ ...raw, headers: { ...identity, ...raw.headers } });
 
-  async function pathOf(location: ResourceLocation, subresource?: string): Promise<string> {
-    const type = await discovery.resolve(location.apiVersion, location.kind);
+  async function pathOf(
+    location: ResourceLocation,
+    signal?: AbortSignal,
+    subresource?: string,
+  ): Promise<string> {
+    const type = await discovery.resolve(location.apiVersion, location.kind, { signal });
     const root = type.apiVersion.includes('/') ? `/apis/${type.apiVersion}` : `/api/${type.apiVersion}`;
     const scope =
       type.namespaced && location.namespace !== undefined
@@ -230,13 +234,16 @@ function createRequester(
       request: Omit<RawRequest, 'path'>,
       subresource?: string,
     ): Promise<T> {
-      const path = await pathOf(location, subresource);
+      const path = await pathOf(location, request.signal, subresource);
       try {
         return await json<T>({ ...request, path });
       } catch (error) {
         // The discovery cache may be stale. If the kind no longer exists, this throws KindNotFound.
         if (error instanceof KubeError && error.reason === 'UnknownPath') {
-          await discovery.resolve(location.apiVersion, location.kind, { refresh: true });
+          await discovery.resolve(location.apiVersion, location.kind, {
+            refresh: true,
+            signal: request.signal,
+          });
         }
         throw error;
       }
@@ -265,7 +272,7 @@ function createReadMethods({
         Omit<KubeList<T>, 'items'> & { items: T[] | null }
       >({
         method: 'GET',
-        path: await pathOf(collectionOf(type, options)),
+        path: await pathOf(collectionOf(type, options), options?.signal),
         query: buildListQuery(options),
         headers: { ...identity, ...(options?.metadataOnly === true && { accept: METADATA_LIST }) },
         ...(options?.maxBytes !== undefined && { maxBytes: options.maxBytes }),
@@ -280,7 +287,7 @@ function createReadMethods({
     ): AsyncGenerator<WatchEvent<T>> {
       const body = await transport.stream({
         method: 'GET',
-        path: await pathOf(collectionOf(type, options)),
+        path: await pathOf(collectionOf(type, options), options.signal),
         query: {
           ...buildListQuery(options),
           watch: true,

@@ -1,3 +1,4 @@
+import { abortable } from './abortable.js';
 import { KubeError } from './error.js';
 import type { Transport } from './transport.js';
 
@@ -15,6 +16,7 @@ export interface ResourceType {
 export interface ResolveOptions {
   /** Bypasses the cache, for a kind whose CRD was just created or deleted. */
   refresh?: true;
+  signal?: AbortSignal;
 }
 
 /** Finds the resource of a kind. */
@@ -29,14 +31,20 @@ interface ApiResourceList {
   resources: { name: string; kind: string; namespaced: boolean; verbs?: string[] }[];
 }
 
+interface Group {
+  at: number;
+  types: Promise<Map<string, ResourceType>>;
+  isLoaded?: true;
+}
+
 /** How long a missing kind is cached. Its CRD may be installed later. */
 const NEGATIVE_TTL_MS = 5_000;
 
 /** Creates a caching discovery client. */
 export function createDiscovery(transport: Transport): Discovery {
-  const groups = new Map<string, { at: number; types: Promise<Map<string, ResourceType>> }>();
+  const groups = new Map<string, Group>();
 
-  function load(apiVersion: string): Promise<Map<string, ResourceType>> {
+  function load(apiVersion: string): Group {
     const path = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
     const types = transport.json<ApiResourceList>({ method: 'GET', path }).then(
       (list) =>
@@ -59,20 +67,32 @@ export function createDiscovery(transport: Transport): Discovery {
         ),
       (error: unknown) => {
         if (error instanceof KubeError && error.code === 404) return new Map<string, ResourceType>();
-        groups.delete(apiVersion);
         throw error;
       },
     );
-    groups.set(apiVersion, { at: Date.now(), types });
-    return types;
+    const group = { at: Date.now(), types };
+    groups.set(apiVersion, group);
+    return group;
+  }
+
+  /** A request that a caller has given up may hang on a dead connection, so the next caller sends its own. */
+  async function read(apiVersion: string, group: Group, signal?: AbortSignal): Group['types'] {
+    try {
+      const types = await abortable(group.types, group.isLoaded ? undefined : signal);
+      group.isLoaded = true;
+      return types;
+    } catch (error) {
+      if (groups.get(apiVersion) === group) groups.delete(apiVersion);
+      throw error;
+    }
   }
 
   return {
     async resolve(apiVersion, kind, options) {
       const known = options?.refresh === true ? undefined : groups.get(apiVersion);
-      let type = (await (known?.types ?? load(apiVersion))).get(kind);
+      let type = (await read(apiVersion, known ?? load(apiVersion), options?.signal)).get(kind);
       if (type === undefined && known !== undefined && Date.now() - known.at > NEGATIVE_TTL_MS) {
-        type = (await load(apiVersion)).get(kind);
+        type = (await read(apiVersion, load(apiVersion), options?.signal)).get(kind);
       }
       if (type === undefined) {
         throw new KubeError(

@@ -82,5 +82,5 @@ const isTransient = (error: unknown): boolean => isRetryable(error) || isResourc
 /** When a CRD is deleted and recreated, resource versions keep increasing, but the objects may be different. */
 const isVersionLost = (error: unknown): boolean => isResourceVersionExpired(error) || isKindNotFound(error);
 
-const versionOf = <T>({ object }: WatchEvent<T>): string | undefined =>
+export const versionOf = <T>({ object }: WatchEvent<T>): string | undefined =>
   (object as { metadata: { resourceVersion?: string } }).metadata.resourceVersion;

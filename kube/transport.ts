@@ -2,6 +2,7 @@ import type { Dispatcher } from 'undici';
 import { request } from 'undici';
 import { untraced } from '../api/core/trace-context.js';
 import type { TraceRequest } from '../api/core/trace-context.js';
+import { abortable } from './abortable.js';
 import { redactEchoedValues } from './echo.js';
 import { KubeError } from './error.js';
 import type { StatusDetails } from './error.js';
@@ -161,7 +162,11 @@ async function sendOnce(
         server: endpoint.server,
       },
       async (traceHeaders, onStatus) => {
-        const httpResponse = await sendHttpRequest(endpoint, raw, credentials, traceHeaders);
+        // undici holds back an abort while it connects.
+        const httpResponse = await abortable(
+          sendHttpRequest(endpoint, raw, credentials, traceHeaders),
+          raw.signal,
+        );
         onStatus(httpResponse.statusCode);
         return httpResponse;
       },

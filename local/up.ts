@@ -37,7 +37,7 @@ import {
 import { prepareUndo } from './undo-start.js';
 import { openUserCluster, type UserCluster } from './user-cluster.js';
 
-const controlPlanePrograms = [
+export const controlPlanePrograms = [
   'etcd',
   'kube-apiserver',
   'kube-controller-manager',

@@ -15,6 +15,7 @@ import { isEncrypted } from '../runtime/encryption/data-converter.js';
 import { traceRequests } from '../runtime/tracing/requests.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { workflowSinks } from '../runtime/tracing/workflows.js';
+import { createActivitySlots } from './activity-slots.js';
 import { resolveWorkerBuild, deploymentOptions } from './build.js';
 import type { WorkerBuild } from './build.js';
 import { readBundle } from './bundle.js';
@@ -55,7 +56,9 @@ export async function assembleWorkers(
   const namespace = await ownNamespace(config.namespace);
   const common = buildCommonWorkerOptions(config, { connected, tracing });
   const account = config['placement-service-account'];
+  const activitySlots = createActivitySlots();
   const workers = await createWorkers({
+    activitySlots,
     cluster,
     site: config.site,
     activities: createActivities(
@@ -67,6 +70,7 @@ export async function assembleWorkers(
         controllerIdentity,
         traceRequest: traceRequests(tracing),
         notes: createNoteSender(client),
+        slots: activitySlots,
         consoleUrl: config['console-url'],
         acceptUnsealedUntil: config['accept-unsealed-until'],
       },

@@ -18,6 +18,10 @@ export interface AttemptMonitor {
   effectBegan: boolean;
   /** Throws {@link StaleAttempt} if the process stalled for longer than the heartbeat timeout. */
   beforeEffect(): void;
+  /** Set while the attempt waits for a target that does not answer. It then sends fewer heartbeats under load. */
+  isStalled: boolean;
+  /** Times the attempt out now. */
+  expire(): void;
   stop(): void;
 }
 
@@ -50,7 +54,8 @@ export function startAttemptMonitor(options: {
 
   const { heartbeats } = options;
   // Respects the heartbeat timeout that the activity was scheduled with, possibly by an older release.
-  const pauseMs = (): number => Math.min(heartbeats.intervalMs(), limit / 3);
+  const pauseMs = (isStalled = false): number =>
+    Math.min(heartbeats.intervalMs(isStalled), limit / (isStalled ? 2 : 3));
   const ended = heartbeats.begin();
   const beat = (): void => {
     if (checkStale()) {
@@ -58,7 +63,7 @@ export function startAttemptMonitor(options: {
       return;
     }
     context.heartbeat(options.details());
-    heartbeatTimer = setTimeout(beat, pauseMs());
+    heartbeatTimer = setTimeout(beat, pauseMs(monitor.isStalled));
   };
   let heartbeatTimer = setTimeout(beat, pauseMs());
   const endTimeout = startLongTimer(options.timeoutMs, () => abort('timeout'));
@@ -70,6 +75,8 @@ export function startAttemptMonitor(options: {
     signal: controller.signal,
     deadline: Date.now() + options.timeoutMs,
     effectBegan: false,
+    isStalled: false,
+    expire: () => abort('timeout'),
     beforeEffect() {
       if (checkStale()) {
         throw new StaleAttempt(

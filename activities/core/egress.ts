@@ -8,6 +8,7 @@ import type { LookupFunction, Socket } from 'node:net';
 import ipaddr from 'ipaddr.js';
 import { buildConnector } from 'undici';
 import { matchesNoProxy } from '../../api/core/proxy.js';
+import { abortable } from '../../kube/abortable.js';
 import { hostOf, normalizeHost, portOf, parseIpAddress } from './addresses.js';
 import type { HostResolver } from './addresses.js';
 import { codeOf } from './causes.js';
@@ -169,8 +170,7 @@ async function openSocket(
 ): Promise<Socket> {
   const host = normalizeHost(target.host);
   const { port, signal } = target;
-  const lookup = createPinnedLookup(await resolveAllowed(host, port));
-  signal.throwIfAborted();
+  const lookup = createPinnedLookup(await abortable(resolveAllowed(host, port), signal));
   return new Promise<Socket>((resolve, reject) => {
     const socket = connectSocket({ host, port, lookup, signal, timeout: CONNECT_TIMEOUT_MS });
     socket.once('error', reject);

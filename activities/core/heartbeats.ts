@@ -1,6 +1,8 @@
 /** Minimum and maximum heartbeat interval of an attempt, in milliseconds (S3.10). */
 const MIN_MS = 400;
 const MAX_MS = 1_000;
+/** Hundreds of attempts may hang on a dead site, and their heartbeats must leave CPU for the others. */
+const MAX_STALLED_MS = 3_000;
 /**
  * Added to the interval for each running attempt. A heartbeat costs about 3 ms of CPU, including the server's share.
  */
@@ -13,8 +15,8 @@ const PER_ATTEMPT_MS = 25;
 export interface Heartbeats {
   /** Registers a running attempt. Returns a function that unregisters it. */
   begin(): () => void;
-  /** The current heartbeat interval for every attempt, in milliseconds. */
-  intervalMs(): number;
+  /** The current heartbeat interval, in milliseconds. */
+  intervalMs(isStalled?: boolean): number;
 }
 
 export function createHeartbeats(): Heartbeats {
@@ -28,7 +30,8 @@ export function createHeartbeats(): Heartbeats {
         ended = true;
       };
     },
-    intervalMs: () => Math.min(MAX_MS, Math.max(MIN_MS, running * PER_ATTEMPT_MS)),
+    intervalMs: (isStalled) =>
+      Math.min(isStalled === true ? MAX_STALLED_MS : MAX_MS, Math.max(MIN_MS, running * PER_ATTEMPT_MS)),
   };
 }
 

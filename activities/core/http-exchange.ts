@@ -86,7 +86,11 @@ async function sendOne(
     bodyTimeout: 0,
   });
   const abort = new AbortController();
-  const onAbort = (): void => abort.abort(new Error('the attempt was stopped'));
+  const onAbort = (): void => {
+    abort.abort(new Error('the attempt was stopped'));
+    // undici holds back an abort while it connects.
+    if (!sent) client.destroy(EXCHANGE_ENDED).catch(() => undefined);
+  };
   signal.addEventListener('abort', onAbort, { once: true });
   if (signal.aborted) onAbort();
   try {

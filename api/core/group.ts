@@ -78,6 +78,10 @@ export const ANNOTATIONS = {
   requester: `${GROUP}/requester`,
   /** Set on executions by admission: the user who set the cancel annotation. */
   cancelRequestedBy: `${GROUP}/cancel-requested-by`,
+  /** On executions, set together with `cancel`: why the run is cancelled. */
+  cancelReason: `${GROUP}/cancel-reason`,
+  /** Set on executions by admission: the force and the reason that `cancel-requested-by` has asked for. */
+  cancelStamp: `${GROUP}/cancel-stamp`,
   /** Set on executions by admission: the identities that the requester may have the execution act as. */
   authorizedAs: `${GROUP}/authorized-as`,
   /** On executions: an answer to an approval. Admission removes it and records it in `approvals`. */

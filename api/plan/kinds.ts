@@ -218,6 +218,7 @@ export const DR_KINDS = [
         ANNOTATIONS.requester,
         ANNOTATIONS.authorizedAs,
         ANNOTATIONS.cancelRequestedBy,
+        ANNOTATIONS.cancelStamp,
         ANNOTATIONS.nestedIn,
         ANNOTATIONS.key,
         ANNOTATIONS.admission,

@@ -44,3 +44,4 @@ export type {
 } from './schema/execution.js';
 export type { DrillCoverage, DrillFence, DrillMode, DrillSpec } from './schema/drill.js';
 export type { Intervention, ParamOverride } from './schema/steering.js';
+export type { AbandonedAction, Preemption, Unreachable } from './schema/outage.js';

@@ -55,6 +55,8 @@ export function buildExecutionView(execution: DRPlanExecution, options: ViewerOp
       ),
       ...toLinks('Reverts', 'DRPlanExecution', spec.revertExecutionRef),
       ...toLinks('Reverted by', 'DRPlanExecution', status.revertedBy?.name),
+      ...toLinks('Preempted', 'DRPlanExecution', status.preempted?.name),
+      ...toLinks('Preempted by', 'DRPlanExecution', status.preemptedBy?.name),
     ],
     criticalPath: listCriticalSteps(status),
     tables: [buildRunParameterTable(execution), ...toUntriedTables(status.preflight)],

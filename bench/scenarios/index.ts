@@ -12,6 +12,7 @@ import { latencyScenario } from './latency.js';
 import { longScenario } from './long.js';
 import { placementScenario, placementIdleScenario } from './placement.js';
 import { migrationScenario, migrationLargeScenario } from './migration.js';
+import { outageScenario } from './outage.js';
 import { pollsScenario } from './polls.js';
 import { readinessScenario } from './readiness.js';
 import { readmissionScenario } from './readmission.js';
@@ -43,6 +44,7 @@ export const SCENARIOS: readonly Scenario[] = [
   reportScenario,
   waitsScenario,
   pollsScenario,
+  outageScenario,
   longScenario,
   readmissionScenario,
   retainedScenario,

@@ -52,7 +52,8 @@ export const waitsScenario: Scenario = {
   },
 };
 
-async function measureLatency(bench: Bench, prefix: string): Promise<number> {
+/** @returns the median milliseconds of sequential one-action runs */
+export async function measureLatency(bench: Bench, prefix: string): Promise<number> {
   const count = bench.size('runs');
   const planned = await prepareRuns(bench, { shape: { stages: 1, actions: 1 }, count, prefix });
   const ended = await executeRuns(bench, planned, {

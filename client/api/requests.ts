@@ -20,6 +20,7 @@ import type {
   Answer,
   AnswerOptions,
   CallOptions,
+  CancelOptions,
   CreateOptions,
   Execution,
   ExecutionRef,
@@ -40,6 +41,7 @@ export async function createExecution(
     mode,
     runMode,
     rerun: rerun === true ? 'Allowed' : undefined,
+    preempt: options.preempt,
     reason: options.reason,
     startDeadlineSeconds: options.startDeadlineSeconds,
     ttlSecondsAfterFinished: options.ttlSecondsAfterFinished,
@@ -63,12 +65,13 @@ export async function getExecution(
 export async function cancelExecution(
   connection: Connection,
   ref: ExecutionRef,
-  options: CallOptions = {},
+  options: CancelOptions = {},
 ): Promise<Execution> {
   const target = resolveRef(connection, ref);
+  const request = { kind: options.force === true ? 'force' : 'cancel', reason: options.reason } as const;
   return runCall(`the cancel request for ${describeTarget(target)}`, options, async (call) => {
     assertNotFinished(await readExecution(connection, target, call), 'cancel');
-    return toExecution(await requestCancel(connection.kube, target, 'cancel', call));
+    return toExecution(await requestCancel(connection.kube, target, request, call));
   });
 }
 

@@ -30,6 +30,8 @@ export interface CreateOptions extends CallOptions {
   runMode?: 'Planned' | 'Emergency' | 'Drill' | undefined;
   /** Runs a plan again although its last run was not reverted. */
   rerun?: boolean | undefined;
+  /** Takes the plan from the run that holds it. Needs run mode `Emergency`, a reason, and the verb `override`. */
+  preempt?: boolean | undefined;
   /** Why the run is requested, for the record. */
   reason?: string | undefined;
   /** The run fails unless it starts within this time. Default: 900. */
@@ -61,6 +63,13 @@ export interface AnswerOptions extends CallOptions {
 }
 
 /** Options of {@link DroverClient.revert}. */
+export interface CancelOptions extends CallOptions {
+  /** Why the run is cancelled, for the audit trail. */
+  reason?: string | undefined;
+  /** Also stops a rollback. */
+  force?: boolean | undefined;
+}
+
 export interface RevertOptions extends CallOptions {
   /** Name of the new execution. */
   name?: string | undefined;
@@ -160,7 +169,7 @@ export interface DroverClient {
   /** Waits until the run has finished. A failed or cancelled run is a result, not an error: check `phase`. */
   wait(execution: ExecutionRef, options?: WaitOptions): Promise<Execution>;
   /** Requests a cancel, and returns without waiting for the run to stop. */
-  cancel(execution: ExecutionRef, options?: CallOptions): Promise<Execution>;
+  cancel(execution: ExecutionRef, options?: CancelOptions): Promise<Execution>;
   /** Approves a pending approval as the authenticated user. */
   approve(execution: ExecutionRef, options?: AnswerOptions): Promise<Answer>;
   /** Rejects a pending approval as the authenticated user. */

@@ -1,6 +1,6 @@
 /** Execution requests that the CLI and `drover/client` share. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CANCEL_VALUES, type CancelKind } from '../../api/core/cancel.js';
+import { buildCancelAnnotations, type CancelKind } from '../../api/core/cancel.js';
 import { ANNOTATIONS, API_VERSION, FIELD_MANAGER } from '../../api/core/group.js';
 import { isTerminalExecution } from '../../api/core/phase.js';
 import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
@@ -54,14 +54,13 @@ export async function submitExecution(
   }
 }
 
-/** Sets the annotation that cancels a run. */
+/** Sets the annotations that cancel a run. */
 export const requestCancel = (
   kube: KubeClient,
   key: ExecutionKey,
-  cancelKind: CancelKind,
+  { kind, reason }: { kind: CancelKind; reason?: string | undefined },
   call: CallOptions = {},
-): Promise<DRPlanExecution> =>
-  annotateExecution(kube, key, { [ANNOTATIONS.cancel]: CANCEL_VALUES[cancelKind] }, call);
+): Promise<DRPlanExecution> => annotateExecution(kube, key, buildCancelAnnotations(kind, reason), call);
 
 /** Returns the pending approvals, optionally filtered by stage and by action name or position. */
 export const selectApprovals = (

@@ -250,9 +250,9 @@ function createSweeps({ config, gate }: Services, deps: DrDeps, metrics: PlanMet
  * Canceled and deleted executions come first because a user is waiting for them to end, then running ones, then new
  * ones.
  */
-function queueRankOf({ metadata, status }: CachedExecution): QueueRank {
+function queueRankOf({ metadata, spec, status }: CachedExecution): QueueRank {
   if (metadata.deletionTimestamp !== undefined || parseCancelAnnotation(metadata.annotations) !== undefined)
     return 0;
   const isNew = status?.temporal === undefined && metadata.annotations?.[ANNOTATIONS.nestedIn] === undefined;
-  return isNew ? 2 : 1;
+  return isNew && spec?.preempt !== true ? 2 : 1;
 }

@@ -1,11 +1,10 @@
 /** Reads back what the drill demo has changed, and what it must not have changed. */
-import { isDeepStrictEqual } from 'node:util';
 import type { RunReport } from '../../api/plan/report/document.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { Check } from '../checks.js';
 import { NAMESPACE, readEffects, readShop } from '../shop.js';
-import { buildCheck } from '../tools.js';
+import { buildCheck, checkEqual } from '../tools.js';
 
 export const DRILL_NAMESPACE = 'shop-drill';
 
@@ -28,9 +27,6 @@ export const readProduction = async (kube: KubeClient, trafficManager: string): 
   versions: await listVersions(kube, NAMESPACE),
   effects: await readEffects(trafficManager),
 });
-
-export const checkEqual = (what: string, found: unknown, wanted: unknown): Check =>
-  buildCheck(what, isDeepStrictEqual(found, wanted), found);
 
 /** Checks that status, Events, the report and the audit log name the same user for the approval and the retry. */
 export async function checkAuditTrail(

@@ -10,9 +10,16 @@ import { loadKubeConfig } from '../../kube/config.js';
 import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import { displayPath } from '../../runtime/shipped-path.js';
 import { NAMESPACE, readExecution, readShop } from '../shop.js';
-import { applyExample, buildCheck, executionAddress, pollUntil, type DemoTools } from '../tools.js';
+import {
+  applyExample,
+  buildCheck,
+  checkEqual,
+  executionAddress,
+  pollUntil,
+  type DemoTools,
+} from '../tools.js';
 import { startTrafficProcess } from '../traffic-process.js';
-import { checkAuditTrail, checkEqual, DRILL_NAMESPACE, listVersions, readProduction } from './checks.js';
+import { checkAuditTrail, DRILL_NAMESPACE, listVersions, readProduction } from './checks.js';
 import { createUser, readAuditLog, sendAlert } from './surroundings.js';
 import type { DemoUser } from './surroundings.js';
 

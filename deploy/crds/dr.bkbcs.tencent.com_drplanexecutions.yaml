@@ -278,6 +278,18 @@ spec:
                 requireFence:
                   description: "Drill: never start unless the plan has spec.drill, which fences it (default false)."
                   type: boolean
+                assumeDown:
+                  description: "Preview of an Emergency run: hosts, kubeconfig Secrets and sites to treat as down."
+                  minItems: 1
+                  maxItems: 50
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 300
+                    type: string
+                preempt:
+                  description: "Emergency: take the plan from the run that holds it. Needs reason, and the verb override."
+                  type: boolean
                 rerun:
                   description: "Allowed: an executed plan may be executed again without a revert in between."
                   enum:
@@ -495,6 +507,34 @@ spec:
                                     description: How many of the workflow's paramOverrides applied to the action.
                                     type: integer
                                     format: int64
+                                  unreachable:
+                                    description: A target that does not answer.
+                                    type: object
+                                    properties:
+                                      kind:
+                                        description: A target cluster, a host, or a site's workers.
+                                        enum:
+                                          - Cluster
+                                          - Host
+                                          - Site
+                                        type: string
+                                      name:
+                                        description: Host and port, or the name of the site.
+                                        type: string
+                                      secret:
+                                        description: "Cluster: name of its kubeconfig Secret."
+                                        type: string
+                                      since:
+                                        description: When the first unanswered request was sent (RFC 3339).
+                                        type: string
+                                      cause:
+                                        description: What happens to requests.
+                                        type: string
+                                    required:
+                                      - kind
+                                      - name
+                                      - since
+                                      - cause
                                   outputs:
                                     description: Outputs of an action.
                                     type: object
@@ -1315,6 +1355,81 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
+                    outage:
+                      description: What an Emergency run would do during an outage.
+                      type: object
+                      properties:
+                        assumeDown:
+                          description: What is assumed to be down.
+                          minItems: 1
+                          maxItems: 50
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 300
+                            type: string
+                        verdict:
+                          description: "Invalid: no step uses one of the names, or the run would not start."
+                          enum:
+                            - Recovers
+                            - TooSlow
+                            - Fails
+                            - Unknown
+                            - Invalid
+                          type: string
+                        message:
+                          description: Human-readable details.
+                          type: string
+                        timeLost:
+                          description: The longest that the outage delays the recovery.
+                          type: string
+                        rto:
+                          description: The plan's recovery time objective.
+                          type: string
+                        steps:
+                          description: Up to 100 affected steps.
+                          maxItems: 100
+                          type: array
+                          items:
+                            description: A step that the outage affects.
+                            type: object
+                            properties:
+                              at:
+                                description: Position of the action, such as 0/1/2, or 0/1/2>0/0/0 in a nested plan.
+                                type: string
+                              action:
+                                description: Name of the action.
+                                type: string
+                              result:
+                                description: What becomes of it.
+                                enum:
+                                  - Fails
+                                  - Hangs
+                                  - Tolerated
+                                  - Skipped
+                                  - Delayed
+                                  - Unknown
+                                type: string
+                              time:
+                                description: The longest that it takes.
+                                type: string
+                              message:
+                                description: What it needs.
+                                type: string
+                            required:
+                              - at
+                              - action
+                              - result
+                              - message
+                        omitted:
+                          description: Number of further steps that are not listed.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                      required:
+                        - assumeDown
+                        - verdict
+                        - message
                   required:
                     - actions
                     - accepted
@@ -1546,7 +1661,7 @@ spec:
                         description: ID of the request.
                         type: string
                       verb:
-                        description: pause, resume, retry, skip, abort or clean-up.
+                        description: pause, resume, retry, skip, abort, clean-up, force-cancel or preempt.
                         type: string
                       at:
                         description: Position of the workflow or action, such as 1/0/2.
@@ -1614,13 +1729,128 @@ spec:
                     - ran
                     - dryRun
                     - skipped
+                unreachable:
+                  description: The 20 targets for which running actions have waited longest.
+                  maxItems: 20
+                  type: array
+                  items:
+                    description: A target that does not answer.
+                    type: object
+                    properties:
+                      kind:
+                        description: A target cluster, a host, or a site's workers.
+                        enum:
+                          - Cluster
+                          - Host
+                          - Site
+                        type: string
+                      name:
+                        description: Host and port, or the name of the site.
+                        type: string
+                      secret:
+                        description: "Cluster: name of its kubeconfig Secret."
+                        type: string
+                      since:
+                        description: When the first unanswered request was sent (RFC 3339).
+                        type: string
+                      cause:
+                        description: What happens to requests.
+                        type: string
+                    required:
+                      - kind
+                      - name
+                      - since
+                      - cause
+                preempted:
+                  description: The execution from which this one took the plan.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the other execution.
+                      type: string
+                    uid:
+                      description: UID of the other execution.
+                      type: string
+                    abandoned:
+                      description: Actions of the preempted run whose writes may still arrive.
+                      maxItems: 200
+                      type: array
+                      items:
+                        description: An action that was under way, or whose effect is unknown.
+                        type: object
+                        properties:
+                          execution:
+                            description: The preempted execution, or one that is nested in it.
+                            type: string
+                          at:
+                            description: Position of the action, such as 0/1/2.
+                            type: string
+                          action:
+                            description: Name of the action.
+                            type: string
+                          undo:
+                            description: The action was being undone.
+                            type: boolean
+                        required:
+                          - execution
+                          - at
+                          - action
+                    incomplete:
+                      description: There were more than 200. The action statuses show all.
+                      type: boolean
+                  required:
+                    - name
+                    - uid
+                preemptedBy:
+                  description: The execution that took the plan from this one.
+                  type: object
+                  properties:
+                    name:
+                      description: Name of the other execution.
+                      type: string
+                    uid:
+                      description: UID of the other execution.
+                      type: string
+                    abandoned:
+                      description: Actions of the preempted run whose writes may still arrive.
+                      maxItems: 200
+                      type: array
+                      items:
+                        description: An action that was under way, or whose effect is unknown.
+                        type: object
+                        properties:
+                          execution:
+                            description: The preempted execution, or one that is nested in it.
+                            type: string
+                          at:
+                            description: Position of the action, such as 0/1/2.
+                            type: string
+                          action:
+                            description: Name of the action.
+                            type: string
+                          undo:
+                            description: The action was being undone.
+                            type: boolean
+                        required:
+                          - execution
+                          - at
+                          - action
+                    incomplete:
+                      description: There were more than 200. The action statuses show all.
+                      type: boolean
+                  required:
+                    - name
+                    - uid
                 cancelRequest:
                   description: The request that cancelled the run.
                   type: object
                   properties:
                     requestedBy:
-                      description: Who requested it (self-reported, not verified).
+                      description: Who requested it.
                       type: string
+                    verified:
+                      description: Whether admission authenticated that user.
+                      type: boolean
                     reason:
                       description: The reason given.
                       type: string

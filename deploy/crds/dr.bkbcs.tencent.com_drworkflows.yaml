@@ -433,6 +433,11 @@ spec:
                             minLength: 1
                             maxLength: 4096
                             type: string
+                          retryWhen:
+                            description: CEL condition on response that retries the request under retryPolicy, whatever its status code. Checked before failWhen.
+                            minLength: 1
+                            maxLength: 4096
+                            type: string
                           sensitive:
                             description: Keeps the response body out of status, Events, logs and history; only declared outputs remain (default false).
                             type: boolean
@@ -784,6 +789,11 @@ spec:
                               - merge
                               - strategic
                             type: string
+                          gracePeriodSeconds:
+                            description: Delete only. Replaces a pod's grace period. With 0, a pod on a dead node is removed at once, although it may still be running.
+                            type: integer
+                            format: int64
+                            minimum: 0
                           fieldValidation:
                             description: "How unknown fields are handled. Strict (default): the action fails; Warn: they are dropped."
                             enum:

@@ -99,7 +99,7 @@ function planSoak(seed) {
         faults(
           'faults-plans',
           5,
-          `--seed ${seed} --faults 40 --journeys 5 --seconds 120 --pause 10 --piece selector-apply`,
+          `--seed ${seed} --faults 40 --journeys 5 --seconds 120 --pause 10 --piece selector-apply,dead-site`,
         ),
         fuzz('fuzz-admission', 2, `--seed ${seed} --cases 10000`),
         fuzz('fuzz-undo', 1, `--seed ${seed} --cases 2000 --undo`),

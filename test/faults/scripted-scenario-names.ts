@@ -2,6 +2,7 @@ export const SCRIPTED_SCENARIOS = [
   'foreign-temporal',
   'empty-temporal',
   'two-clusters',
+  'dead-site',
   'selector-apply',
   'selector-patch',
   'selector-delete',

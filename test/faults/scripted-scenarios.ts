@@ -1,8 +1,8 @@
 /**
- * Scenarios that take more than one fault to set up: another Temporal server, another cluster, and a crash at each step
- * of an action with a selector. A long session runs each of them once.
+ * Scenarios that take more than one fault to set up: another Temporal server, another cluster, dead sites, and a crash
+ * at each step of an action with a selector. A long session runs each of them once.
  */
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Connection } from '@temporalio/client';
@@ -27,6 +27,9 @@ import type { ScriptedScenario } from './scripted-scenario-names.js';
 import type { FaultSessionContext } from './session-context.js';
 import { buildScenarioDefinition } from './plans.js';
 import type { FaultScenarioKind } from './plans.js';
+import { parseKubeconfig } from '../../local/kubeconfig.js';
+import { RELAY_FAULTS } from '../../local/relay.js';
+import { DEAD_SITE_TYPES, runDeadSiteCase } from './dead-site.js';
 
 const NAMESPACE = 'faults';
 const TIMEOUT_MS = 300_000;
@@ -48,6 +51,9 @@ export async function runScriptedScenario(
       return;
     case 'two-clusters':
       await runWithTwoClusters(context, report);
+      return;
+    case 'dead-site':
+      await runWithDeadSites(context, report);
       return;
     case 'selector-apply':
       await sweepSelectorCrashes('Apply', context, report);
@@ -268,6 +274,28 @@ async function runWithTwoClusters(
   } finally {
     await second.stop();
   }
+}
+
+/** Targets die in every way in the middle of an action, and then the bridge and the worker are killed. */
+async function runWithDeadSites(
+  { system, random }: FaultSessionContext,
+  report: ViolationReporter,
+): Promise<void> {
+  const { kube } = system;
+  const site = { kube, upstream: parseKubeconfig(await readFile(system.kubeconfig, 'utf8')) };
+  let starting = RELAY_FAULTS.length;
+  const disturb = async (): Promise<void> => {
+    if ((starting -= 1) > 0) return;
+    await sleep(4000);
+    for (const instance of system.instances) await instance.process.kill('SIGKILL');
+  };
+  const cases = RELAY_FAULTS.map((fault) =>
+    runDeadSiteCase(
+      { kube, namespace: NAMESPACE, site, disturb },
+      { type: random.pick(DEAD_SITE_TYPES), fault, moment: 'during', runMode: 'Emergency' },
+    ),
+  );
+  for (const violation of (await Promise.all(cases)).flat()) report(violation);
 }
 
 /** Starts an empty Temporal server. */

@@ -1,6 +1,7 @@
 /** Starts the same Temporal workers as the worker process, on the task queues of a cluster ID that the test chooses. */
 import type { NativeConnection, Worker, WorkflowBundleOption } from '@temporalio/worker';
 import type { WorkerActivities } from '../../workflows/plan/contract-tasks.js';
+import { createActivitySlots } from '../../worker/activity-slots.js';
 import { createWorkers } from '../../worker/workers.js';
 
 export interface StartedWorkers {
@@ -32,6 +33,7 @@ export async function startWorkers(options: {
       ...(shutdownGraceTime !== undefined && { shutdownGraceTime }),
     },
     workflows: { workflowBundle: options.workflowBundle },
+    activitySlots: createActivitySlots(),
     slots: options.slots ?? { actions: 100, waits: 100 },
   });
   const running = Promise.all(workers.map((worker) => worker.run()));

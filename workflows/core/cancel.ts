@@ -1,4 +1,4 @@
-import { defineSignal, setHandler } from '@temporalio/workflow';
+import { defineSignal, patched, setHandler } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
 import { SIGNALS } from './contract.js';
 import type { CancelRecord, CancelRequest } from './contract.js';
@@ -6,12 +6,16 @@ import type { CancelRecord, CancelRequest } from './contract.js';
 /** The `cancel` signal. Depending on the client, its argument is absent, a string or a {@link CancelRequest}. */
 export const cancelSignal = defineSignal<[unknown?]>(SIGNALS.cancel);
 
+/** A worker of release 0.2.0 treats a preemption as a forced cancel. */
+const PREEMPT_PATCH = 'preempts';
+
 /** A workflow's cancellation state. Every kind of cancel request goes through it. */
 export interface Cancellation {
   /** Set once, by the first request. */
   readonly record: CancelRecord | undefined;
   /** Whether a request asked to abort a rollback too. */
   readonly forced: boolean;
+  readonly preempted: boolean;
   /** Accepts a request that another workflow of the run received. */
   accept(request: CancelRequest, via: string): void;
 }
@@ -21,7 +25,7 @@ export interface Cancellation {
  * before the first await, after everything that `onCancel` uses is initialized.
  *
  * @param root the workflow's root scope, which is the only scope that Temporal's cancellation request reaches
- * @param onCancel called for the first request, and again for the first forced request
+ * @param onCancel called for the first request, and again for the first forced request and the first preemption
  */
 export function listenForCancel(
   root: CancellationScope,
@@ -30,6 +34,7 @@ export function listenForCancel(
   const state: { -readonly [K in keyof Cancellation]: Cancellation[K] } = {
     record: undefined,
     forced: false,
+    preempted: false,
     accept: (request, via) => {
       accept(request, via);
     },
@@ -37,7 +42,9 @@ export function listenForCancel(
   const accept = (request: CancelRequest, via: string): void => {
     const first = state.record === undefined;
     const firstForced = request.force === true && !state.forced;
-    if (!first && !firstForced) return;
+    const firstPreempted = request.preempt === true && !state.preempted && patched(PREEMPT_PATCH);
+    if (!first && !firstForced && !firstPreempted) return;
+    state.preempted ||= firstPreempted;
     state.forced ||= firstForced;
     state.record ??= {
       ...(request.reason !== undefined && { reason: request.reason }),
@@ -62,12 +69,13 @@ const VIA = ['Annotation', 'Signal', 'CancelRequest', 'Delete', 'Preemption'] as
 export function parseCancelRequest(argument: unknown): CancelRequest {
   if (typeof argument === 'string') return argument === '' ? {} : { reason: argument };
   if (typeof argument !== 'object' || argument === null) return {};
-  const { reason, requestedBy, via, force } = argument as Record<string, unknown>;
+  const { reason, requestedBy, via, force, preempt } = argument as Record<string, unknown>;
   const known = VIA.find((value) => value === via);
   return {
     ...(typeof reason === 'string' && { reason }),
     ...(typeof requestedBy === 'string' && { requestedBy }),
     ...(known !== undefined && { via: known }),
     ...(force === true && { force }),
+    ...(force === true && preempt === true && { preempt }),
   };
 }

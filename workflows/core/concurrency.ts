@@ -35,7 +35,8 @@ export interface SchedulerOptions {
   limit: number;
   /** Called before each pass over the items. It returns the function that decides on each item during that pass. */
   createDecider: () => (index: number) => ScheduleDecision;
-  start: (index: number) => Promise<void>;
+  /** @param release makes the scheduler treat the item as ended, although its promise is still pending */
+  start: (index: number, release: () => void) => Promise<void>;
   skip: (index: number, cause: Cause) => void;
   /** Called after an item ends, before the next pass. */
   ended?: () => void;
@@ -55,6 +56,11 @@ export async function runWhenReady({
   gate,
 }: SchedulerOptions): Promise<void> {
   const running = new Map<number, Promise<void>>();
+  let wake = (): void => undefined;
+  const release = (index: number): void => {
+    running.delete(index);
+    wake();
+  };
   for (;;) {
     let skipped = false;
     let opened: Promise<void> | undefined;
@@ -68,7 +74,7 @@ export async function runWhenReady({
       } else if (decision === 'start') {
         running.set(
           index,
-          start(index).finally(() => running.delete(index)),
+          start(index, () => release(index)).finally(() => running.delete(index)),
         );
       } else {
         skip(index, decision);
@@ -78,7 +84,10 @@ export async function runWhenReady({
     // Dependents that come earlier in the list need another pass.
     if (skipped) continue;
     if (running.size === 0 && opened === undefined) return;
-    await Promise.race(opened === undefined ? running.values() : [...running.values(), opened]);
+    const released = new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+    await Promise.race([...running.values(), released, ...(opened === undefined ? [] : [opened])]);
     ended?.();
   }
 }

@@ -124,6 +124,8 @@ export interface CancelRequest {
   via?: 'Annotation' | 'Signal' | 'CancelRequest' | 'Delete' | 'Preemption';
   /** Also aborts work that an ordinary cancel lets finish, such as a plan run's rollback. */
   force?: boolean;
+  /** With `force`: another run has taken over, so even work that is not interruptible stops. */
+  preempt?: true;
 }
 
 export interface CancelRecord {

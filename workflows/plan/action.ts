@@ -12,16 +12,21 @@ import { activityOf, isStepType, traitsOf } from '../../api/plan/actions/traits.
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import { expandOutputs } from '../../api/plan/undo/lean-outputs.js';
 import { rootCauseMessage } from '../core/failure.js';
+import { createActionCalls, SiteGone, siteGoneOutcome } from './action-calls.js';
+import type { ActionCalls } from './action-calls.js';
 import { UNSETTLED } from './contract-tasks.js';
-import type { ActionOutcome, ActionTask, CleanupOutcome, PriorRef } from './contract-tasks.js';
+import type { ActionOutcome, ActionTask, CleanupOutcome, PriorRef, Spent } from './contract-tasks.js';
+import { withUnconfirmedWork } from './give-up.js';
 import { actionActivities, helperActivities, settleTask, withStop } from './options.js';
 import { prepareEffect } from './preparation.js';
 import type { SeriesSetup } from './series.js';
-import { withFallback, withLastResort } from './site.js';
+import { withLastResort } from './site.js';
 import { runWorkflowStep } from './step.js';
 
 /** With this patch, a cancel abandons a wait activity. Runs started before 0.2 wait for the activity to end. */
 const ABANDON_WAIT_PATCH = 'wait-lets-go';
+
+type Series = SeriesSetup & { calls: ActionCalls };
 
 /** Returns the task fields that come from the action. */
 export const actionTaskFields = ({
@@ -54,16 +59,19 @@ export const actionTaskFields = ({
  * attempt that ended without an outcome. It always returns an outcome, which is Failed with reason `Cancelled` if the
  * current scope is cancelled. It starts nothing in a scope that is already cancelled.
  */
-export async function executeAction(series: SeriesSetup): Promise<ActionOutcome> {
+export async function executeAction(setup: SeriesSetup): Promise<ActionOutcome> {
+  const series = { ...setup, calls: createActionCalls(setup.controls) };
   const { step, optional, cleanup } = series.input;
   const cleans = cleanup !== undefined && series.task.direction === 'forward';
   let unconfirmed: string[] = [];
   if (cleans && cleanup.beforeCreate === true) {
     const cleanedUp = await deleteHookLeftovers(series);
     if ('ended' in cleanedUp) return cleanedUp.ended;
+    series.calls.record(cleanedUp.ready.spent);
     if (cleanedUp.ready.kind === 'done') unconfirmed = cleanedUp.ready.stopUnconfirmed ?? [];
   }
   const ended = await (step === undefined ? runActionActivity(series) : runWorkflowStep(series, step));
+  series.calls.record(ended.spent);
   const merged = unconfirmed.length === 0 ? ended : addUnconfirmedStops(ended, unconfirmed);
   const outcome = cleans ? await deleteHookObjects(series, merged) : merged;
   if (optional !== true || outcome.phase !== 'Failed' || outcome.reason === 'Cancelled') return outcome;
@@ -87,11 +95,12 @@ function addUnconfirmedStops(outcome: ActionOutcome, places: readonly string[]):
 function deleteHookLeftovers({
   task,
   bounds,
-}: SeriesSetup): ReturnType<typeof prepareEffect<CleanupOutcome>> {
+  calls,
+}: Series): ReturnType<typeof prepareEffect<CleanupOutcome>> {
   return prepareEffect(
     task,
     () =>
-      withFallback(withStop(task, bounds), (sent) =>
+      calls.send(withStop(task, bounds), (sent) =>
         helperActivities(`delete leftovers: ${task.name}`, { task: sent, bounds }).cleanUp({
           ...sent,
           moment: 'before',
@@ -109,7 +118,7 @@ function deleteHookLeftovers({
  * Deletes a hook's objects if its cleanup policy requires that for this outcome. The outcome's phase does not change.
  */
 async function deleteHookObjects(
-  { input, task, bounds }: SeriesSetup,
+  { input, task, bounds, calls, controls }: Series,
   outcome: ActionOutcome,
 ): Promise<ActionOutcome> {
   if (outcome.phase === 'Skipped') return outcome;
@@ -123,8 +132,8 @@ async function deleteHookObjects(
     message: outcome.message === undefined ? text : `${outcome.message}; ${text}`,
   });
   try {
-    const cleaned = await CancellationScope.nonCancellable(() =>
-      withFallback(withLastResort(task), (sent) =>
+    const cleaned = await controls.shield.run(() =>
+      calls.send(withLastResort(task), (sent) =>
         helperActivities(`remove: ${task.name}`, { task: sent, bounds }).cleanUp({
           ...sent,
           moment: 'after',
@@ -133,16 +142,19 @@ async function deleteHookObjects(
         }),
       ),
     );
+    if (cleaned.kind === 'failed')
+      return appendMessage(`cannot delete the objects that it created: ${cleaned.message}`);
     return cleaned.message === undefined ? outcome : appendMessage(cleaned.message);
   } catch (error) {
-    if (!(error instanceof ActivityFailure)) throw error;
+    if (!(error instanceof ActivityFailure || error instanceof SiteGone || error instanceof CancelledFailure))
+      throw error;
     return appendMessage(`cannot delete the objects that it created: ${rootCauseMessage(error)}`);
   }
 }
 
-async function runActionActivity(series: SeriesSetup): Promise<ActionOutcome> {
-  const { input, task } = series;
-  const shielded = input.interruptible ? run : CancellationScope.nonCancellable.bind(CancellationScope);
+async function runActionActivity(series: Series): Promise<ActionOutcome> {
+  const { input, task, calls, controls } = series;
+  const shielded: typeof run = input.interruptible ? run : (fn) => controls.shield.run(fn);
 
   let prior: PriorRef | undefined;
   if (input.capture && task.direction === 'forward') {
@@ -160,15 +172,22 @@ async function runActionActivity(series: SeriesSetup): Promise<ActionOutcome> {
   try {
     return expandOutcome(
       await shielded(() =>
-        withFallback(withPrior, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
+        calls.send(withPrior, (sent) => actionActivities(input, sent, options)[activityOf(type)](sent)),
       ),
     );
   } catch (error) {
+    if (error instanceof SiteGone) return abandonAtSite(series, error);
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
     const isHarmless = abandonOnCancel && traitsOf(type).asksFirst !== true;
     return isHarmless && isCancellation(error) ? abandonWait(task) : settleAttempt(series, withPrior, error);
   }
 }
+
+/** Temporal cannot tell a task that no worker took from one whose worker died at once, so the effect is unknown. */
+const abandonAtSite = ({ input, task }: Series, error: SiteGone): ActionOutcome => ({
+  ...siteGoneOutcome(error, task.round, input.type === 'Wait' ? 'None' : 'Unknown'),
+  outputs: withUnconfirmedWork(task, undefined),
+});
 
 /** A wait has no side effects, so an abandoned one does not need to be settled. */
 const abandonWait = ({ round }: ActionTask): ActionOutcome => ({
@@ -189,11 +208,12 @@ const serverTimeoutMs = (input: ActionInput): number | undefined =>
 async function recordPrior({
   task,
   bounds,
-}: SeriesSetup): Promise<{ ended: ActionOutcome } | { prior: PriorRef | undefined }> {
+  calls,
+}: Series): Promise<{ ended: ActionOutcome } | { prior: PriorRef | undefined }> {
   const recorded = await prepareEffect(
     task,
     () =>
-      withFallback(task, (sent) =>
+      calls.send(task, (sent) =>
         helperActivities(`record prior state: ${task.name}`, { task: sent, bounds }).capture(sent),
       ),
     {
@@ -203,13 +223,14 @@ async function recordPrior({
     },
   );
   if ('ended' in recorded) return recorded;
+  calls.record(recorded.ready.spent);
   return { prior: recorded.ready.kind === 'captured' ? recorded.ready.prior : undefined };
 }
 
 /**
  * An attempt that ended without an outcome may have had an effect. Finds that effect, stops it and reports the result.
  */
-async function settleAttempt(series: SeriesSetup, task: ActionTask, cause: Error): Promise<ActionOutcome> {
+async function settleAttempt(series: Series, task: ActionTask, cause: Error): Promise<ActionOutcome> {
   const cancelled = isCancellation(cause);
   const because = cancelled ? 'cancelled' : isUnsettled(cause) ? 'timedOut' : 'interrupted';
   const why = cancelled
@@ -220,16 +241,31 @@ async function settleAttempt(series: SeriesSetup, task: ActionTask, cause: Error
           ? rootCauseMessage(cause)
           : `ended without a result: ${rootCauseMessage(cause)}`,
       };
+  if (cause.cause instanceof ApplicationFailure && isUnsettled(cause))
+    series.calls.record(cause.cause.details?.[0] as Spent | undefined);
+  const { shield, settling = new CancellationScope({ cancellable: false }) } = series.controls;
   try {
     const outcome = expandOutcome(
-      await CancellationScope.nonCancellable(() => settleTask(task, series.bounds, because)),
+      await settling.run(() => settleTask(task, series.bounds, because, series.calls.send)),
     );
     if (outcome.phase !== 'Failed') return outcome;
+    // The write of an abandoned action may still arrive, or the run that took over may have replaced its mark.
+    if (shield.consideredCancelled && (outcome.effect === 'None' || series.input.capture))
+      return {
+        phase: 'Failed',
+        ...why,
+        effect: 'Unknown',
+        round: outcome.round,
+        retryCount: outcome.retryCount,
+      };
     return { ...outcome, ...why, message: `${why.message}; ${outcome.message}` };
   } catch (error) {
-    if (!(error instanceof ActivityFailure)) throw error;
+    if (error instanceof SiteGone)
+      return { ...abandonAtSite(series, error), ...(cancelled && { reason: why.reason }) };
+    if (!(error instanceof ActivityFailure || error instanceof CancelledFailure)) throw error;
     return {
       phase: 'Failed',
+      outputs: settling.consideredCancelled ? withUnconfirmedWork(task, undefined) : undefined,
       reason: why.reason,
       message: `${why.message}; cannot determine whether it took effect: ${rootCauseMessage(error)}`,
       effect: 'Unknown',

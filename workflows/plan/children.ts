@@ -39,7 +39,7 @@ interface ChildControls {
   /**
    * Signals the children that a cancel also applies to rollbacks, which Temporal's cancellation request cannot express.
    */
-  force: (record: CancelRecord | undefined) => void;
+  force: (record: CancelRecord | undefined, preempt: boolean) => void;
   /** Signals a request to the child of one stage, or to all, including those that are starting. Never rejects. */
   steer: (request: SteerRequest, stage?: number) => Promise<void>;
 }
@@ -68,17 +68,19 @@ export function createChildren(setup: ChildrenSetup): Pick<RunContext, 'runChild
         const targets = [...running].filter(([index]) => stage === undefined || index === stage);
         await Promise.allSettled(targets.map(([, child]) => child.signal(steerSignal, request)));
       }),
-    force(record) {
+    force(record, preempt) {
       const { reason, requestedBy } = record ?? {};
       const request: CancelRequest = {
         ...(reason !== undefined && { reason }),
         ...(requestedBy !== undefined && { requestedBy }),
         force: true,
+        ...(preempt && { preempt }),
       };
-      void CancellationScope.nonCancellable(() =>
+      void CancellationScope.nonCancellable(async () => {
+        if (preempt && starting.size > 0) await condition(() => starting.size === 0);
         // Ignore failures: a stage that has just ended has no nested plan left to cancel.
-        Promise.allSettled([...running.values()].map((child) => child.signal(cancelSignal, request))),
-      );
+        await Promise.allSettled([...running.values()].map((child) => child.signal(cancelSignal, request)));
+      });
     },
     async runChild({ type, workflowId, index, input }) {
       begun.add(workflowId);

@@ -27,6 +27,7 @@ import { helperActivities } from './options.js';
 import { failedOnItsOwn } from './outcome.js';
 import { prepareEffect } from './preparation.js';
 import type { SealStore } from './seal-store.js';
+import type { ActionControls } from './series.js';
 import type { StartGate } from '../core/concurrency.js';
 
 export interface BatchAction {
@@ -44,6 +45,7 @@ export interface ClusterBatch {
   /** The actions in the order in which each cluster runs them. */
   actions: BatchAction[];
   bounds: RunBounds;
+  controls: ActionControls;
   vouchers: SealStore;
   /** How many more actions the run can gain from clusters that are not resolved yet. */
   clustersLeft: () => number;
@@ -189,6 +191,7 @@ async function runInCluster(
     input: inputInCluster(input, status),
     task: seal === undefined ? part : { ...part, seals: { ...part.seals, cluster: seal } },
     bounds: batch.bounds,
+    controls: batch.controls,
   });
   batch.vouchers.addEffectSeal(part.at, outcome);
   applyInCluster(status, outcome);

@@ -9,6 +9,7 @@ import { applyInCluster, beginInCluster, concludeClusters, mayHaveEffect } from 
 import { inputInCluster, MAX_CLUSTERS_AT_ONCE, taskInCluster } from './cluster-part.js';
 import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, TaskSeals } from './contract-tasks.js';
+import type { ActionControls } from './series.js';
 
 /**
  * Undoes an action in each cluster where it ran, with its custom rollback or the automatic inverse. Every cluster is
@@ -21,6 +22,7 @@ export async function undoInClusters(undo: {
   task: ActionTask;
   forward: ActionStatus;
   bounds: RunBounds;
+  controls: ActionControls;
   totalMs: number;
   changed: () => void;
   /** Returns the seals for one cluster. */
@@ -57,6 +59,7 @@ export async function undoInClusters(undo: {
         ...(record.priorRef !== undefined && { prior: record.priorRef }),
       },
       bounds,
+      controls: undo.controls,
       totalMs,
     });
     outcomes.set(record.cluster, outcome);

@@ -1,5 +1,5 @@
 /** The bridge's activities for plan runs. Part of the plan contract. */
-import type { ActionOutputs } from '../../api/plan/types.js';
+import type { ActionOutputs, Unreachable } from '../../api/plan/types.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { ActionOutcome, ActionTask } from './contract-tasks.js';
@@ -26,7 +26,7 @@ export interface NestedTask {
 
 /** The result of one reconcile. */
 export type NestedState =
-  | { kind: 'waiting'; ref: NestedRef; message: string }
+  | { kind: 'waiting'; ref: NestedRef; message: string; unreachable?: Unreachable }
   | { kind: 'waiting'; run: NestedRun; message: string }
   | { kind: 'ended'; outcome: NestedOutcome };
 

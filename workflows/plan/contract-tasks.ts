@@ -16,6 +16,7 @@ import type {
   ApprovalAction,
   ParamOverride,
   Scalar,
+  Unreachable,
 } from '../../api/plan/types.js';
 import type { DuplicateOutputField } from '../../api/plan/undo/lean-outputs.js';
 import type { EffectSeal, RunIdentity } from './contract.js';
@@ -33,6 +34,9 @@ export interface ActionTask {
   type: ActionType;
   timeoutMs: number;
   totalTimeoutMs?: number;
+  /** For a step with emergency settings: the time limit of all its activities together. */
+  limitMs?: number | undefined;
+  spent?: Spent | undefined;
   /** Defaults to `DEFAULT_RETRY`. */
   retry?: Retry;
   body?: ActionBody;
@@ -71,7 +75,16 @@ export interface ActionTask {
   seals?: TaskSeals;
 }
 
-/** The failure type of an attempt that timed out and could not stop its work. The workflow then calls `settle`. */
+/** What the earlier activities of an action have used of its limits. */
+export interface Spent {
+  failures: number;
+  ms: number;
+}
+
+/**
+ * The failure type of an attempt that timed out and could not stop its work. The workflow then calls `settle`. Its
+ * detail is a {@link Spent}.
+ */
 export const UNSETTLED = 'TimeoutUnsettled';
 
 /** Limits for stopping a Job. */
@@ -113,7 +126,7 @@ export interface ClusterTarget {
 /** The result for an action that was prevented from starting. */
 export type NotStarted =
   | { kind: 'skipped'; reason: string; message: string }
-  | { kind: 'failed'; reason: string; message: string };
+  | { kind: 'failed'; reason: string; message: string; unreachable?: Unreachable; retryCount?: number };
 
 /** The clusters of a per-cluster action, or the reason why it does not start. */
 export type TargetsOutcome = { kind: 'clusters'; clusters: ClusterTarget[]; message?: string } | NotStarted;
@@ -127,6 +140,8 @@ export interface AttemptNote {
   message: string;
   /** The number of failed attempts in this series. Absent during the first attempt. */
   retryCount?: number;
+  /** The target that does not answer, or null if it answers again. Absent in other notes. */
+  unreachable?: Unreachable | null;
 }
 
 /** The location of prior state: a key in a Secret that the execution owns. */
@@ -136,7 +151,7 @@ export interface PriorRef {
   digest: string;
 }
 
-export type ActionOutcome =
+export type ActionOutcome = { spent?: Spent } & (
   | {
       phase: 'Succeeded';
       message?: string;
@@ -158,9 +173,11 @@ export type ActionOutcome =
       seal?: string;
       /** Whether the action took effect. */
       effect: 'Done' | 'None' | 'Unknown';
+      unreachable?: Unreachable;
       round: number;
       retryCount: number;
-    };
+    }
+);
 
 export type CaptureOutcome =
   | { kind: 'captured'; prior: PriorRef }
@@ -253,6 +270,8 @@ export interface WorkerActivities extends ActionActivities {
   cleanUp: (task: CleanupTask) => Promise<CleanupOutcome>;
   /** Finds the effect of an attempt that ended without an outcome, stops it and reports the result. */
   settle: (task: ActionTask) => Promise<ActionOutcome>;
+  /** Shows that a worker of a site is alive. */
+  siteHeartbeat: () => Promise<void>;
   evaluate: (task: EvaluateTask) => Promise<EvaluateOutcome>;
   /** Verifies that the bridge sent an answer. It is a local activity, so only a worker can supply the result. */
   vouch: (task: VerifyAnswerTask) => Promise<VerifyAnswerOutcome>;

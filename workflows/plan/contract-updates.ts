@@ -4,6 +4,7 @@ import type {
   DRPlanExecutionStatus,
   Intervention,
   StageStatus,
+  Unreachable,
   WorkflowExecutionStatus,
 } from '../../api/plan/types.js';
 import type { CancelRecord, MirrorEnvelope } from '../core/contract.js';
@@ -62,6 +63,11 @@ export interface MirrorUpdate {
   cancelRequest?: CancelRecord;
   /** The results of requests since this source's last update. */
   interventions?: Intervention[];
+  /**
+   * The current step of a rollback within the run, which status does not show otherwise. Sent only when its target
+   * stops or starts answering, and on a preemption.
+   */
+  undoing?: { at: string; action: string; unreachable?: Unreachable; isPreempted?: true };
   /** Sent by the parent workflow while a drill holds its result. */
   holdUntil?: string;
   preflight?: DRPlanExecutionStatus['preflight'];

@@ -91,6 +91,8 @@ export interface RunIdentity {
   revision?: 2 | 3;
   /** The parent run's action that started this run. */
   nesting?: Nesting;
+  /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */
+  supersedes?: string[];
   snapshot: SnapshotRef;
   /**
    * The run's workflow ID. Only this workflow, its stages and their rollbacks may act for the run. This field and those
@@ -134,6 +136,8 @@ export interface SteeringRules {
 
 /** The state of steering when a stage starts. */
 export interface StageSteering extends SteeringRules {
+  /** Like `skipsWaits`, for every action, so that a user can give it up. Set by the run, not by the bridge. */
+  givesUp?: true;
   /** IDs of the requests that the run has handled. The stage ignores them. */
   handled?: string[];
   /** The actions that a user has skipped in advance, with their messages, by position. */

@@ -1,16 +1,28 @@
-import { ActivityFailure, CancellationScope, condition, isCancellation, sleep } from '@temporalio/workflow';
+import {
+  ActivityFailure,
+  CancellationScope,
+  condition,
+  isCancellation,
+  patched,
+  sleep,
+} from '@temporalio/workflow';
 import { formatDuration } from '../../api/core/duration.js';
 import type { StepInput } from '../../api/plan/actions/step-input.js';
+import { STOP_GRACE_MS } from '../../api/plan/outage.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import { rootCauseMessage } from '../core/failure.js';
 import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from './contract-bridge.js';
 import type { ActionOutcome } from './contract-tasks.js';
+import { withUnconfirmedWork } from './give-up.js';
 import type { SeriesSetup } from './series.js';
 
 /** The poll interval grows over time, so that a run of many days stays within Temporal's history limits. */
 const POLL_INTERVAL = { minMs: 2_000, maxMs: 900_000 };
 /** The poll interval after the nested plan has been asked to stop. */
 const STOP_POLL_INTERVAL = { minMs: 1_000, maxMs: 60_000 };
+
+/** With this patch, a step with emergency settings does not wait for its nested run beyond the grace period. */
+const ABANDON_NESTED_PATCH = 'abandons-nested';
 
 type Stop = 'Cancelled' | 'Timeout';
 type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
@@ -20,6 +32,7 @@ type NestedStep = Extract<StepInput, { kind: 'plan' | 'terraform' }>;
  * it to end (S3.58). The bridge does the work, one reconcile per poll. Between polls, only a timer is pending.
  *
  * A cancel or a timeout stops the nested execution and waits for it, so nothing is still running when this returns.
+ * The exception is a step with emergency settings, which names what it has left running.
  */
 export async function runNestedStep(series: SeriesSetup, step: NestedStep): Promise<ActionOutcome> {
   const { input, task, refreshes, report } = series;
@@ -32,7 +45,10 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
   const bridge = bridgeActivities<BridgeActivities>(task.run, `poll: ${task.name}`);
 
   return CancellationScope.nonCancellable(async () => {
-    const { clock, state } = armStop({ outer: input.interruptible ? outer : undefined, timeoutMs });
+    const { clock, state } = armStop({
+      outer: input.interruptible ? outer : series.controls.shield,
+      timeoutMs,
+    });
     let known: Pick<NestedTask, 'known' | 'knownRun'> = {};
     let requestedStop: Stop | undefined;
     let since = Date.now();
@@ -68,9 +84,19 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
       }
       // The message includes the name and phase, so comparing messages is enough.
       const outputs = 'run' in found ? { run: found.run } : { planExecutionRef: found.ref };
-      if (lastMessage !== found.message) report?.(found.message, outputs);
+      if (lastMessage !== found.message)
+        report?.(found.message, outputs, 'run' in found ? undefined : found.unreachable);
       lastMessage = found.message;
       known = 'run' in found ? { knownRun: found.run } : { known: found.ref };
+      const isOverdue =
+        requestedStop === 'Timeout' && task.limitMs !== undefined && Date.now() - since >= STOP_GRACE_MS;
+      if (isOverdue && patched(ABANDON_NESTED_PATCH)) {
+        const left = {
+          ...failedOutcome('Timeout', `it was cancelled, but ${found.message}`, 'Unknown'),
+          outputs: withUnconfirmedWork(task, outputs),
+        };
+        return { ...attributeToStop(left, requestedStop, timeoutMs), ...counts };
+      }
       const { minMs, maxMs } = requestedStop === undefined ? POLL_INTERVAL : STOP_POLL_INTERVAL;
       const pauseMs = Math.min(Math.max((Date.now() - since) / 4, minMs), maxMs);
       await condition(() => refreshCount() !== seen || state.stop !== requestedStop, Math.round(pauseMs), {
@@ -97,13 +123,13 @@ interface Stopping {
 /**
  * Watches for a cancel and starts the timeout timer.
  *
- * @param options.outer the scope whose cancellation stops the nested plan, or undefined if it cannot be interrupted
+ * @param options.outer the scope whose cancellation stops the nested plan
  */
 function armStop({
   outer,
   timeoutMs,
 }: {
-  outer: CancellationScope | undefined;
+  outer: CancellationScope;
   timeoutMs: number | undefined;
 }): Stopping {
   const clock = new CancellationScope();
@@ -113,7 +139,7 @@ function armStop({
     state.stop = why;
     state.pollScope?.cancel();
   };
-  outer?.cancelRequested.catch(() => {
+  outer.cancelRequested.catch(() => {
     halt('Cancelled');
   });
   if (timeoutMs !== undefined) {

@@ -78,12 +78,12 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
       );
     },
   });
-  const cancellation = listenForCancel(root, ({ forced, record }) => {
+  const cancellation = listenForCancel(root, ({ forced, preempted, record }) => {
     runStatus.cancelRequest = record;
     forward.cancel();
     if (forced) {
       rollback.cancel();
-      force(record);
+      force(record, preempted);
     }
     announce(`cancelling${record?.reason === undefined ? '' : `: ${record.reason}`}`);
   });

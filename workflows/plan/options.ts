@@ -2,6 +2,7 @@ import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow'
 import { traitsOf } from '../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import { truncateSummary } from '../core/text.js';
+import type { SendTask } from './action-calls.js';
 import type { RunBounds } from './contract.js';
 import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract-tasks.js';
 import { activityRoute, withFallback, withLastResort } from './site.js';
@@ -80,7 +81,11 @@ function queueOf({ type, direction, poll }: ActionTask): 'worker' | 'waits' | 'u
  */
 export function helperActivities(
   label: string,
-  { task, bounds, endless }: { task: Pick<ActionTask, 'run' | 'site'>; bounds: RunBounds; endless?: boolean },
+  {
+    task,
+    bounds,
+    endless,
+  }: { task: Pick<ActionTask, 'run' | 'site' | 'retry'>; bounds: RunBounds; endless?: boolean },
 ): WorkerActivities {
   return proxyActivities<WorkerActivities>({
     ...activityRoute(task, 'urgent'),
@@ -91,7 +96,9 @@ export function helperActivities(
       initialInterval: '500ms',
       backoffCoefficient: 2,
       maximumInterval: '15s',
-      ...(endless !== true && { maximumAttempts: maxSettleAttempts(bounds) }),
+      ...(endless !== true && {
+        maximumAttempts: Math.max(maxSettleAttempts(bounds), (task.retry?.limit ?? 0) + 1),
+      }),
     },
     summary: truncateSummary(label),
   });
@@ -117,11 +124,12 @@ export function settleTask(
   task: ActionTask,
   bounds: RunBounds,
   because: SettleCause,
+  send: SendTask = withFallback,
 ): Promise<ActionOutcome> {
   // `takenOver` applies to the action's attempts, not to the attempts to settle it.
   const { stop, takenOver: _, ...whole } = withLastResort(withStop(task, bounds));
   const endless = traitsOf(task.type).lingers === true;
-  return withFallback({ ...whole, ...(stop !== undefined && { stop: { ...stop, because } }) }, (sent) =>
+  return send({ ...whole, ...(stop !== undefined && { stop: { ...stop, because } }) }, (sent) =>
     helperActivities(`settle: ${task.name}`, { task: sent, bounds, endless }).settle(sent),
   );
 }

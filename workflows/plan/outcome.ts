@@ -62,6 +62,11 @@ export function checkDependencies(
 
 export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void {
   writeOutcome(status, outcome);
+  // A cancel ends an action before it can report its target again.
+  const isCancelled = outcome.phase === 'Failed' && outcome.reason === 'Cancelled';
+  if (outcome.phase === 'Failed' && outcome.unreachable !== undefined)
+    status.unreachable = outcome.unreachable;
+  else if (!isCancelled) delete status.unreachable;
   if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined) status.outputs = outcome.outputs;
 }
 

@@ -1,6 +1,7 @@
 import { ActivityFailure, CancelledFailure, isCancellation } from '@temporalio/workflow';
 import { rootCauseMessage } from '../core/failure.js';
-import type { ActionOutcome, ActionTask, NotStarted } from './contract-tasks.js';
+import { SiteGone, siteGoneOutcome } from './action-calls.js';
+import type { ActionOutcome, ActionTask, NotStarted, Spent } from './contract-tasks.js';
 
 /**
  * Calls an activity that prepares an effect. Returns its result, or the outcome of an action that cannot start.
@@ -13,19 +14,20 @@ export async function prepareEffect<T extends { kind: string }>(
   { round }: Pick<ActionTask, 'round'>,
   prepare: () => Promise<T | NotStarted>,
   messages: { cancelled: string; reason: string; problem: string },
-): Promise<{ ready: T } | { ended: ActionOutcome }> {
+): Promise<{ ready: T & { spent?: Spent } } | { ended: ActionOutcome }> {
   const counts = { round, retryCount: 0 };
   try {
     const outcome = await prepare();
     if (!isNotStarted(outcome)) return { ready: outcome };
-    const { kind, reason, message } = outcome;
+    const { kind, ...details } = outcome;
     return {
       ended:
         kind === 'skipped'
-          ? { phase: 'Skipped', reason, message, ...counts }
-          : { phase: 'Failed', reason, message, effect: 'None', ...counts },
+          ? { phase: 'Skipped', ...counts, ...details }
+          : { phase: 'Failed', effect: 'None', ...counts, ...details },
     };
   } catch (error) {
+    if (error instanceof SiteGone) return { ended: siteGoneOutcome(error, round, 'None') };
     if (!(error instanceof ActivityFailure) && !(error instanceof CancelledFailure)) throw error;
     const why = isCancellation(error)
       ? { reason: 'Cancelled', message: messages.cancelled }

@@ -27,7 +27,9 @@ export async function runPreview(context: RunContext): Promise<RunConclusion> {
     const { reason, message } = outcome;
     return { phase: reason === 'Cancelled' ? 'Cancelled' : 'Failed', reason, message };
   }
-  const { problems, warnings, untried } = outcome.report;
+  const { problems, warnings, untried, outage } = outcome.report;
+  if (outage !== undefined && outage.verdict !== 'Recovers')
+    return { phase: 'Failed', reason: 'PreviewProblems', message: outage.message };
   const counts = `${countActions(problems)} would fail, ${warnings} with warnings, ${untried} not tried; nothing was changed`;
   return problems === 0
     ? { phase: 'Succeeded', reason: 'Completed', message: counts }

@@ -31,7 +31,7 @@ export interface RunSteering {
   /** Closed while a user has paused the run. */
   gate: StartGate;
   /** The fields for the input of a stage that starts now. */
-  inputFor: (stage: number) => { steering?: StageSteering };
+  inputFor: (stage: number) => { steering: StageSteering };
   /** Records the results that a stage returned, and refuses the requests that it left without one. */
   stageEnded: (stage: number, results?: readonly Intervention[]) => void;
   /** The hold of a drill has begun. Returns whether a user has asked to end it. */
@@ -73,7 +73,7 @@ export function createRunSteering(setup: RunSteeringSetup): RunSteering {
     inputFor(stage) {
       const [handled, skips] = [state.listener.handledIds(), state.skips.get(stage)];
       const steering = { ...input.steering, ...(handled.length > 0 && { handled }), ...(skips && { skips }) };
-      return Object.keys(steering).length === 0 ? {} : { steering };
+      return { steering: { ...steering, givesUp: true } };
     },
     stageEnded(stage, results = []) {
       for (const entry of results) trail.record(entry);

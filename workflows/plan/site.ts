@@ -38,15 +38,19 @@ export function withFallback<T>(task: ActionTask, call: (task: ActionTask) => Pr
     const timeout = error instanceof ActivityFailure ? error.cause : undefined;
     if (!(timeout instanceof TimeoutFailure) || timeout.timeoutType !== 'SCHEDULE_TO_START') throw error;
     const progress = timeout.lastHeartbeatDetails ?? undefined;
-    const { totalTimeoutMs } = task;
+    const { totalTimeoutMs, limitMs, spent = { failures: 0, ms: 0 } } = task;
+    // Without a heartbeat, any time beyond the wait was an outage of Drover itself.
+    const atSiteMs = progress === undefined ? (site.fallbackMs ?? 0) : Date.now() - began;
     return call({
       ...ordinary,
       // Set even without a heartbeat: Temporal cannot distinguish a task that was never picked up from one whose worker
       // died before its first heartbeat.
       takenOver: { progress },
-      ...(totalTimeoutMs !== undefined && {
-        totalTimeoutMs: Math.max(0, totalTimeoutMs - (Date.now() - began)),
-      }),
+      ...(limitMs !== undefined && { spent: { ...spent, ms: spent.ms + atSiteMs } }),
+      ...(limitMs === undefined &&
+        totalTimeoutMs !== undefined && {
+          totalTimeoutMs: Math.max(0, totalTimeoutMs - (Date.now() - began)),
+        }),
     });
   });
 }

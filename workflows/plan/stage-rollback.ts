@@ -1,7 +1,8 @@
-import { CancellationScope } from '@temporalio/workflow';
+import { CancellationScope, condition, patched } from '@temporalio/workflow';
 import type { UndoStep } from '../../api/plan/snapshot/run.js';
 import type { ActionStatus, StageStatus } from '../../api/plan/types.js';
 import { resolveStepViews } from '../../api/plan/undo/shared-views.js';
+import { positionOf } from '../../api/plan/undo/undo.js';
 import { listenForCancel } from '../core/cancel.js';
 import { listenForRefresh } from '../core/refresh-signals.js';
 import type { RefreshSignals } from '../core/refresh-signals.js';
@@ -11,12 +12,15 @@ import { trackStageChanges } from './changes.js';
 import type { StageChanges } from './changes.js';
 import { rollbackWorkflowId } from './contract.js';
 import type { StageResult, StageRollbackInput } from './contract.js';
-import { listenForNotes } from './notes.js';
+import type { MirrorUpdate } from './contract-updates.js';
+import { listenForNotes, showUnreachable } from './notes.js';
 import { checkChildOrigin } from './origin.js';
 import { applyOutcome } from './outcome.js';
 import { closeUndoneStage, closeUndoneWorkflow } from './rollback-outcome.js';
 import { startRunMirror } from './run-mirror.js';
-import type { RunMirror } from './run-mirror.js';
+import type { RunContent, RunMirror } from './run-mirror.js';
+import type { ActionControls } from './series.js';
+import { createSiteWatches } from './site-watch.js';
 import { buildStageResult } from './stage-result.js';
 import { undoStep } from './undo-step.js';
 import { createSealStore } from './seal-store.js';
@@ -24,8 +28,15 @@ import type { SealStore } from './seal-store.js';
 import type { StartGate } from '../core/concurrency.js';
 import { isPauseOrResume, listenForRequests } from './steer-requests.js';
 
-interface RollbackContext {
+/** With this patch, a rollback within a run reports a target that does not answer. */
+const REPORTS_OUTAGE_PATCH = 'rollback-reports-outage';
+const GIVES_UP_PATCH = 'rollback-gives-up';
+
+interface RollbackContext extends Pick<ActionControls, 'shield' | 'sites'> {
+  settling: CancellationScope;
   input: StageRollbackInput;
+  /** Returns an update if the current step's target has stopped or started answering. */
+  collectOutage: () => RunContent | undefined;
   /** Any cancel that reaches the rollback cancels this scope, which interrupts the current step and skips the rest. */
   steps: CancellationScope;
   /** Closed while a user has paused a Revert. */
@@ -36,6 +47,7 @@ interface RollbackContext {
   vouchers: SealStore;
   state: {
     cancelled: boolean;
+    preempted?: boolean;
     /** The completion order of the last step that ended. */
     order: number;
   };
@@ -55,10 +67,20 @@ export async function drStageRollback(input: StageRollbackInput): Promise<StageR
   return CancellationScope.nonCancellable(async () => {
     const rollback = openRollback(input, isMirrored);
     const { steps, changes, mirror, refreshes, state } = rollback;
-    const cancellation = listenForCancel(root, ({ forced }) => {
+    let reported: Promise<void> | undefined;
+    const cancellation = listenForCancel(root, ({ forced, preempted }) => {
       state.cancelled = true;
       if (forced) refreshes.force();
       steps.cancel();
+      state.preempted = preempted;
+      if (forced && !preempted) void CancellationScope.nonCancellable(() => giveUpOnOutage(rollback));
+      if (!preempted) return;
+      rollback.shield.cancel();
+      const undoing = isMirrored ? undefined : findCurrentStep(input);
+      if (undoing !== undefined)
+        reported = CancellationScope.nonCancellable(() =>
+          mirror.flush({ stages: [], undoing: { ...undoing, isPreempted: true } }),
+        );
     });
     status.phase = 'Running';
     status.startTime = now();
@@ -70,6 +92,9 @@ export async function drStageRollback(input: StageRollbackInput): Promise<StageR
     const isInterrupted =
       state.cancelled && undo.steps.some((step) => statusOf(status, step).reason === 'Cancelled');
     closeUndoneStage(status, { failed, isInterrupted });
+    if (reported !== undefined) await reported;
+    const lastOutage = isMirrored ? undefined : rollback.collectOutage();
+    if (lastOutage !== undefined) await mirror.flush(lastOutage);
     mirror.close();
     return {
       ...(await buildStageResult(status, changes, isMirrored ? mirror : undefined)),
@@ -82,11 +107,12 @@ export async function drStageRollback(input: StageRollbackInput): Promise<StageR
 function openRollback(input: StageRollbackInput, isMirrored: boolean): RollbackContext {
   const { undo } = input;
   const changes = trackStageChanges(undo.index, undo.status);
+  const collectOutage = createOutageCollector(input);
   const mirror = startRunMirror({
     run: input.run,
     from: undo.index,
     options: input.mirror,
-    collect: () => (isMirrored ? { stages: [changes.take()] } : undefined),
+    collect: isMirrored ? () => ({ stages: [changes.take()] }) : collectOutage,
   });
   const refreshes = listenForRefresh();
   listenForNotes(undo.status, ({ workflow, action }) => {
@@ -106,12 +132,41 @@ function openRollback(input: StageRollbackInput, isMirrored: boolean): RollbackC
   return {
     input,
     steps,
+    collectOutage,
+    shield: new CancellationScope(),
+    settling: new CancellationScope(),
+    sites: createSiteWatches(input.run),
     gate: listener.gate,
     changes,
     mirror,
     refreshes,
     vouchers: createSealStore(input.vouchers),
     state: { cancelled: false, order: 0 },
+  };
+}
+
+/** After a forced cancel, an undo does not wait for a dead cluster or site. A preempted run holds no lock, so it may. */
+async function giveUpOnOutage({ input, shield, settling, state }: RollbackContext): Promise<void> {
+  await condition(() => (findCurrentStep(input)?.unreachable?.kind ?? 'Host') !== 'Host');
+  if (state.preempted === true || !patched(GIVES_UP_PATCH)) return;
+  shield.cancel();
+  settling.cancel();
+}
+
+function findCurrentStep({ undo }: StageRollbackInput): MirrorUpdate['undoing'] {
+  const step = undo.steps.findLast((one) => statusOf(undo.status, one).startTime !== undefined);
+  if (step === undefined) return undefined;
+  const { name, unreachable } = statusOf(undo.status, step);
+  return { at: positionOf(step.at), action: name, unreachable };
+}
+
+function createOutageCollector(input: StageRollbackInput): () => RunContent | undefined {
+  let sentSince: string | undefined;
+  return () => {
+    const undoing = findCurrentStep(input);
+    if (undoing?.unreachable?.since === sentSince || !patched(REPORTS_OUTAGE_PATCH)) return undefined;
+    sentSince = undoing?.unreachable?.since;
+    return { stages: [], undoing };
   };
 }
 
@@ -168,8 +223,17 @@ async function runStep(rollback: RollbackContext, step: UndoStep, action: Action
       changed,
       vouchers,
       refreshes,
-      report: (message, outputs) => {
-        action.message = message;
+      controls: {
+        shield: rollback.shield,
+        settling: rollback.settling,
+        sites: rollback.sites,
+        showUnreachable: (target) => {
+          showUnreachable(action, target);
+          changed();
+        },
+      },
+      report: (message, outputs, unreachable) => {
+        Object.assign(action, { message, unreachable });
         if (outputs !== undefined) action.outputs = outputs;
         changed();
       },

@@ -9,10 +9,11 @@ import type { StageRunInput } from './contract.js';
 import { closeWorkflow, skipWorkflow } from './outcome.js';
 import type { Pauses } from './pause.js';
 import type { RunMirror } from './run-mirror.js';
+import type { SiteWatches } from './site-watch.js';
 import { RUN_CANCELLED } from './stage-outcome.js';
 import type { SealStore } from './seal-store.js';
 import { runActions } from './workflow-runner.js';
-import type { WorkflowRunner } from './workflow-runner.js';
+import type { WorkflowRunner } from './action-work.js';
 import type { AuditTrail } from './audit-trail.js';
 import type { ActionSteering } from './stage-steering.js';
 
@@ -27,6 +28,9 @@ export interface StageContext {
   status: StageStatus;
   /** The scope for all work that a cancel interrupts. */
   forward: CancellationScope;
+  /** The scope for work that only a preemption interrupts. */
+  shield: CancellationScope;
+  sites: SiteWatches;
   changes: StageChanges;
   mirror: RunMirror;
   pauses: Pauses;
@@ -71,6 +75,8 @@ export async function runWorkflow(stage: StageContext, index: number): Promise<v
         status: workflow,
         wholeOutputs,
         bounds: input.bounds,
+        shield: stage.shield,
+        sites: stage.sites,
         approvals: stage.approvals,
         steering: stage.steering,
         refreshes: stage.refreshes,

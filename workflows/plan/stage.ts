@@ -14,6 +14,7 @@ import { checkChildOrigin } from './origin.js';
 import { skipWorkflow } from './outcome.js';
 import { createPauses } from './pause.js';
 import { startRunMirror } from './run-mirror.js';
+import { createSiteWatches } from './site-watch.js';
 import { checkCondition } from './stage-condition.js';
 import { closeStage, wasStageInterrupted } from './stage-outcome.js';
 import { buildStageResult } from './stage-result.js';
@@ -77,6 +78,8 @@ function openStage(input: StageRunInput): StageContext {
     input,
     status,
     forward,
+    shield: new CancellationScope(),
+    sites: createSiteWatches(run),
     changes,
     mirror,
     pauses,
@@ -91,13 +94,14 @@ function openStage(input: StageRunInput): StageContext {
 
 /** A cancel interrupts only forward work. The stage still returns its result. */
 const listenForStageCancel = (
-  { forward, refreshes, state }: StageContext,
+  { forward, shield, refreshes, state }: StageContext,
   root: CancellationScope,
 ): Cancellation =>
-  listenForCancel(root, ({ forced }) => {
+  listenForCancel(root, ({ forced, preempted }) => {
     state.cancelled = true;
     if (forced) refreshes.force();
     forward.cancel();
+    if (preempted) shield.cancel();
   });
 
 /** Runs the stage's workflows if its condition allows it, and sets its terminal phase. */

@@ -16,7 +16,7 @@ export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Pro
   if (step.kind === 'plan' || step.kind === 'terraform') return runNestedStep(series, step);
   const { input, task } = series;
   const shielded = <T>(fn: () => Promise<T>): Promise<T> =>
-    input.interruptible ? fn() : CancellationScope.nonCancellable(fn);
+    input.interruptible ? fn() : series.controls.shield.run(fn);
   const counts = { round: task.round, retryCount: 0 };
   try {
     const decision = await resolveStep(series, step);

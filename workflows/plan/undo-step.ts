@@ -11,7 +11,7 @@ import { createSealStore } from './seal-store.js';
 import type { SealStore } from './seal-store.js';
 
 /** How an undo step reports progress and receives refresh signals. */
-export interface UndoStepContext extends Pick<SeriesSetup, 'refreshes' | 'report'> {
+export interface UndoStepContext extends Pick<SeriesSetup, 'controls' | 'refreshes' | 'report'> {
   status: ActionStatus;
   changed: () => void;
   vouchers: SealStore;
@@ -64,7 +64,17 @@ export function undoStep(
   };
   const totalMs = bounds.undoStepMs;
   return rule.perCluster !== undefined && forward.clusterStatuses !== undefined
-    ? undoInClusters({ input: rule, status, task, forward, bounds, totalMs, changed, sealsOf })
+    ? undoInClusters({
+        input: rule,
+        status,
+        task,
+        forward,
+        bounds,
+        totalMs,
+        changed,
+        sealsOf,
+        controls: hooks.controls,
+      })
     : executeAction({ input: rule, task, bounds, totalMs, ...hooks });
 }
 
@@ -121,6 +131,7 @@ async function runHook(
   await runClusterBatch({
     actions: [{ input: action, status, task, changed, ended: (how) => (outcome = how) }],
     bounds,
+    controls: hooks.controls,
     vouchers: createSealStore(),
     clustersLeft: () => Number.POSITIVE_INFINITY,
     failFast: true,

@@ -16,8 +16,10 @@ import type { Handler } from '../attempt/handler.js';
 import { createHeartbeats, steadyHeartbeats } from '../../core/heartbeats.js';
 import { createIdentityCheck } from '../../core/identity.js';
 import type { ActivityDeps } from '../deps.js';
+import { createManagementProbe } from '../attempt/management-probe.js';
 import { createPolicyCache } from '../attempt/policies.js';
 import type { AttemptDeps } from '../attempt/prepare.js';
+import { sendSiteHeartbeats } from '../attempt/site-heartbeat.js';
 import { createSnapshotStore } from '../attempt/snapshots.js';
 import { createTargetConnector } from '../attempt/target.js';
 import { verifyApprovalAnswer, verifySteerRequest } from '../attempt/verify-answer.js';
@@ -44,6 +46,8 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     notes: deps.notes,
     verifier: createTaskVerifier(deps),
     priors: createPriorStore(deps),
+    slots: deps.slots,
+    probeManagement: createManagementProbe(deps.kube),
   };
   const handlerOf = ({ type }: ActionTask): Handler => {
     const handler = handlers.get(type);
@@ -71,6 +75,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     cleanUp: (task) => cleanUpAction(task, handlerOf(task), attemptDeps),
     settle: async (task) => toLeanOutcome(task, await settleAction(task, handlerOf(task), attemptDeps)),
     evaluate: (task) => evaluateStage(task, attemptDeps),
+    siteHeartbeat: () => sendSiteHeartbeats(deps.slots),
     vouch: (task) => verifyApprovalAnswer(task, attemptDeps.verifier),
     verifyRequest: (task) => verifySteerRequest(task, attemptDeps.verifier),
   };

@@ -764,3 +764,69 @@ describe('undo, settle and capture', () => {
     await expect(capture()).rejects.toMatchObject({ type: 'HTTP503' });
   });
 });
+
+describe('the limits of an action [S3.69]', () => {
+  const once = { retry: { ...DEFAULT_RETRY, limit: 0 }, timeoutMs: 5000 };
+  const refuse = (code: number) => () => Promise.reject(new KubeError('down', { code, reason: 'Down' }));
+  const inActivity = <T>(work: () => Promise<T>) =>
+    new MockActivityEnvironment({ heartbeatTimeoutMs: 6000 }).run(work).catch((error: unknown) => error);
+  const read = (attempt: Attempt) =>
+    attempt.kube.get({ apiVersion: 'v1', kind: 'ConfigMap', name: 'a' }) as Promise<never>;
+  const reading = { ...handlerOf(read), capture: read, settle: read };
+  const target = { kubeconfigSecretRef: { name: 'old' } };
+  const behind = (code: number): AttemptDeps => ({
+    ...deps,
+    targets: {
+      open: () =>
+        Promise.resolve({
+          kube: { get: refuse(code) },
+          server: new URL('https://old'),
+          peer: { kind: 'Cluster', name: 'old' },
+        } as never),
+    },
+  });
+
+  it.each([
+    [true, { type: 'ManagementUnreachable' }],
+    [false, { phase: 'Failed' }],
+  ])(
+    'leave out a failed call to the management cluster only if that is down: %s',
+    async (isDown, expected) => {
+      const own = {
+        ...deps,
+        policies: { ...deps.policies, forNamespace: refuse(503) },
+        probeManagement: () => Promise.resolve(isDown),
+      };
+      expect(
+        await inActivity(() => runAction(taskOf({ ...once, limitMs: 5000 }), reading, own)),
+      ).toMatchObject(expected);
+    },
+  );
+
+  it("count a proxy's own status code while prior state is recorded", async () => {
+    const task = taskOf({ ...once, limitMs: 5000 }, { target });
+    expect(await inActivity(() => captureAction(task, reading, behind(521)))).toMatchObject({
+      kind: 'failed',
+      unreachable: { cause: 'HTTP status 521' },
+    });
+  });
+
+  it('do not end the settling of an ordinary step at the first 503', async () => {
+    expect(
+      await inActivity(() => settleAction(taskOf(once, { target }), reading, behind(503))),
+    ).toMatchObject({ nonRetryable: false });
+  });
+
+  it('include the time at a site after a fallback', async () => {
+    const task = taskOf({
+      ...once,
+      limitMs: 5000,
+      spent: { failures: 0, ms: 7000 },
+      takenOver: { progress: { failures: 0, round: 0 } },
+    });
+    expect(await inActivity(() => runAction(task, reading, deps))).toMatchObject({
+      reason: 'Timeout',
+      effect: 'Unknown',
+    });
+  });
+});

@@ -2,7 +2,8 @@
  * The attempt runner, which wraps every action activity. One call is one attempt. It sends heartbeats, enforces
  * timeouts, turns cancellation and shutdown into the handler's signal, and leaves retry counting to the {@link AttemptSeries}.
  */
-import { activityInfo } from '@temporalio/activity';
+import { activityInfo, heartbeat } from '@temporalio/activity';
+import { unnamedJobOf } from '../../../api/plan/outage.js';
 import type {
   ActionOutcome,
   ActionTask,
@@ -15,7 +16,10 @@ import { PODS_REMAIN } from './handler.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { Attempt, AttemptResult, Handler } from './handler.js';
 import { dispatchToHandler, exceptionToResult, prepareAttempt } from './prepare.js';
-import type { AttemptDeps, InheritedAttemptState } from './prepare.js';
+import type { AttemptDeps, HandlerMethod, InheritedAttemptState } from './prepare.js';
+import { concludeEffect, concludeHelper, describeOverLimit, keepsSettling } from './limit-outcome.js';
+import type { EndedAttempt } from './limit-outcome.js';
+import { startAttemptLimits } from './limits.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
 import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import { truncateAttemptMessage, resumeAttemptSeries, createRetryFailure } from './series.js';
@@ -23,7 +27,9 @@ import type { AttemptSeries } from './series.js';
 import { SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 
 /** Timeout for one capture or settle attempt. Temporal's own timeout is one minute. */
-export const HELPER_TIMEOUT_MS = 45_000;
+const HELPER_TIMEOUT_MS = 45_000;
+/** The preparation of an emergency step may take this long without shortening the timeout of its effect. */
+const PREPARATION_MS = 1_000;
 
 /** Executes a task, or its undo. One call is one attempt. */
 export async function runAction(
@@ -32,16 +38,31 @@ export async function runAction(
   deps: AttemptDeps,
 ): Promise<ActionOutcome> {
   const series = resumeAttemptSeries(task, deps.notes);
-  const left = series.timeLeft();
-  if (left <= 0) return series.totalTimeout();
-  return attempt('act', Math.min(task.timeoutMs, left), { task, handler, deps, series }, (result, monitor) =>
-    series.conclude(result, abortReason(monitor)),
+  if (series.timeLeft() <= 0) return series.totalTimeout();
+  const timeoutMs = Math.min(task.timeoutMs, series.timeLeft(), series.limitLeft() + PREPARATION_MS);
+  if (timeoutMs <= 0)
+    return series.conclude(
+      { kind: 'failed', reason: 'Timeout', message: describeOverLimit(task), effect: 'None' },
+      undefined,
+    );
+  return runAttempt(
+    { method: 'act', timeoutMs, task, deps, series },
+    (attempt) => runHandler(handler, 'act', attempt),
+    (result, ended) => finishOutcome(concludeEffect(result, ended), ended, deps),
   );
 }
 
+/** Only an emergency step has a limit that goes on after its effect. */
+const finishOutcome = (
+  outcome: ActionOutcome,
+  { task, series }: EndedAttempt,
+  deps: AttemptDeps,
+): ActionOutcome =>
+  deps.verifier.outcome(task, task.limitMs === undefined ? outcome : { ...outcome, ...series.spent() });
+
 /**
- * Settles a task. It is retried until it succeeds or reaches the workflow's limit, because what is left behind matters
- * more than the number of attempts.
+ * Settles a task. While its target answers, it is retried up to the workflow's limit, because what is left behind
+ * matters more than the number of attempts.
  */
 export async function settleAction(
   task: ActionTask,
@@ -49,18 +70,25 @@ export async function settleAction(
   deps: AttemptDeps,
 ): Promise<ActionOutcome> {
   const series = resumeAttemptSeries(task, deps.notes);
-  return attempt('settle', HELPER_TIMEOUT_MS, { task, handler, deps, series }, (result, monitor) => {
-    switch (result.kind) {
-      case 'retry':
-        return settleLater(result, series, task);
-      case 'interrupted':
-        throw createRetryFailure('Interrupted', result.message ?? 'interrupted before it was settled');
-      case 'succeeded':
-      case 'skipped':
-      case 'failed':
-        return series.conclude(result, abortReason(monitor));
-    }
-  });
+  let verdict: AttemptResult | undefined;
+  return runAttempt(
+    { method: 'settle', timeoutMs: HELPER_TIMEOUT_MS, task, deps, series },
+    async (attempt) => (verdict = await runHandler(handler, 'settle', attempt)),
+    (found, ended) => {
+      const result = found === verdict ? found : withUnknownEffect(found);
+      return finishOutcome(
+        (keepsSettling(ended) ? undefined : concludeHelper(result, ended)) ?? concludeSettle(result, ended),
+        ended,
+        deps,
+      );
+    },
+  );
+}
+
+function concludeSettle(result: AttemptResult, { task, series, aborted }: EndedAttempt): ActionOutcome {
+  if (result.kind === 'retry') return settleLater(result, series, task);
+  if (result.kind !== 'interrupted') return series.conclude(result, aborted);
+  throw createRetryFailure('Interrupted', result.message ?? 'interrupted before it was settled');
 }
 
 /**
@@ -88,7 +116,7 @@ function settleLater(
       kind: 'failed',
       reason,
       message: `could not determine whether it has stopped: ${result.message}`,
-      outputs: { ...outputs, stopUnconfirmed: outputs?.stopUnconfirmed ?? [`Job of action "${task.name}"`] },
+      outputs: { ...outputs, stopUnconfirmed: outputs?.stopUnconfirmed ?? [unnamedJobOf(task.name)] },
       effect: 'Unknown',
     },
     undefined,
@@ -102,7 +130,7 @@ export async function captureAction(
   deps: AttemptDeps,
 ): Promise<CaptureOutcome> {
   if (handler.capture === undefined) return { kind: 'none' };
-  return prepareEffect(task, deps, {
+  return runHelper<CaptureOutcome>(task, deps, {
     run: async (attempt) => (await handler.capture?.(attempt)) ?? { kind: 'none' },
     interruptedMessage: 'interrupted before the state was recorded',
   });
@@ -114,7 +142,7 @@ export async function findActionTargets(
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<TargetsOutcome> {
-  const outcome = await prepareEffect(task, deps, {
+  const outcome = await runHelper<TargetsOutcome>(task, deps, {
     run: (attempt) => {
       if (handler.targets === undefined) throw new Error(`an action of type ${task.type} has no clusters`);
       return handler.targets(attempt);
@@ -125,36 +153,36 @@ export async function findActionTargets(
   return { ...outcome, clusters: outcome.clusters.map((target) => deps.verifier.cluster(task, target)) };
 }
 
-/** Runs a step that precedes the effect and has no effect of its own. Evaluates `when` first. */
-async function prepareEffect<T extends { kind: string }>(
+/**
+ * Runs a step that precedes or follows the effect.
+ *
+ * @param options.method `capture`, the default, evaluates `when` first
+ */
+export async function runHelper<T extends { kind: string }>(
   task: ActionTask,
   deps: AttemptDeps,
-  options: { run: (attempt: Attempt) => Promise<T>; interruptedMessage: string },
+  options: {
+    run: (attempt: Attempt) => Promise<T | NotStarted | AttemptResult>;
+    method?: HandlerMethod;
+    interruptedMessage: string;
+  },
 ): Promise<T | NotStarted> {
+  const { run, method = 'capture', interruptedMessage } = options;
   const series = resumeAttemptSeries(task, deps.notes);
-  const monitor = startSeriesMonitor(series, HELPER_TIMEOUT_MS, deps);
-  let result: AttemptResult;
-  try {
-    let output: T | undefined;
-    const done = await retryWithFreshPolicies<{ kind: string; reason?: string; effect?: string }>(
-      deps,
-      async () => {
-        const prepared = await prepareAttempt(task, 'capture', monitor, inheritedFromSeries(series), deps);
-        output = undefined;
-        if (!('attempt' in prepared)) return prepared;
-        output = await options.run(prepared.attempt);
-        return output;
-      },
-    );
-    if (output !== undefined) return withTruncatedMessage(output);
-    result = done as AttemptResult;
-  } catch (error) {
-    result = handleAttemptError(error, task, monitor, deps);
-  } finally {
-    monitor.stop();
-  }
-  return toNotBegunOutcome(result, monitor, options.interruptedMessage);
+  return runAttempt({ method, timeoutMs: HELPER_TIMEOUT_MS, task, deps, series }, run, (result, ended) => {
+    if (!isAttemptResult(result)) {
+      if (task.limitMs !== undefined) series.spend(ended.spentMs);
+      return { ...withTruncatedMessage(result), ...series.spent() };
+    }
+    const outcome = concludeHelper(result, ended);
+    if (outcome?.phase !== 'Failed') return toNotBegunOutcome(result, ended.aborted, interruptedMessage);
+    const { reason, message, unreachable, retryCount } = outcome;
+    return { kind: 'failed', reason, message, unreachable, retryCount };
+  });
 }
+
+const isAttemptResult = (result: { kind: string }): result is AttemptResult =>
+  ['succeeded', 'skipped', 'failed', 'retry', 'interrupted'].includes(result.kind);
 
 /**
  * Builds the outcome of a preparatory activity that did not complete.
@@ -162,9 +190,9 @@ async function prepareEffect<T extends { kind: string }>(
  * @param interruptedMessage the message to use if it was interrupted
  * @throws ApplicationFailure if it must be retried
  */
-export function toNotBegunOutcome(
+function toNotBegunOutcome(
   result: AttemptResult,
-  monitor: AttemptMonitor,
+  aborted: AbortReason | undefined,
   interruptedMessage: string,
 ): NotStarted {
   switch (result.kind) {
@@ -174,7 +202,7 @@ export function toNotBegunOutcome(
     case 'retry':
       throw createRetryFailure(result.reason, result.message, result.afterMs);
     case 'interrupted':
-      if (abortReason(monitor) === 'cancelled') {
+      if (aborted === 'cancelled') {
         return { kind: 'failed', reason: 'Cancelled', message: 'cancelled before anything was changed' };
       }
       throw createRetryFailure('Interrupted', interruptedMessage);
@@ -187,35 +215,50 @@ const withTruncatedMessage = <T extends { kind: string; message?: string }>(outc
   outcome.message === undefined ? outcome : { ...outcome, message: truncateAttemptMessage(outcome.message) };
 
 interface Work {
+  method: HandlerMethod;
+  timeoutMs: number;
   task: ActionTask;
-  handler: Handler;
   deps: AttemptDeps;
   series: AttemptSeries;
 }
 
-async function attempt(
-  method: 'act' | 'settle',
-  timeoutMs: number,
-  work: Work,
-  conclude: (result: AttemptResult, monitor: AttemptMonitor) => ActionOutcome,
-): Promise<ActionOutcome> {
-  const { task, handler, deps, series } = work;
-  const monitor = startSeriesMonitor(series, timeoutMs, deps);
+/**
+ * Runs one attempt of any activity of an action, under the action's limits.
+ *
+ * @param conclude returns the activity's result, or throws the failure after which the action goes on
+ */
+async function runAttempt<T extends { kind: string }, Outcome extends object>(
+  { method, timeoutMs, task, deps, series }: Work,
+  run: (attempt: Attempt) => Promise<T>,
+  conclude: (result: T | AttemptResult, ended: EndedAttempt) => Outcome,
+): Promise<Outcome> {
+  const { heartbeats, notes, slots, probeManagement } = deps;
+  // Each heartbeat carries the progress that the next attempt needs.
+  const details = (): unknown => ({ ...series.progress });
+  const monitor = startAttemptMonitor({ timeoutMs, details, heartbeats });
+  const role = method === 'act' ? 'effect' : 'helper';
+  const limits = startAttemptLimits({ role, task, series, monitor, notes, slots, probeManagement });
   try {
-    let result: AttemptResult;
-    try {
-      let handlerRan = false;
-      result = await retryWithFreshPolicies(deps, async () => {
-        const prepared = await prepareAttempt(task, method, monitor, inheritedFromSeries(series), deps);
-        handlerRan = 'attempt' in prepared;
-        return 'attempt' in prepared ? runHandler(handler, method, prepared.attempt) : prepared;
-      });
-      if (method === 'settle' && !handlerRan) result = withUnknownEffect(result);
-    } catch (error) {
-      result = handleAttemptError(error, task, monitor, deps);
-      if (method === 'settle') result = withUnknownEffect(result);
-    }
-    return deps.verifier.outcome(task, conclude(result, monitor));
+    const result = await retryWithFreshPolicies<T | AttemptResult>(deps, async () => {
+      const prepared = await prepareAttempt(
+        task,
+        method,
+        { monitor, limits },
+        inheritedFromSeries(series),
+        deps,
+      );
+      return 'attempt' in prepared ? run(prepared.attempt) : prepared;
+    }).catch((error: unknown) => handleAttemptError(error, task, monitor, deps));
+    const aborted = abortReason(monitor);
+    if (result.kind === 'retry' || result.kind === 'interrupted') await limits.checkManagement();
+    const outcome = conclude(result, { ...limits.stop(), task, series, aborted });
+    if (!isAttemptResult(result)) limits.report();
+    return outcome;
+  } catch (error) {
+    limits.stop();
+    limits.report();
+    heartbeat(details());
+    throw error;
   } finally {
     monitor.stop();
   }
@@ -260,7 +303,7 @@ async function retryWithFreshPolicies<T extends { kind: string; reason?: string;
 }
 
 /** Converts an error thrown in an attempt into a result. A stale attempt is retried. */
-export function handleAttemptError(
+function handleAttemptError(
   error: unknown,
   task: ActionTask,
   monitor: AttemptMonitor,
@@ -275,15 +318,8 @@ export function handleAttemptError(
   return exceptionToResult(error, task, monitor, deps.log);
 }
 
-/** Starts the monitor for an attempt. Each heartbeat carries the progress that the next attempt needs. */
-export const startSeriesMonitor = (
-  series: AttemptSeries,
-  timeoutMs: number,
-  { heartbeats }: AttemptDeps,
-): AttemptMonitor => startAttemptMonitor({ timeoutMs, details: () => ({ ...series.progress }), heartbeats });
-
 /** The state that this attempt inherits from earlier attempts. */
-export const inheritedFromSeries = (series: AttemptSeries): InheritedAttemptState => ({
+const inheritedFromSeries = (series: AttemptSeries): InheritedAttemptState => ({
   round: series.progress.round,
   attempt: series.attempt,
   failures: series.progress.failures,

@@ -3,20 +3,12 @@ import type { ObjectReference } from '../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { describeKey } from '../../../kube/object.js';
 import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract-tasks.js';
-import {
-  HELPER_TIMEOUT_MS,
-  inheritedFromSeries,
-  toNotBegunOutcome,
-  startSeriesMonitor,
-  handleAttemptError,
-} from './attempt.js';
+import { runHelper } from './attempt.js';
 import { PODS_REMAIN } from './handler.js';
 import type { Attempt, AttemptResult, Handler, Leftover } from './handler.js';
 import { deleteObject } from '../objects/object-delete.js';
 import { keyFromReference } from '../objects/objects.js';
-import { prepareAttempt } from './prepare.js';
 import type { AttemptDeps } from './prepare.js';
-import { resumeAttemptSeries } from './series.js';
 
 /** Maximum wait for a hook's object to be deleted (S1.22). */
 const DELETE_WAIT_MS = 120_000;
@@ -33,22 +25,12 @@ export async function cleanUpAction(
   handler: Handler,
   deps: AttemptDeps,
 ): Promise<CleanupOutcome> {
-  const series = resumeAttemptSeries(task, deps.notes);
-  const monitor = startSeriesMonitor(series, HELPER_TIMEOUT_MS, deps);
-  let result: AttemptResult | Done;
-  try {
+  return runHelper<Done>(task, deps, {
     // The hook's `when` is evaluated only before the hook. Afterward, the caller knows that it was true.
-    const method = task.moment === 'before' ? 'capture' : 'settle';
-    const prepared = await prepareAttempt(task, method, monitor, inheritedFromSeries(series), deps);
-    result = 'attempt' in prepared ? await cleanUp(task, prepared.attempt, handler) : prepared;
-  } catch (error) {
-    result = handleAttemptError(error, task, monitor, deps);
-  } finally {
-    monitor.stop();
-  }
-  return result.kind === 'done'
-    ? result
-    : toNotBegunOutcome(result, monitor, 'interrupted before it was cleaned up');
+    method: task.moment === 'before' ? 'capture' : 'settle',
+    run: (attempt) => cleanUp(task, attempt, handler),
+    interruptedMessage: 'interrupted before it was cleaned up',
+  });
 }
 
 async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): Promise<AttemptResult | Done> {

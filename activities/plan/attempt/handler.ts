@@ -10,6 +10,7 @@ import type { PermanentFailure, RetryableFailure } from '../../core/attempt-fail
 import type { PreflightFinding } from '../../core/finding.js';
 import type { ObjectTask } from '../objects/object-task.js';
 import type { PriorStore } from '../objects/prior.js';
+import type { BeginCall } from './contact.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import type { ValueRules } from '../../../api/plan/snapshot/run.js';
 
@@ -74,6 +75,8 @@ export interface Attempt {
    * the worker dies within about a second.
    */
   remember(memo: Memo): void;
+  /** Tracks a call to a host, so that status names one that does not answer. Absent outside a run. */
+  beginCall?: BeginCall;
   /** The memo stored by an earlier attempt of this round. */
   remembered: Memo | undefined;
 }

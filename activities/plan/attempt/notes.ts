@@ -5,8 +5,8 @@ import type { AttemptNote } from '../../../workflows/plan/contract-tasks.js';
 
 /** Sends progress messages from a running activity to its workflow. */
 export interface NoteSender {
-  /** Best effort: a lost note is simply not shown, and nothing depends on it. Returns immediately and never throws. */
-  send(note: AttemptNote): void;
+  /** Best effort: a lost note is not shown, unless `onLost` has it sent again. Returns immediately and never throws. */
+  send(note: AttemptNote, onLost?: () => void): void;
 }
 
 /** A note must never delay an attempt. */
@@ -15,7 +15,7 @@ const DEADLINE_MS = 2_000;
 /** Sends notes as signals. */
 export function createNoteSender(client: Client): NoteSender {
   return {
-    send(note) {
+    send(note, onLost) {
       const { workflowExecution } = activityInfo();
       if (workflowExecution === undefined) return;
       client
@@ -24,7 +24,7 @@ export function createNoteSender(client: Client): NoteSender {
             .getHandle(workflowExecution.workflowId, workflowExecution.runId)
             .signal(PLAN_SIGNALS.note, note),
         )
-        .catch(() => undefined);
+        .catch(() => onLost?.());
     },
   };
 }

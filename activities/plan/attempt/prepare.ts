@@ -20,6 +20,9 @@ import { withIdentityCheck } from '../../core/identity.js';
 import type { ConfirmIdentity } from '../../core/identity.js';
 import type { Heartbeats } from '../../core/heartbeats.js';
 import { fromKubeError } from '../../core/kube-errors.js';
+import type { SlotExemptions } from '../../core/slots.js';
+import type { AttemptLimits } from './limits.js';
+import type { ManagementProbe } from './management-probe.js';
 import type { NoteSender } from './notes.js';
 import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import type { TargetConnector } from './target.js';
@@ -52,6 +55,8 @@ export interface AttemptDeps {
   notes: NoteSender;
   verifier: TaskVerifier;
   priors: PriorStore;
+  probeManagement?: ManagementProbe;
+  slots?: SlotExemptions | undefined;
 }
 
 /** The state that an attempt inherits from earlier attempts. */
@@ -82,7 +87,7 @@ type Final = Extract<AttemptResult, { kind: 'failed' | 'skipped' }>;
 export async function prepareAttempt(
   given: ActionTask,
   method: HandlerMethod,
-  monitor: AttemptMonitor,
+  { monitor, limits }: { monitor: AttemptMonitor; limits: AttemptLimits },
   inherited: InheritedAttemptState,
   deps: AttemptDeps,
 ): Promise<{ attempt: Attempt } | Final> {
@@ -110,6 +115,7 @@ export async function prepareAttempt(
   if (run.serviceAccountName !== undefined) {
     kube = withIdentityCheck(kube, who, { confirm: deps.confirmIdentity, signal: monitor.signal });
   }
+  kube = limits.onManagement(kube);
   if (action.target !== undefined) {
     const reader = { kube, namespace: run.plan.namespace, signal: monitor.signal };
     const target = await deps.targets.open(action.target, scope, reader);
@@ -117,7 +123,7 @@ export async function prepareAttempt(
     const { hostname, port } = target.server;
     const unreachable = policy.refuseCluster(hostname, Number(port) || 443);
     if (unreachable !== undefined) return policyRefused(unreachable);
-    kube = target.kube;
+    kube = limits.onTarget(target.kube, target.peer);
     who = target.identity;
     server = target.server;
   }
@@ -154,6 +160,7 @@ export async function prepareAttempt(
     beforeEffect: () => monitor.beforeEffect(),
     reportProgress: createProgressReporter(task, inherited.failures, deps.notes),
     remember: (memo) => inherited.remember(memo),
+    beginCall: limits.beginCall,
     remembered: inherited.memo,
   };
   return { attempt };

@@ -1,10 +1,11 @@
 import { activityInfo, ApplicationFailure, CancelledFailure, heartbeat } from '@temporalio/activity';
 import { DEFAULT_RETRY } from '../../../api/plan/actions/default-retry.js';
 import { formatDuration } from '../../../api/core/duration.js';
+import { retryDelayMs } from '../../../api/plan/outage.js';
 import type { Retry } from '../../../api/plan/snapshot/run.js';
-import type { ActionOutputs } from '../../../api/plan/types.js';
+import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
 import { UNSETTLED } from '../../../workflows/plan/contract-tasks.js';
-import type { ActionOutcome, ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionOutcome, ActionTask, Spent } from '../../../workflows/plan/contract-tasks.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { AttemptResult, Memo } from './handler.js';
 import type { NoteSender } from './notes.js';
@@ -26,6 +27,10 @@ interface Progress {
   outputs?: ActionOutputs;
   /** The handler's memo for the current round. */
   memo?: Memo;
+  /** The time that counts against the action's limits, including that of its earlier activities. */
+  spentMs?: number;
+  /** What status shows as not answering. */
+  unreachable?: Unreachable;
 }
 
 /** Shorter retry delays are not reported, because they end before a user could read the message. */
@@ -48,6 +53,16 @@ export interface AttemptSeries {
   readonly elapsedMs: number;
   /** Milliseconds remaining of `totalTimeout`, or Infinity if it is not set. */
   timeLeft(): number;
+  /** Milliseconds remaining of an emergency step's time limit before this attempt, or Infinity for other steps. */
+  limitLeft(): number;
+  /** How often the action is retried if this attempt fails. Negative if an earlier activity has used every attempt. */
+  retriesLeft(): number;
+  spend(ms: number): void;
+  /** What the action's next activity has to deduct from its limits, if anything. */
+  spent(): { spent?: Spent };
+  setUnreachable(target: Unreachable | undefined): void;
+  /** Creates the failure for an attempt that is repeated without being counted. */
+  postpone(message: string): ApplicationFailure;
   remember(memo: Memo): void;
   /**
    * Converts an attempt's result into the action's outcome, given the abort reason, if any.
@@ -70,10 +85,15 @@ export function resumeAttemptSeries(task: ActionTask, notes: NoteSender): Attemp
   const saved = (info.heartbeatDetails as Progress | undefined) ?? handedOver;
   // Temporal restarts its attempt count at 1 after a fallback. The last attempt at the site is treated as lost, because
   // it may have taken effect.
-  const attemptsAtSite =
-    task.takenOver === undefined ? 0 : Math.max(handedOver?.failures ?? 0, handedOver?.clearTo ?? 0) + 1;
-  const attempt = attemptsAtSite + info.attempt;
-  const progress: Progress = saved === undefined ? { failures: 0, round: task.round } : { ...saved };
+  const { failures = 0, ms: spentMs = 0 } = task.spent ?? {};
+  const earlierAttempts =
+    task.takenOver === undefined
+      ? failures
+      : Math.max(handedOver?.failures ?? failures, handedOver?.clearTo ?? 0) + 1;
+  const attempt = earlierAttempts + info.attempt;
+  const carried = task.spent && { clearTo: failures, spentMs };
+  const progress: Progress = saved === undefined ? { failures, round: task.round, ...carried } : { ...saved };
+  if (spentMs > (progress.spentMs ?? 0)) progress.spentMs = spentMs;
   const state: State = {
     task,
     retry: task.retry ?? DEFAULT_RETRY,
@@ -81,13 +101,28 @@ export function resumeAttemptSeries(task: ActionTask, notes: NoteSender): Attemp
     attempt,
     progress,
     lost: attempt - 1 > progress.failures,
-    until: task.totalTimeoutMs === undefined ? Infinity : info.scheduledTimestampMs + task.totalTimeoutMs,
+    until:
+      task.totalTimeoutMs === undefined
+        ? Infinity
+        : info.scheduledTimestampMs + task.totalTimeoutMs - spentMs,
   };
   return {
     attempt,
     progress,
     elapsedMs: info.attempt === 1 ? 0 : Math.max(0, Date.now() - info.scheduledTimestampMs),
     timeLeft: () => state.until - Date.now(),
+    limitLeft: () => limitLeft(state),
+    retriesLeft: () => state.retry.limit - progress.failures,
+    spend: (ms) => spend(state, ms),
+    spent: () =>
+      progress.failures === 0 && progress.spentMs === undefined ? {} : { spent: spentOf(progress) },
+    setUnreachable(target) {
+      progress.unreachable = target;
+    },
+    postpone(message) {
+      notes.send({ at: task.at, message });
+      return endAttempt(state, 'ManagementUnreachable', message);
+    },
     remember(memo) {
       progress.memo = memo;
       heartbeat({ ...progress });
@@ -110,6 +145,13 @@ interface State {
   lost: boolean;
   /** When `totalTimeout` expires, in Unix milliseconds. Infinity if it is not set. */
   until: number;
+}
+
+const spentOf = ({ failures, spentMs = 0 }: Progress): Spent => ({ failures, ms: spentMs });
+const limitLeft = ({ task, progress }: State): number => (task.limitMs ?? Infinity) - (progress.spentMs ?? 0);
+
+function spend({ task, progress }: State, ms: number): void {
+  if ((task.limitMs ?? task.totalTimeoutMs) !== undefined) progress.spentMs = (progress.spentMs ?? 0) + ms;
 }
 
 function conclude(state: State, result: AttemptResult, aborted: AbortReason | undefined): ActionOutcome {
@@ -201,14 +243,16 @@ function countFailure(state: State, result: Result<'retry'>): ActionOutcome {
 
   if (Date.now() >= until) return totalTimeout(state);
   const { failures } = progress;
-  if (failures > retry.limit) {
+  const requestedDelay = Math.min(result.afterMs ?? 0, retry.maxIntervalMs);
+  const delay = Math.max(retryDelayMs(retry, failures), requestedDelay);
+  const isInTime = Date.now() + delay < until;
+  if (failures > retry.limit || (isInTime && delay >= limitLeft(state))) {
     const message =
       failures === 1 ? result.message : `failed after ${failures} attempts (last: ${result.message})`;
     return failed(state, { reason: result.reason, message, effect: 'None' }, failures - 1);
   }
-  const requestedDelay = Math.min(result.afterMs ?? 0, retry.maxIntervalMs);
-  const delay = Math.max(policyDelay(retry, failures), requestedDelay);
-  if (Date.now() + delay >= until) return totalTimeout(state);
+  if (!isInTime) return totalTimeout(state);
+  spend(state, delay);
 
   if (isClearAfter(state, result)) {
     progress.clearTo = state.attempt;
@@ -253,7 +297,7 @@ function endAttempt(
   { progress }: State,
   reason: string,
   message: string,
-  afterMs: number,
+  afterMs?: number,
 ): ApplicationFailure {
   heartbeat({ ...progress });
   return createRetryFailure(reason, message, afterMs);
@@ -275,6 +319,7 @@ function interrupted(
         throw ApplicationFailure.create({
           type: UNSETTLED,
           message: truncateAttemptMessage(result.message ?? 'timed out'),
+          details: [{ ...spentOf(progress), failures: progress.failures + 1 }],
           nonRetryable: true,
           category: 'BENIGN',
         });
@@ -327,10 +372,4 @@ function effectOf(result: Result<'retry' | 'interrupted'>): Effect {
 function stronger(a: Effect, b: Effect): Effect {
   if (a === 'Done' || b === 'Done') return 'Done';
   return a === 'Unknown' || b === 'Unknown' ? 'Unknown' : 'None';
-}
-
-/** The retry policy's delay after the given number of failures. */
-function policyDelay(retry: Readonly<Retry>, failures: number): number {
-  const delay = retry.intervalMs * retry.backoffMultiplier ** (failures - 1);
-  return Math.min(delay, Math.max(retry.maxIntervalMs, retry.intervalMs));
 }

@@ -9,9 +9,12 @@ import { createEndpointClient } from '../../../kube/client.js';
 import type { Endpoint } from '../../../kube/transport.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
+import { versionOf } from '../../../kube/list-and-watch.js';
+import type { WatchEvent } from '../../../kube/watch.js';
 import { causesOf } from '../../core/causes.js';
 import { EgressRefused } from '../../core/egress.js';
 import type { EgressPolicy } from '../../core/egress.js';
+import type { Peer } from './contact.js';
 import type { AttemptResult } from './handler.js';
 import { KUBECONFIG_USER } from '../../core/kube-errors.js';
 import { readSecretKey } from '../../core/secrets.js';
@@ -26,6 +29,7 @@ export interface TargetConnection {
   server: URL;
   /** The action's identity on that cluster, for messages. */
   identity: string;
+  peer: Peer;
 }
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
@@ -44,24 +48,24 @@ export interface TargetConnector {
 
 interface Opened {
   target: TargetConnection;
-  agent: Agent;
+  /** Closes the connections once their requests have ended. */
+  close: () => void;
 }
 
 /** Size of the LRU cache of cluster connections. */
 const MAX_CLUSTERS = 64;
-const DEFAULT_KEY = 'kubeconfig';
+export const DEFAULT_KUBECONFIG_KEY = 'kubeconfig';
 
 /** @param traceRequest records requests to target clusters in their action's trace; by default they are not traced */
 export function createTargetConnector(egress: EgressPolicy, traceRequest?: TraceRequest): TargetConnector {
   const known = new LRUCache<string, Opened>({
     max: MAX_CLUSTERS,
-    // Lets in-flight requests finish.
-    dispose: ({ agent }) => void agent.close().catch(() => undefined),
+    dispose: ({ close }) => close(),
   });
   return {
     async open({ kubeconfigSecretRef }, scope, reader) {
       const name = renderString(kubeconfigSecretRef.name, scope);
-      const key = kubeconfigSecretRef.key ?? DEFAULT_KEY;
+      const key = kubeconfigSecretRef.key ?? DEFAULT_KUBECONFIG_KEY;
       const where = `Secret ${reader.namespace}/${name}`;
       const read = await readSecretKey({ name, key }, 'referenced by target.kubeconfigSecretRef', reader);
       if ('kind' in read) return read;
@@ -78,7 +82,7 @@ export function createTargetConnector(egress: EgressPolicy, traceRequest?: Trace
       const { cluster } = config;
       const refused = egress.refuse(cluster.server);
       if (refused !== undefined) return failed('EgressRefused', refusalText(cluster, where, refused));
-      const connection = connect(cluster, where, { egress, traceRequest });
+      const connection = connect(cluster, { where, secret: name }, { egress, traceRequest });
       known.set(id, connection);
       return connection.target;
     },
@@ -87,21 +91,24 @@ export function createTargetConnector(egress: EgressPolicy, traceRequest?: Trace
 
 function connect(
   cluster: TargetCluster,
-  where: string,
+  { where, secret }: { where: string; secret: string },
   { egress, traceRequest }: { egress: EgressPolicy; traceRequest: TraceRequest | undefined },
 ): Opened {
-  const agent = new Agent({
-    // The address is checked on every connection, because a name may resolve differently later.
-    connect: egress.connector({ insecure: false, onConnect: () => undefined, tls: cluster.tls }),
-    // A running Job holds two: one watch for itself, and one for its pods.
-    connections: 32,
-  });
+  // The address is checked on every connection, because a name may resolve differently later.
+  const connector = egress.connector({ insecure: false, onConnect: () => undefined, tls: cluster.tls });
+  // The number of connections has no limit, which watches would use up. The worker's slots bound it.
+  let agent: Agent | undefined;
+  const close = (): void => {
+    agent?.close().catch(() => undefined);
+    agent = undefined;
+  };
   const headers: Record<string, string> = {};
   if (cluster.token !== undefined) headers.authorization = `Bearer ${cluster.token}`;
   const endpoint: Endpoint = {
     server: cluster.server.href.replace(/\/+$/, ''),
     name: `cluster "${cluster.name}" from ${where}`,
-    authenticate: () => Promise.resolve({ headers, dispatcher: agent }),
+    authenticate: () =>
+      Promise.resolve({ headers, dispatcher: (agent ??= new Agent({ connect: connector })) }),
     explain(error) {
       const refused = causesOf(error).find((link) => link instanceof EgressRefused);
       if (refused === undefined) return undefined;
@@ -111,8 +118,42 @@ function connect(
       });
     },
   };
-  const kube = createEndpointClient(endpoint, traceRequest && { traceRequest });
-  return { agent, target: { kube, server: cluster.server, identity: `${KUBECONFIG_USER} in ${where}` } };
+  // If one connection has gone silent, the idle ones probably have too.
+  const kube = withShortWatches(createEndpointClient(endpoint, traceRequest && { traceRequest }), close);
+  const { server } = cluster;
+  const peer: Peer = { kind: 'Cluster', name: server.host, secret };
+  return { close, target: { kube, server, peer, identity: `${KUBECONFIG_USER} in ${where}` } };
+}
+
+const SHORT_WATCH = { timeoutSeconds: 4, timeoutMs: 6_000 };
+/** A watch that ends sooner was not ended by its timeout, and is left to the caller. */
+const MIN_WATCH_MS = 2_000;
+
+/**
+ * A silent connection looks like a watch without events. So the server is asked to end each watch after a few seconds,
+ * and one that outlasts this has failed. The caller sees one long watch, with a bookmark at each renewal.
+ */
+function withShortWatches(kube: KubeClient, onFailure: () => void): KubeClient {
+  return {
+    ...kube,
+    async *watch<T>(...[type, options]: Parameters<KubeClient['watch']>): AsyncGenerator<WatchEvent<T>> {
+      let { resourceVersion } = options;
+      try {
+        for (;;) {
+          const start = Date.now();
+          for await (const event of kube.watch<T>(type, { ...options, ...SHORT_WATCH, resourceVersion })) {
+            resourceVersion = versionOf(event) ?? resourceVersion;
+            yield event;
+          }
+          if (Date.now() - start < MIN_WATCH_MS) return;
+          yield { type: 'BOOKMARK', object: { metadata: { resourceVersion } } };
+        }
+      } catch (error) {
+        if (error instanceof KubeError && error.code === 0) onFailure();
+        throw error;
+      }
+    },
+  };
 }
 
 const refusalText = (cluster: TargetCluster, where: string, why: string): string =>

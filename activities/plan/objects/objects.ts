@@ -53,6 +53,21 @@ export function isDeepSubset(part: unknown, whole: unknown): boolean {
   return Object.entries(part).every(([key, value]) => isDeepSubset(value, whole[key]));
 }
 
+/** Like `isDeepSubset`, but the items of a list may also have more fields, because the API server adds defaults. */
+export function matchesManifest(manifest: unknown, live: unknown): boolean {
+  if (Array.isArray(manifest)) {
+    return (
+      Array.isArray(live) &&
+      live.length === manifest.length &&
+      manifest.every((item, index) => matchesManifest(item, live[index]))
+    );
+  }
+  if (!isObject(manifest)) return manifest === live;
+  return (
+    isObject(live) && Object.entries(manifest).every(([key, value]) => matchesManifest(value, live[key]))
+  );
+}
+
 /** Gets an object. Returns undefined if it does not exist or its kind is not served. */
 export async function getObjectIfServed(
   kube: KubeClient,

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError, isRetryable } from '../../../kube/error.js';
-import { listAndWatch } from '../../../kube/list-and-watch.js';
+import { isResourceVersionExpired, listAndWatch } from '../../../kube/list-and-watch.js';
 import { startLongTimer } from '../../../kube/long-timer.js';
 import type { KubeObject } from '../../../kube/object.js';
 
@@ -13,6 +13,8 @@ export interface WatchSelection {
   /** Restricts the selection to the object with this name. */
   name?: string | undefined;
   labelSelector?: string | undefined;
+  /** Throws if the cluster does not answer. By default the watch is opened again. */
+  endsOnOutage?: boolean | undefined;
 }
 
 export interface ObserveOptions {
@@ -129,6 +131,7 @@ async function streamByWatch(
       return { items, version: metadata.resourceVersion };
     },
     watch: (version) => kube.watch(type, { ...options, resourceVersion: version }),
+    shouldRetry: selection.endsOnOutage === true ? isResourceVersionExpired : undefined,
     backoff: { minMs: RETRY_INTERVAL_MS, maxMs: RETRY_INTERVAL_MS },
     signal,
   });

@@ -9,6 +9,8 @@ export interface WatchOwner {
   kube: KubeClient;
   /** Identifies the identity and the cluster, for example by user name and server address. */
   id: string;
+  /** On a target cluster, a shared watch ends at its first failure, so that each wait notices and reports an outage. */
+  isTarget?: boolean;
 }
 
 /** Shares watches among many waits for single objects. */
@@ -73,7 +75,7 @@ export function createWatchPool(): WatchPool {
     runOutsideTrace(
       streamObjects,
       owner.kube,
-      { apiVersion, kind, namespace },
+      { apiVersion, kind, namespace, endsOnOutage: owner.isTarget },
       shared.stop.signal,
       (objects, changed) => {
         shared.objects = objects;

@@ -38,11 +38,11 @@ export function createPreflightActivities(deps: ActivityDeps): PreflightActiviti
           return { kind: 'failed', reason: 'NotSealed', message: error.message };
         throw error;
       }
-      return checkSnapshot(run, checkDeps);
+      return checkSnapshot(run, checkDeps, 'run');
     },
     async checkReadiness(input) {
       await assertSealedInput(input, { sealer, purpose: 'readiness', covered: sealedReadinessInput });
-      const outcome = await checkSnapshot(input.run, checkDeps);
+      const outcome = await checkSnapshot(input.run, checkDeps, 'readiness');
       return { outcome, seal: sealer.seal('readiness', sealedReadinessResult(input.workflowId, outcome)) };
     },
   };

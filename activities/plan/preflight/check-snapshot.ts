@@ -13,11 +13,14 @@ import { SnapshotError } from '../attempt/snapshots.js';
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { preflight } from './preflight.js';
 import { summarizePreflight } from './report.js';
+import { predictOutage } from './survey.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
   snapshots: SnapshotStore;
   egress: EgressPolicy;
 }
+
+type Purpose = 'run' | 'readiness';
 
 const HEARTBEAT_MS = 2000;
 
@@ -26,14 +29,18 @@ const HEARTBEAT_MS = 2000;
  * @throws CancelledFailure if the activity is cancelled; KubeError if the snapshot or the policies are temporarily
  *   unreadable
  */
-export async function checkSnapshot(run: RunIdentity, deps: SnapshotCheckDeps): Promise<PreflightOutcome> {
+export async function checkSnapshot(
+  run: RunIdentity,
+  deps: SnapshotCheckDeps,
+  purpose: Purpose,
+): Promise<PreflightOutcome> {
   const monitor = startAttemptMonitor({
     timeoutMs: PREFLIGHT_MS,
     details: () => undefined,
     heartbeats: steadyHeartbeats(HEARTBEAT_MS),
   });
   try {
-    const outcome = await checkAsAccount(run, monitor.signal, deps);
+    const outcome = await checkAsAccount(run, monitor.signal, deps, purpose);
     // Only after a timeout are the unchecked actions a result. Otherwise the next attempt checks them.
     const aborted = monitor.signal.reason as AbortReason | undefined;
     if (aborted === 'cancelled') throw new CancelledFailure('the preflight was cancelled');
@@ -51,19 +58,31 @@ async function checkAsAccount(
   run: RunIdentity,
   signal: AbortSignal,
   deps: SnapshotCheckDeps,
+  purpose: Purpose,
 ): Promise<PreflightOutcome> {
   const account = await openPlanAccount(run, signal, deps);
   if ('reason' in account) return failed(account.reason, account.message);
   const snapshot = await deps.snapshots.read(run.snapshot);
+  const assumeDown = purpose === 'run' ? snapshot.assumeDown : snapshot.plan.spec.readiness?.assumeDown;
+  const outage =
+    assumeDown &&
+    (await predictOutage(snapshot, assumeDown, { kube: account.kube, definitions: account.kube, signal }));
+  if (purpose === 'run' && outage?.forecast.verdict === 'Invalid')
+    return failed('InvalidField', `spec.assumeDown: ${outage.forecast.message}`);
   const actions = await preflight({
     snapshot,
     namespace: run.namespace,
     ...account,
     egress: deps.egress,
     skipsSites: true,
+    // Readiness also checks a Planned run, with every target.
+    leaveOut: purpose === 'run' ? outage?.leaveOut : undefined,
     signal,
   });
-  return summarizePreflight(actions, snapshot);
+  const outcome = summarizePreflight(actions, snapshot);
+  return outage === undefined
+    ? outcome
+    : { ...outcome, report: { ...outcome.report, outage: outage.forecast } };
 }
 
 const failed = (reason: string, message: string): PreflightOutcome => ({ kind: 'failed', reason, message });

@@ -16,7 +16,7 @@ import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import { mergeStageParameters, resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
-import type { ActionType } from '../../../api/plan/types.js';
+import type { Action, ActionType } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { evaluateWhen } from '../../../api/plan/when/when.js';
 import type { KubeClient } from '../../../kube/client.js';
@@ -38,6 +38,7 @@ import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
 import { workflowLabel } from '../../../api/plan/progress.js';
 import { hasNoItems } from '../../../api/plan/snapshot/references.js';
+import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from './tolerated.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
 export { listOwnEndpoints } from '../../core/own-endpoints.js';
@@ -63,6 +64,8 @@ export interface PreflightOptions {
   listsUnknown?: boolean;
   /** Whether actions with a `site` are left untried, because only that site's workers can reach their targets. */
   skipsSites?: boolean;
+  /** The positions of the actions that an assumed outage affects. They are not tried. */
+  leaveOut?: ReadonlySet<string> | undefined;
   /** Once it is aborted, every remaining action has the problem `Timeout`. */
   signal: AbortSignal;
 }
@@ -83,23 +86,16 @@ export interface ActionPreflight {
 /** Timeout for checking one action. */
 const ACTION_MS = 30_000;
 
+const checkMsOf = (action: Action, snapshot: Snapshot): number =>
+  isTolerated(action, snapshot) ? toleratedCheckMs(action) : ACTION_MS;
+
 /** Checks all actions of a plan in the order they are defined. */
 export async function preflight(options: PreflightOptions): Promise<ActionPreflight[]> {
   const { snapshot } = options;
   const results: ActionPreflight[] = [];
   const predicted = createPredictedEffects();
   const targets = createTargetConnector(options.egress);
-  const run: RunIdentity = {
-    cluster: 'preflight',
-    namespace: options.namespace,
-    name: `${snapshot.plan.name}-preflight`.slice(-63),
-    uid: randomUUID(),
-    plan: snapshot.plan,
-    operation: 'Execute',
-    ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
-    runMode: snapshot.runMode,
-    snapshot: { name: '', namespace: '', digest: '', parts: 0 },
-  };
+  const run = buildPreflightRun(options);
   for (const [stage, { name, workflows, when }] of snapshot.plan.spec.stages.entries()) {
     const skipsStage = when !== undefined && isStageConditionFalse(when, snapshot);
     for (const [workflow, reference] of workflows.entries()) {
@@ -120,17 +116,17 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
           writes: [],
         };
         results.push(result);
-        const untried = explainUntried(body, { skipsStage, leftOut: found?.skipped }, options);
-        if (untried !== undefined) {
-          result.findings.push(untried);
-          continue;
-        }
-        await withBoundedSignal(options.signal, ACTION_MS, (signal) =>
-          tryAction(buildPreflightAttempt(run, at, body, { ...options, signal }), result, predicted, {
-            ...options,
-            targets,
-          }),
-        );
+        const untried = explainUntried(body, { at: result.at, skipsStage, leftOut: found?.skipped }, options);
+        if (untried === undefined) {
+          result.findings.push(...warnOfToleratedOutputs(body, found?.spec.actions ?? [], snapshot));
+          await withBoundedSignal(options.signal, checkMsOf(body.action, snapshot), (signal) =>
+            tryAction(buildPreflightAttempt(run, at, body, { ...options, signal }), result, predicted, {
+              ...options,
+              targets,
+            }),
+          );
+        } else result.findings.push(untried);
+        if (isTolerated(body.action, snapshot)) result.findings = result.findings.map(tolerate);
         // Many actions need no I/O, and a worker must keep sending heartbeats meanwhile.
         await setImmediate();
       }
@@ -139,8 +135,20 @@ export async function preflight(options: PreflightOptions): Promise<ActionPrefli
   return results;
 }
 
+const buildPreflightRun = ({ snapshot, namespace }: PreflightOptions): RunIdentity => ({
+  cluster: 'preflight',
+  namespace,
+  name: `${snapshot.plan.name}-preflight`.slice(-63),
+  uid: randomUUID(),
+  plan: snapshot.plan,
+  operation: 'Execute',
+  ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
+  runMode: snapshot.runMode,
+  snapshot: { name: '', namespace: '', digest: '', parts: 0 },
+});
+
 /** A condition that depends on the phases of other stages does not skip the stage. */
-function isStageConditionFalse(when: string, snapshot: Snapshot): boolean {
+export function isStageConditionFalse(when: string, snapshot: Snapshot): boolean {
   const merged = mergeStageParameters(snapshot);
   const result = evaluateWhen(when, {
     params: merged.values,
@@ -157,10 +165,11 @@ function isStageConditionFalse(when: string, snapshot: Snapshot): boolean {
 /** Returns the finding for an action that is not tried at all. */
 function explainUntried(
   { action }: ActionBody,
-  { skipsStage, leftOut = [] }: { skipsStage: boolean; leftOut?: readonly string[] },
-  { snapshot, skipsSites, signal }: PreflightOptions,
+  { at, skipsStage, leftOut = [] }: { at: string; skipsStage: boolean; leftOut?: readonly string[] },
+  { snapshot, skipsSites, leaveOut, signal }: PreflightOptions,
 ): PreflightFinding | undefined {
   if (skipsStage) return untriedFinding('the condition (when) of its stage is false with these parameters');
+  if (leaveOut?.has(at) === true) return untriedFinding('it depends on what is assumed to be down');
   // A check without a mode covers the hooks of all modes.
   const skip = snapshot.mode === undefined ? undefined : findModeSkip(action, snapshot, leftOut);
   if (skip !== undefined) return untriedFinding(skip.message);
@@ -190,7 +199,7 @@ function buildPreflightAttempt(
   run: RunIdentity,
   at: ActionTask['at'],
   { action, params, untyped, manager = '' }: ActionBody,
-  { kube, identity, policy, signal }: PreflightOptions,
+  { kube, identity, policy, signal, snapshot }: PreflightOptions,
 ): Attempt {
   return {
     task: {
@@ -200,7 +209,7 @@ function buildPreflightAttempt(
       round: 0,
       name: action.name,
       type: action.type as ActionType,
-      timeoutMs: ACTION_MS,
+      timeoutMs: checkMsOf(action, snapshot),
       retry: { limit: 0, intervalMs: 0, backoffMultiplier: 1, maxIntervalMs: 0 },
       outputs: {},
       phases: {},
@@ -345,7 +354,11 @@ function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
     return { level: 'problem', reason, message };
   }
   if (attempt.signal.aborted) {
-    return { level: 'problem', reason: 'Timeout', message: `no response within ${ACTION_MS / 1000} s` };
+    return {
+      level: 'problem',
+      reason: 'Timeout',
+      message: `no response within ${attempt.task.timeoutMs / 1000} s`,
+    };
   }
   throw error;
 }

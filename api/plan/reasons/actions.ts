@@ -106,8 +106,8 @@ export const NETWORK_ACTIONS: ReasonGroup = {
     ],
     TooManyRedirects: ['The endpoint redirected the request too often.', 'Use the final URL in the action.'],
     Unreachable: [
-      'The connection failed before the request was sent.',
-      'Check the address, DNS and network policies.',
+      'A host, a target cluster or the workers of a site did not answer.',
+      'Check the address, DNS and network policies. To go on without it, skip the action with `--force`.',
     ],
   },
 };

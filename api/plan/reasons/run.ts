@@ -88,7 +88,7 @@ export const RUN_ENDED: ReasonGroup = {
       'No action succeeded, and none was skipped on purpose.',
       'Check the reasons of the skipped actions.',
     ],
-    Preempted: ['A real run of the plan cancelled the drill.'],
+    Preempted: ['Another run took over: a real run from a drill, or an Emergency run with `spec.preempt`.'],
     PreflightFailed: [
       'The check of the actions did not finish.',
       "Check the message and the worker's log, then try again.",

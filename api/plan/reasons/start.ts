@@ -51,7 +51,11 @@ export const NOT_STARTED: ReasonGroup = {
     NotAuthorized: ['The user lacks a permission.', 'Grant the RBAC verb that the message names.'],
     PlanBusy: [
       'Another execution holds the lock of the plan.',
-      'Wait for that execution or cancel it, then create a new one.',
+      'Wait for that execution or cancel it, then create a new one. An Emergency run can take the plan with `--preempt`.',
+    ],
+    PreemptionRefused: [
+      'The run that holds the plan has just preempted another, or cannot be stopped.',
+      'Follow the message. Nothing was changed.',
     ],
     PlanChanged: [
       'The plan or its workflows changed after the proposal was made.',

@@ -7,6 +7,7 @@ import { cel, conditionsSchema, objectReferenceSchema, PRESERVE, time } from '..
 import { parameterSchema } from './common.js';
 import { proposalSpecSchema, proposalStatusSchema } from './proposal.js';
 import { objectivesStatusSchema } from './objectives.js';
+import { assumeDownSchema, outageStatusFields, unreachableSchema } from './outage.js';
 import { preflightReportSchema } from './preflight.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillStatusFields } from './drill.js';
@@ -54,6 +55,13 @@ export const executionSpecSchema = z
       .boolean()
       .optional()
       .describe('Drill: never start unless the plan has spec.drill, which fences it (default false).'),
+    assumeDown: assumeDownSchema
+      .optional()
+      .describe('Preview of an Emergency run: hosts, kubeconfig Secrets and sites to treat as down.'),
+    preempt: z
+      .boolean()
+      .optional()
+      .describe('Emergency: take the plan from the run that holds it. Needs reason, and the verb override.'),
     rerun: z
       .enum(['Allowed'])
       .optional()
@@ -208,6 +216,7 @@ export const actionStatusSchema = z
       .int()
       .optional()
       .describe("How many of the workflow's paramOverrides applied to the action."),
+    unreachable: unreachableSchema.optional(),
     outputs: actionOutputsSchema.optional(),
     clusterStatuses: z
       .array(clusterActionStatusSchema)
@@ -341,9 +350,11 @@ export const executionStatusSchema = z
       .describe('Revert: actions not undone, as stage/workflow/action.'),
     ...steeringStatusFields,
     ...drillStatusFields,
+    ...outageStatusFields,
     cancelRequest: z
       .object({
-        requestedBy: z.string().optional().describe('Who requested it (self-reported, not verified).'),
+        requestedBy: z.string().optional().describe('Who requested it.'),
+        verified: z.boolean().optional().describe('Whether admission authenticated that user.'),
         reason: z.string().optional().describe('The reason given.'),
         via: z
           .string()

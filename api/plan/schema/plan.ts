@@ -144,6 +144,10 @@ export const executionRecordSchema = z
       .describe('Where it was started in Temporal; outlives the execution.'),
     ...measuredRecordFields,
     revertOf: z.string().optional().describe('Revert: UID of the execution that it undoes.'),
+    preemptedBy: z
+      .object({ name: z.string().describe('Its name.'), uid: z.string().describe('Its UID.') })
+      .optional()
+      .describe('The execution that took the plan from this one.'),
   })
   .describe('One execution of the plan.');
 /** An entry in a plan's history (bcs-drplan-controller: ExecutionRecord, plus `uid`, `mode` and `revertOf`). */

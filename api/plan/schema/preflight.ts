@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { outageForecastSchema } from './outage.js';
 
 /** Maximum number of problems and warnings in a preflight report (O4.9). */
 export const MAX_PREFLIGHT_FINDINGS = 100;
@@ -41,6 +42,7 @@ export const preflightReportSchema = z
       .optional()
       .describe('The first 100 findings: problems, then warnings.'),
     omitted: z.int().min(0).optional().describe('Number of further findings that are not listed.'),
+    outage: outageForecastSchema.optional(),
   })
   .describe('Result of checking every action without running it.');
 export type PreflightReport = z.infer<typeof preflightReportSchema>;

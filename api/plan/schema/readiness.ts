@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { duration, time } from '../../core/schema.js';
 import { parameterSchema } from './common.js';
+import { assumeDownSchema, outageForecastSchema } from './outage.js';
 import { actionFindingSchema } from './preflight.js';
 
 /** Maximum number of findings in a plan's status (O5.1). */
@@ -15,6 +16,11 @@ export const readinessSpecSchema = z
       .max(1000)
       .optional()
       .describe("Parameters for the checks, in place of an execution's."),
+    assumeDown: assumeDownSchema
+      .optional()
+      .describe(
+        'Hosts, kubeconfig Secrets and sites without which an Emergency run must still recover in time.',
+      ),
     gate: z
       .boolean()
       .optional()
@@ -25,7 +31,9 @@ export type ReadinessSpec = z.infer<typeof readinessSpecSchema>;
 
 export const readinessCheckSchema = z
   .object({
-    name: z.string().describe('PlanValid, ActionsAccepted, DrillRecent, DrillWithinRTO or DataWithinRPO.'),
+    name: z
+      .string()
+      .describe('PlanValid, ActionsAccepted, SurvivesOutage, DrillRecent, DrillWithinRTO or DataWithinRPO.'),
     status: z.enum(['True', 'False', 'Unknown']).describe('True, False or Unknown.'),
     required: z.boolean().describe('Whether RecoveryReady is False when this check is.'),
     message: z.string().describe('Human-readable details.'),
@@ -42,6 +50,7 @@ export const readinessStatusSchema = z
       .max(MAX_READINESS_FINDINGS)
       .optional()
       .describe('The first 20 findings of the preflight: problems, then warnings.'),
+    outage: outageForecastSchema.optional(),
     inputDigest: z
       .string()
       .optional()

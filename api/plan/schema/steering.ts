@@ -24,7 +24,7 @@ const paramValues = (text: string) => z.looseObject({}).meta(PRESERVE).describe(
 export const interventionSchema = z
   .object({
     id: z.string().describe('ID of the request.'),
-    verb: z.string().describe('pause, resume, retry, skip, abort or clean-up.'),
+    verb: z.string().describe('pause, resume, retry, skip, abort, clean-up, force-cancel or preempt.'),
     at: z.string().optional().describe('Position of the workflow or action, such as 1/0/2.'),
     user: z.string().describe('Who requested it.'),
     verified: z.boolean().describe('Whether admission authenticated the user.'),

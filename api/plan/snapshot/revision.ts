@@ -10,10 +10,11 @@ import type { Snapshot } from './snapshot-types.js';
 import { drillSpecOf } from '../drill/fenced.js';
 
 /** Returns 3 if a snapshot uses a field that release 0.2.0 would ignore, and otherwise 2 if 0.1.0 would. */
-export function findRequiredRevision({ plan, workflows, runMode }: Snapshot): 2 | 3 | undefined {
+export function findRequiredRevision({ plan, workflows, runMode, assumeDown }: Snapshot): 2 | 3 | undefined {
   const actions = Object.values(workflows).flatMap(({ spec }) => spec.actions);
   const withRollbacks = [...actions, ...actions.flatMap((action) => rollbackOf(action) ?? [])];
-  if (withRollbacks.some((action) => usesAnyField(action, 'revision3Fields'))) return 3;
+  if (assumeDown !== undefined || withRollbacks.some((action) => usesAnyField(action, 'revision3Fields')))
+    return 3;
   const needsRevision2 =
     plan.spec.steering !== undefined ||
     drillSpecOf({ plan, runMode }) !== undefined ||

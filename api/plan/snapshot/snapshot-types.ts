@@ -51,4 +51,6 @@ export interface Snapshot {
   operation: 'Execute' | 'Revert';
   mode?: Mode;
   runMode: string;
+  /** Only in a preview. */
+  assumeDown?: string[];
 }

@@ -69,7 +69,7 @@ export function takeSnapshot(input: {
       }
     }
   }
-  const { runMode = 'Planned', previewOf = 'Planned' } = execution.spec;
+  const { runMode = 'Planned', previewOf = 'Planned', assumeDown } = execution.spec;
   const snapshot: Snapshot = {
     plan: {
       name: plan.metadata.name,
@@ -88,6 +88,7 @@ export function takeSnapshot(input: {
     ...(execution.spec.mode === undefined ? {} : { mode: execution.spec.mode }),
     // A preview checks the run that it stands for.
     runMode: runMode === 'Preview' ? previewOf : runMode,
+    ...(assumeDown !== undefined && { assumeDown }),
   };
   return { snapshot: expandForEach(snapshot), missing: [...missing] };
 }

@@ -15,6 +15,9 @@ export const steerAnnotation = (verb: SteerVerb): string => `${GROUP}/${verb}`;
 /** The annotation in which admission records the requests. */
 export const REQUESTS_ANNOTATION = `${GROUP}/requests`;
 
+/** The verb and the ID of a forced cancel in the audit trail. */
+export const FORCED_CANCEL = 'force-cancel';
+
 export const MAX_REASON_LENGTH = 500;
 
 /** The value of a request's annotation (O1.2). */
@@ -25,7 +28,7 @@ export interface SteerArguments {
   /** The round of the failure that the user saw. A request for another round is refused. */
   round?: number;
   params?: Record<string, Scalar>;
-  /** Changes parameters although a failed action may have had an effect. */
+  /** A retry changes parameters although a failed action may have had an effect. A skip gives up a running action. */
   force?: boolean;
 }
 
@@ -86,7 +89,7 @@ const FIELDS_BY_VERB: Record<SteerVerb, readonly Field[]> = {
   resume: ['reason'],
   'clean-up': ['reason'],
   retry: ['reason', 'at', 'round', 'params', 'force'],
-  skip: ['reason', 'at', 'round'],
+  skip: ['reason', 'at', 'round', 'force'],
   abort: ['reason', 'at', 'round'],
 };
 

@@ -16,7 +16,9 @@ export type SteerTarget =
   /** An action that has not started. */
   | { kind: 'pending'; action: ActionStatus; position: string }
   /** A running Wait action. */
-  | { kind: 'wait'; action: ActionStatus; position: string };
+  | { kind: 'wait'; action: ActionStatus; position: string }
+  /** Any other running action, for a forced skip. */
+  | { kind: 'running'; action: ActionStatus; position: string };
 
 export const NOT_WHILE_UNDOING: Refusal = {
   reason: 'NotWhileUndoing',
@@ -70,7 +72,9 @@ export function findSteerTarget(
   const isPending = action.phase === 'Pending' || (isWaiting && BLOCKED_BY_FAILURE.has(action.reason));
   const placed = { action, position: positionOf({ ...position, action: position.action }) };
   return (
-    (verb === 'skip' && request.round === undefined ? findSkipTarget(placed, isPending) : undefined) ??
+    (verb === 'skip' && request.round === undefined
+      ? findSkipTarget(placed, isPending, request)
+      : undefined) ??
     stateChanged(`action "${action.name}" at ${at} is ${action.phase} and does not wait for a decision`)
   );
 }
@@ -78,6 +82,7 @@ export function findSteerTarget(
 function findSkipTarget(
   placed: { action: ActionStatus; position: string },
   isPending: boolean,
+  { force }: TargetedRequest,
 ): SteerTarget | Refusal | undefined {
   const { action } = placed;
   const isRunning = action.phase === 'Running';
@@ -85,10 +90,11 @@ function findSkipTarget(
     return approvalNotSkippable(`approval "${action.name}" has not been answered; approve or reject it`);
   if (isPending) return { kind: 'pending', ...placed };
   if (!isRunning) return undefined;
-  return action.type === 'Wait'
-    ? { kind: 'wait', ...placed }
+  if (action.type === 'Wait') return { kind: 'wait', ...placed };
+  return force === true
+    ? { kind: 'running', ...placed }
     : stateChanged(
-        `action "${action.name}" is running, and only a running Wait can be skipped; wait for its timeout or cancel the run`,
+        `action "${action.name}" is running, and only a running Wait can be skipped; to give it up with an unknown effect, repeat the request with --force, or "force": true in the annotation`,
       );
 }
 

@@ -48,6 +48,7 @@ function checkExecutionSpec(spec: DRPlanExecutionSpec): Problem[] {
     ...checkRequestedAt(spec),
     ...checkMode(spec),
     ...checkRunMode(spec),
+    ...checkPreemptReason(spec),
     ...checkProposalSpec(spec.approval),
     ...(spec.operationType === 'Revert' ? checkRevert(spec) : checkExecute(spec)),
   ];
@@ -87,12 +88,14 @@ function checkMode({ mode, operationType, params = [] }: DRPlanExecutionSpec): P
   return problems;
 }
 
-/** These are errors, because a user who sets such a field relies on the run to change nothing real. */
+/** These are errors, because a user who sets such a field relies on its effect. */
 function checkRunMode({
   operationType,
   runMode = 'Planned',
   previewOf,
   requireFence,
+  preempt,
+  assumeDown,
 }: DRPlanExecutionSpec): Problem[] {
   const isExecute = operationType === 'Execute';
   const needs = (field: string, mode: string): Problem =>
@@ -107,8 +110,17 @@ function checkRunMode({
       : []),
     ...(previewOf !== undefined && runMode !== 'Preview' ? [needs('previewOf', 'Preview')] : []),
     ...(requireFence === true && (runMode !== 'Drill' || !isExecute) ? [needs('requireFence', 'Drill')] : []),
+    ...(assumeDown !== undefined && previewOf !== 'Emergency'
+      ? [needs('assumeDown', 'Preview and previewOf Emergency')]
+      : []),
+    ...(preempt === true && (runMode !== 'Emergency' || !isExecute) ? [needs('preempt', 'Emergency')] : []),
   ];
 }
+
+const checkPreemptReason = ({ preempt, reason = '' }: DRPlanExecutionSpec): Problem[] =>
+  preempt === true && reason.trim() === ''
+    ? [error('spec.reason', 'InvalidField', 'is missing; spec.preempt needs a reason for the audit trail')]
+    : [];
 
 function checkRevert(spec: DRPlanExecutionSpec): Problem[] {
   const path = 'spec.revertExecutionRef';

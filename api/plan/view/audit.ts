@@ -70,8 +70,10 @@ function listCancel(
   { trustsStamps = false }: ViewerOptions,
 ): AuditEntry[] {
   if (status?.cancelRequest === undefined) return [];
-  const { time, requestedBy, reason, via } = status.cancelRequest;
-  // Anyone who can reach Temporal can send the signal with any name, so the name counts only if admission recorded it too.
+  const { time, requestedBy, reason, via, verified } = status.cancelRequest;
+  // A preemption has an entry of its own, with its user.
+  if (via === 'Preemption' && status.preemptedBy !== undefined) return [];
+  // A status of release 0.2.0 has no verdict on the user.
   const isStamped =
     requestedBy !== undefined && requestedBy === metadata.annotations?.[ANNOTATIONS.cancelRequestedBy];
   return [
@@ -79,7 +81,7 @@ function listCancel(
       time,
       verb: 'cancel',
       user: requestedBy,
-      verified: trustsStamps && isStamped,
+      verified: verified ?? (trustsStamps && isStamped),
       comment: reason,
       result: 'Applied',
       message: via && `via ${via}`,

@@ -1,3 +1,4 @@
+import { buildCancelAnnotations } from '../../core/cancel.js';
 import { ANNOTATIONS } from '../../core/group.js';
 import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewOperation } from '../../core/view-model.js';
@@ -6,6 +7,7 @@ import {
   optionalText,
   readTextInput,
   toAnnotationWrites,
+  toWrites,
 } from '../../core/view-parts.js';
 import type { ViewerOptions } from '../../core/view-parts.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
@@ -16,6 +18,7 @@ import {
   buildSteerOperation,
   isFencedDrill,
   listFailureAnswers,
+  listForcedSkips,
   listRequestPermissions,
   listWaitSkips,
 } from './steering.js';
@@ -23,7 +26,7 @@ import type { RunWait } from './waits.js';
 
 /**
  * Lists what a user can do with a run. The answers to its waits come first, in the order of the waits. Each ID is also the
- * name of a CLI command, except `retry-with-params`.
+ * name of a CLI command, except `retry-with-params` and `force-skip`.
  */
 export function listRunOperations(
   execution: DRPlanExecution,
@@ -42,7 +45,7 @@ export function listRunOperations(
     const failure = failures.get(step ?? '');
     return failure === undefined ? [] : listFailureAnswers(execution, failure);
   });
-  if (status.cancelRequest !== undefined) return answers;
+  if (status.cancelRequest !== undefined) return [...answers, ...listForcedSkips(execution)];
   const isSteerable = status.phase === 'Running' && spec.runMode !== 'Preview';
   const canPause = isSteerable && !waits.some(({ kind }) => kind === 'Pause' || kind === 'Hold');
   return [
@@ -50,6 +53,7 @@ export function listRunOperations(
     ...(canPause ? [buildSteerOperation(execution, 'pause')] : []),
     cancel(execution, user),
     ...(isSteerable && spec.operationType === 'Execute' ? listWaitSkips(execution) : []),
+    ...listForcedSkips(execution),
   ];
 }
 
@@ -89,16 +93,19 @@ function cancel(execution: DRPlanExecution, user: string | undefined): ViewOpera
     user !== undefined && user === execution.metadata.annotations?.[ANNOTATIONS.requestedBy];
   return {
     id: 'cancel',
-    label: 'Cancel',
+    label: 'Cancel the run',
     description: isFencedDrill(execution)
       ? 'The drill stops and undoes its changes.'
       : 'The run stops. Completed actions are not undone until the run is reverted.',
     permissions: isRequester
       ? listRequestPermissions(execution)
       : listRequestPermissions(execution, 'cancel'),
-    inputs: [],
+    inputs: [optionalText('reason')],
     isDangerous: true,
-    ...toAnnotationWrites(ANNOTATIONS.cancel, 'true'),
+    ...toWrites((inputs) => ({
+      kind: 'annotations',
+      annotations: buildCancelAnnotations('cancel', readTextInput(inputs, 'reason')),
+    })),
   };
 }
 

@@ -4,6 +4,7 @@ import { conditionProblem, failuresFirst } from '../../core/view-parts.js';
 import type { ActionFinding } from '../schema/preflight.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { findConditionsNeedingAttention } from './conditions.js';
+import { listOutageProblems } from './outage.js';
 
 /** Reasons of `Progressing=False` that a wait already describes. */
 const WAIT_REASONS = new Set(['Paused', 'PausedByUser', 'AwaitingApproval', 'Holding']);
@@ -23,10 +24,17 @@ export function listRunProblems(
   )
     .filter(
       ({ type, reason }) =>
-        reason !== status.reason && !(isWaiting && type === 'Progressing' && WAIT_REASONS.has(reason)),
+        reason !== status.reason &&
+        reason !== 'Unreachable' &&
+        !(isWaiting && type === 'Progressing' && WAIT_REASONS.has(reason)),
     )
     .map((condition) => conditionProblem(condition));
-  return failuresFirst([...causes, ...(status.preflight?.findings ?? []).map(findingProblem), ...conditions]);
+  return failuresFirst([
+    ...listOutageProblems(status),
+    ...causes,
+    ...(status.preflight?.findings ?? []).map(findingProblem),
+    ...conditions,
+  ]);
 }
 
 const stepProblem = ({ id, level, name, tone, reason, message = '', end }: ViewStep): ViewProblem => ({

@@ -14,7 +14,7 @@ import type { PlanVerb } from '../plan-verbs.js';
 import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';
 import { failureRoundOf, type WaitingWorkflow } from '../steering/targets.js';
 import { SECRET_NAME } from '../template/secret-names.js';
-import type { DRPlanExecution } from '../types.js';
+import type { ActionStatus, DRPlanExecution } from '../types.js';
 
 const TEXTS: Record<SteerVerb, Pick<ViewOperation, 'label' | 'description' | 'isDangerous'>> = {
   pause: {
@@ -58,7 +58,7 @@ const listSteerPermissions = (execution: DRPlanExecution, verb: PlanVerb): ViewO
     ? listRequestPermissions(execution, verb, 'drill')
     : listRequestPermissions(execution, verb);
 
-type Target = Pick<SteerArguments, 'at' | 'round'>;
+type Target = Pick<SteerArguments, 'at' | 'round' | 'force'>;
 
 export const buildSteerOperation = (
   execution: DRPlanExecution,
@@ -139,17 +139,31 @@ function suggestParams({ spec, status }: DRPlanExecution): string[] {
   return [...names].filter((name) => !SECRET_NAME.test(name));
 }
 
-/** Offers to skip each running Wait. Any pending action can be skipped too, but a button for each would bury the others. */
-export const listWaitSkips = (execution: DRPlanExecution): ViewOperation[] =>
-  (execution.status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }, stage) =>
+const listRunningActions = ({ status }: DRPlanExecution): (ActionStatus & { at: string })[] =>
+  (status?.stageStatuses ?? []).flatMap(({ workflowExecutions = [] }, stage) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-      actionStatuses.flatMap(({ name, type, phase }, action) =>
-        type === 'Wait' && phase === 'Running'
-          ? {
-              ...buildSteerOperation(execution, 'skip', { at: `${stage}/${workflow}/${action}` }),
-              description: `The run continues although "${name}" has not finished waiting.`,
-            }
-          : [],
+      actionStatuses.flatMap((own, action) =>
+        own.phase === 'Running' ? { ...own, at: `${stage}/${workflow}/${action}` } : [],
       ),
     ),
   );
+
+/** Offers to skip each running Wait. Any pending action can be skipped too, but a button for each would bury the others. */
+export const listWaitSkips = (execution: DRPlanExecution): ViewOperation[] =>
+  listRunningActions(execution)
+    .filter(({ type }) => type === 'Wait')
+    .map(({ name, at }) => ({
+      ...buildSteerOperation(execution, 'skip', { at }),
+      description: `The run continues although "${name}" has not finished waiting.`,
+    }));
+
+/** Offers to give up each action whose target does not answer. */
+export const listForcedSkips = (execution: DRPlanExecution): ViewOperation[] =>
+  listRunningActions(execution)
+    .filter(({ unreachable }) => unreachable !== undefined && execution.spec.operationType === 'Execute')
+    .map(({ name, at }) => ({
+      ...buildSteerOperation(execution, 'skip', { at, force: true }),
+      id: 'force-skip',
+      label: 'Give up',
+      description: `The run goes on without "${name}". Its effect is unknown, and it may still take effect later.`,
+    }));

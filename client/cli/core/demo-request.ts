@@ -2,6 +2,7 @@
 export type DemoSystem =
   | 'plans'
   | 'drill'
+  | 'outage'
   | 'postgres'
   | 'terraform'
   | 'placement'

@@ -47,6 +47,8 @@ export function listNextSteps(
     if (refusal === undefined) commands.push(command);
     else if (operation.id === 'approve') notes.add(`An approver must answer: ${refusal}.`);
   }
+  for (const { step } of view.operations.filter(({ id }) => id === 'force-skip').slice(0, MAX_WAITS))
+    commands.push(`skip ${name}${selectAction(view, step)} --force --reason TEXT`);
   if (notes.size > 0) {
     commands.unshift(`watch ${name}`);
     if (annotations[ANNOTATIONS.requestedBy] === user?.user) commands.push(`cancel ${name}`);

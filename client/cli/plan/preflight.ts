@@ -8,12 +8,14 @@ import type { ActionPreflight } from '../../../activities/plan/preflight/preflig
 import { KubeError } from '../../../kube/error.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { CliError } from '../core/cli-error.js';
+import { CliError, usageError } from '../core/cli-error.js';
 import { runsControlPlane, type ClusterConnection } from '../core/cluster.js';
 import { EXIT } from '../core/exit-codes.js';
 import { keyFor } from './resources.js';
 import { describeProblems } from '../../../api/core/problem.js';
 import { checkForEach } from '../../../api/plan/snapshot/copies.js';
+import type { OutageForecast } from '../../../api/plan/schema/outage.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 
 export interface PreflightRequest {
   plan: DRPlan;
@@ -22,6 +24,7 @@ export interface PreflightRequest {
   params: readonly Parameter[];
   mode?: Mode;
   runMode?: 'Planned' | 'Emergency' | 'Drill';
+  assumeDown?: string[] | undefined;
   /** ServiceAccount in the plan's namespace, used if the plan does not specify one. */
   serviceAccount?: string;
   /** `HOST:PORT` of Temporal, if known. */
@@ -34,6 +37,7 @@ export interface PreflightReport {
   problems: number;
   warnings: number;
   untried: number;
+  outage?: OutageForecast;
 }
 
 /** The user cannot act as the plan's ServiceAccount, although a worker may be able to. */
@@ -51,6 +55,54 @@ export async function preflightPlan(
   const { plan } = request;
   const namespace = plan.metadata.namespace ?? cluster.namespace;
   const { kube, identity } = await impersonatePlanAccount(cluster, namespace, request);
+  const snapshot = await snapshotRequest(cluster, namespace, request);
+  const { signal } = new AbortController();
+  // Loaded on demand: the action code is slow to load, and few commands need it.
+  const { preflight, createPolicyCache } = await import('../../../activities/plan/preflight/preflight.js');
+  const { predictOutage } = await import('../../../activities/plan/preflight/survey.js');
+  const outage =
+    request.assumeDown &&
+    (await predictOutage(snapshot, request.assumeDown, { kube, definitions: cluster.kube, signal }));
+  if (outage?.forecast.verdict === 'Invalid')
+    throw usageError(
+      `--assume-down: ${outage.forecast.message}`,
+      'check the name, and pass the parameters of the run with -p',
+    );
+  const actions = await preflight({
+    snapshot,
+    namespace,
+    kube,
+    identity,
+    policy: await createPolicyCache(cluster.kube).forNamespace(namespace),
+    ...(await resolveEgressPolicy(cluster, request.temporal)),
+    leaveOut: outage?.leaveOut,
+    signal,
+  });
+  const count = (level: string): number =>
+    actions.flatMap(({ findings }) => findings).filter((finding) => finding.level === level).length;
+  const redact = createRedactor(
+    actions.flatMap(({ writes }) => writes.map(({ object }) => object)),
+    [...(plan.spec.globalParams ?? []), ...request.params],
+  );
+  return {
+    identity,
+    actions: actions.map((action) => ({
+      ...action,
+      writes: action.writes.map(({ operation, object }) => ({ operation, object: redact(object) })),
+    })),
+    problems: count('problem'),
+    warnings: count('warning'),
+    untried: count('untried'),
+    ...(outage !== undefined && { outage: outage.forecast }),
+  };
+}
+
+async function snapshotRequest(
+  cluster: ClusterConnection,
+  namespace: string,
+  request: PreflightRequest,
+): Promise<Snapshot> {
+  const { plan } = request;
   const found = new Map(
     (request.workflows ?? []).map((workflow) => [
       `${workflow.metadata.namespace}/${workflow.metadata.name}`,
@@ -95,33 +147,7 @@ export async function preflightPlan(
   );
   if (unusable.length > 0)
     throw new CliError(describeProblems(unusable.slice(0, 1)), { exitCode: EXIT.invalid });
-  // Loaded on demand: the action code is slow to load, and few commands need it.
-  const { preflight, createPolicyCache } = await import('../../../activities/plan/preflight/preflight.js');
-  const actions = await preflight({
-    snapshot,
-    namespace,
-    kube,
-    identity,
-    policy: await createPolicyCache(cluster.kube).forNamespace(namespace),
-    ...(await resolveEgressPolicy(cluster, request.temporal)),
-    signal: new AbortController().signal,
-  });
-  const count = (level: string): number =>
-    actions.flatMap(({ findings }) => findings).filter((finding) => finding.level === level).length;
-  const redact = createRedactor(
-    actions.flatMap(({ writes }) => writes.map(({ object }) => object)),
-    [...(plan.spec.globalParams ?? []), ...request.params],
-  );
-  return {
-    identity,
-    actions: actions.map((action) => ({
-      ...action,
-      writes: action.writes.map(({ operation, object }) => ({ operation, object: redact(object) })),
-    })),
-    problems: count('problem'),
-    warnings: count('warning'),
-    untried: count('untried'),
-  };
+  return snapshot;
 }
 
 /** Reconstructs the workers' egress policy. Their host lists are known only if `up` started them. */

@@ -12,6 +12,7 @@ import type { CommandContext } from '../core/context.js';
 import { EXIT } from '../core/exit-codes.js';
 import { oneLine } from '../core/render/text.js';
 import { AccountUnavailableError, type PreflightRequest } from './preflight.js';
+import { describeForecast } from './render/forecast.js';
 
 const MAX_WAIT_MS = 15 * 60_000;
 const PROGRESS_MS = 15_000;
@@ -62,7 +63,7 @@ export const describePreviewEnd = ({ metadata, status }: DRPlanExecution): strin
 export async function fallBackToPreview(
   context: CommandContext,
   cluster: ClusterConnection,
-  { plan, params, mode, runMode }: PreflightRequest,
+  { plan, params, mode, runMode, assumeDown }: PreflightRequest,
   { error, print }: { error: unknown; print: (line: string) => void },
 ): Promise<PreflightReport> {
   if (!(error instanceof AccountUnavailableError) || runMode === 'Drill') throw error;
@@ -72,11 +73,16 @@ export async function fallBackToPreview(
     params: [...params],
     mode,
     previewOf: runMode,
+    assumeDown,
     reason: 'preflight',
   };
   const preview = await runPreview(context, cluster, { spec });
   const report = preview.status?.preflight;
   if (report === undefined) throw new CliError(describePreviewEnd(preview), { exitCode: EXIT.invalid });
+  if (assumeDown !== undefined && report.outage === undefined)
+    throw new CliError('this installation ignored --assume-down', {
+      hints: ['upgrade its CRDs, bridge and workers'],
+    });
   const { actions, problems, warnings, untried, findings = [], untriedActions = [], omitted = 0 } = report;
   for (const { at, action, level, reason, message } of findings)
     print(oneLine(`${at} ${action} ${level.toLowerCase()}: ${reason}: ${message}`));
@@ -84,6 +90,7 @@ export async function fallBackToPreview(
     print(oneLine(`${at} ${action} not tried: ${message}`));
   const unlisted = omitted + untried - untriedActions.length;
   if (unlisted > 0) print(`and ${unlisted} more`);
+  for (const line of describeForecast(report.outage)) print(line);
   context.terminal.note(
     `${actions} ${actions === 1 ? 'action' : 'actions'}: ${problems} with a problem, ${warnings} with a warning, ${untried} not tried; nothing was changed`,
   );

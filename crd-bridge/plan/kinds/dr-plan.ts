@@ -17,6 +17,7 @@ import { listWorkflowRefs } from './plan-references.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import { preemptDrill } from '../drill/preempt.js';
 import { listLockHolders } from '../lock/drill-lock.js';
+import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
 
 /** Validates plans and releases stale plan locks. */
 export interface PlanKind extends Omit<PlanChecks, 'check' | 'learnMissing'> {
@@ -33,6 +34,7 @@ const ORPHANED_LOCK_CHECK_MS = 5_000;
 export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind {
   const { caches, writer } = deps;
   const { check, learnMissing, ...checks } = createPlanChecks(deps, workflows);
+  const preemptions = createPreemptionStopper(deps);
   // Saves one request per reconcile. The Event is deduplicated in any case.
   const warned = new Set<string>();
 
@@ -60,7 +62,7 @@ export function createPlanKind(deps: DrDeps, workflows: WorkflowKind): PlanKind 
       );
       await labelWithWorkflow(deps, plan);
       warnAboutTriggerAnnotation(plan);
-      return reconcileLocks(deps, plan);
+      return reconcileLocks(deps, preemptions, plan);
     },
   };
 }
@@ -81,9 +83,13 @@ async function labelWithWorkflow(
 }
 
 /** @returns the requeue delay in milliseconds, or undefined for no requeue */
-async function reconcileLocks(deps: DrDeps, plan: DRPlan): Promise<number | undefined> {
+async function reconcileLocks(
+  deps: DrDeps,
+  preemptions: PreemptionStopper,
+  plan: DRPlan,
+): Promise<number | undefined> {
   const latest = (): DRPlan => deps.caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan;
-  const delays: (number | undefined)[] = [];
+  const delays = [await preemptions.reconcile(latest())];
   for (const holder of listLockHolders(latest().status))
     delays.push(await releaseStaleLock(deps, latest(), holder));
   const due = [...delays, await preemptDrill(deps, latest())].filter((ms) => ms !== undefined);

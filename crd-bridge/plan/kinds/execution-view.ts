@@ -14,6 +14,7 @@ import { listOpenReverts } from '../start/revert-target.js';
 import { findApprovalAnswers } from '../status/answers.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { listRequestDeliveries } from '../steering/deliveries.js';
+import { listForcedCancel, readCancelRequest } from '../steering/cancel.js';
 
 export type ExecutionViewDeps = Pick<
   DrDeps,
@@ -42,7 +43,7 @@ export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExe
   const { metadata, status } = execution;
   const annotations = metadata.annotations ?? {};
   const cancelKind = parseCancelAnnotation(annotations);
-  const canceller = findCancelRequester(deps, execution);
+  const cancel = readCancelRequest(deps, execution);
   warnAboutUnknownCancelValue(deps, execution);
   // The workflow ID contains the UID, so it identifies a run of this exact object even if the stamp was removed.
   const ours = status?.temporal?.workflowId === executionWorkflowId(deps.cluster, execution);
@@ -50,19 +51,15 @@ export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExe
   return {
     ...executionRunState(execution),
     ...(ours && status?.temporal !== undefined && { run: status.temporal }),
-    ...(cancelKind !== undefined && {
-      cancel: {
-        via: 'Annotation' as const,
-        ...(canceller !== undefined && { requestedBy: canceller }),
-      },
-    }),
+    ...(cancel !== undefined && { cancel }),
     ...(cancelKind === 'terminate' && {
-      terminate: { reason: `requested by ${canceller ?? 'an unknown user'} on the execution` },
+      terminate: { reason: `requested by ${cancel?.requestedBy ?? 'an unknown user'} on the execution` },
     }),
     ...(cancelKind === 'temporalLost' && { isTemporalLost: true as const }),
     isContinuation:
       // Reconciling an undecided proposal starts nothing, so it needs no slot in the start limiter.
       isUndecidedProposal(execution) ||
+      execution.spec.preempt === true ||
       holdsPlanLock(plan?.status, executionIdentityOf(execution)) ||
       annotations[ANNOTATIONS.nestedIn] !== undefined,
     hasReported:
@@ -74,6 +71,7 @@ export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExe
         about: { answer: answer.at, user: answer.user },
         send: (runId: string) => deps.runs.answer(runId, answer),
       })),
+      ...listForcedCancel(deps, execution, cancel),
       ...listRequestDeliveries(deps, execution),
     ],
     cancelKnown: status?.cancelRequest !== undefined,
@@ -82,18 +80,6 @@ export function buildExecutionView(deps: ExecutionViewDeps, execution: CachedExe
     forceRelease: annotations[ANNOTATIONS.forceDelete] === 'true',
   };
 }
-
-/**
- * Returns the user who set the cancel annotation. Without admission the recorded user could be forged, so none is
- * returned.
- */
-export const findCancelRequester = (
-  deps: Pick<ExecutionViewDeps, 'settings' | 'isAdmitted'>,
-  { metadata }: CachedExecution,
-): string | undefined =>
-  deps.settings.answers.verified && deps.isAdmitted(metadata.namespace ?? '')
-    ? metadata.annotations?.[ANNOTATIONS.cancelRequestedBy]
-    : undefined;
 
 /**
  * Returns the sealed answers to approvals. Records a Warning Event if an answer is ignored because its author is not

@@ -7,6 +7,7 @@ import { checkPlanPhase, planBusy } from '../start/plan-checks.js';
 import {
   recordAbandonedOnPlan,
   clearPlanLock,
+  displaceHolder,
   findBlockingHolder,
   isPlanLockHeldBy,
   acquirePlanLock,
@@ -15,6 +16,7 @@ import type { ExecutionEnd, ExecutionIdentity } from './plan-state.js';
 import { rejectStart, StartRejectedError, throwIfRejected } from '../start/start-rejected.js';
 import type { DrDeps } from '../types.js';
 import { updateLockOf } from './drill-lock.js';
+import { decidePreemption } from '../preemption/decide.js';
 
 /** Acquires and releases plan locks for executions that are about to start. */
 export interface PlanLock {
@@ -22,7 +24,7 @@ export interface PlanLock {
    * Acquires the plan lock. A single write, conditional on the plan's resourceVersion, decides among any number of
    * executions and replicas.
    *
-   * @returns false if the plan has changed since it was compiled
+   * @returns false if the plan has changed since it was compiled, or the holder to preempt is still starting
    * @throws {@link Refused} if another execution holds the lock, or the plan's phase no longer allows the operation
    */
   take(execution: DRPlanExecution, plan: DRPlan, identity: ExecutionIdentity): Promise<boolean>;
@@ -37,46 +39,6 @@ export interface PlanLock {
 /** Creates a lock that is stored in the plan's status. */
 export function createPlanLock(deps: DrDeps): PlanLock {
   const { caches } = deps;
-  // Entries written by different replicas are compared, so all use the API server's clock.
-  const now = (): string => new Date(deps.kube.now()).toISOString();
-
-  async function take(
-    execution: DRPlanExecution,
-    plan: DRPlan,
-    identity: ExecutionIdentity,
-  ): Promise<boolean> {
-    const key = `DRPlan ${plan.metadata.namespace}/${plan.metadata.name}`;
-    return deps.mutex.run(key, async () => {
-      for (;;) {
-        let busy: DRPlanStatus['currentExecution'];
-        let changed = false;
-        const result = await deps.writer.status(caches.plans, refOf(plan), (current) => {
-          busy = undefined;
-          changed = current.metadata.generation !== plan.metadata.generation;
-          if (changed) return undefined;
-          throwIfRejected(checkPlanPhase(execution, current, identity));
-          busy = findBlockingHolder(current.status, identity);
-          return acquirePlanLock(current.status, identity, now(), deps.temporal);
-        });
-        if (result.kind === 'gone')
-          return rejectStart('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
-        if (changed) return false;
-        if (busy === undefined) return true;
-        const holder = await inspectLockHolder(deps, result.object, busy);
-        if (holder.kind === 'live') throw new StartRejectedError(planBusy(plan.metadata.name, holder.why));
-        const stale = busy;
-        deps.log.warn(
-          { ...lockHolderLogFields(plan, stale), why: holder.why },
-          'releasing a stale plan lock',
-        );
-        await deps.writer.status(
-          caches.plans,
-          refOf(plan),
-          ({ status }) => status && releaseFinishedHolder(status, stale, holder),
-        );
-      }
-    });
-  }
 
   async function updatePlanStatus(
     execution: DRPlanExecution,
@@ -97,7 +59,10 @@ export function createPlanLock(deps: DrDeps): PlanLock {
   }
 
   return {
-    take,
+    take: (execution, plan, identity) =>
+      deps.mutex.run(`DRPlan ${plan.metadata.namespace}/${plan.metadata.name}`, () =>
+        take(deps, execution, plan, identity),
+      ),
     giveBack: (execution, identity) =>
       updatePlanStatus(execution, identity, (status) => {
         if (!isPlanLockHeldBy(status.currentExecution, identity)) return undefined;
@@ -110,4 +75,53 @@ export function createPlanLock(deps: DrDeps): PlanLock {
     abandon: (execution, identity, end) =>
       updatePlanStatus(execution, identity, (status) => recordAbandonedOnPlan(status, identity, end)),
   };
+}
+
+async function take(
+  deps: DrDeps,
+  execution: DRPlanExecution,
+  plan: DRPlan,
+  identity: ExecutionIdentity,
+): Promise<boolean> {
+  const { caches, writer } = deps;
+  let preemptedUid: string | undefined;
+  for (;;) {
+    let busy: DRPlanStatus['currentExecution'];
+    let changed = false;
+    const result = await writer.status(caches.plans, refOf(plan), (current) => {
+      busy = undefined;
+      changed = current.metadata.generation !== plan.metadata.generation;
+      if (changed) return undefined;
+      throwIfRejected(checkPlanPhase(execution, current, identity));
+      const { status: held = {} } = current;
+      const status =
+        preemptedUid !== undefined && held.currentExecution?.uid === preemptedUid
+          ? displaceHolder(held, identity)
+          : held;
+      busy = findBlockingHolder(status, identity);
+      // Entries written by different replicas are compared, so all use the API server's clock.
+      return acquirePlanLock(status, identity, new Date(deps.kube.now()).toISOString(), deps.temporal);
+    });
+    if (result.kind === 'gone')
+      return rejectStart('PlanNotFound', `DRPlan "${plan.metadata.name}" was deleted`);
+    if (changed) return false;
+    if (busy === undefined) return true;
+    const holder = busy;
+    const state = await inspectLockHolder(deps, result.object, holder);
+    if (state.kind === 'over') {
+      deps.log.warn({ ...lockHolderLogFields(plan, holder), why: state.why }, 'releasing a stale plan lock');
+      await writer.status(
+        caches.plans,
+        refOf(plan),
+        ({ status }) => status && releaseFinishedHolder(status, holder, state),
+      );
+      continue;
+    }
+    const decision = decidePreemption(deps, execution, result.object);
+    if (decision.kind === 'refused') throw new StartRejectedError(decision.refusal);
+    if (decision.kind === 'notRequested' || identity.isFenced === true)
+      throw new StartRejectedError(planBusy(plan.metadata.name, state.why));
+    if (decision.kind === 'holderIsStarting') return false;
+    preemptedUid = holder.uid;
+  }
 }

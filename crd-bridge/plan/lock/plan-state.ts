@@ -102,6 +102,17 @@ export function acquirePlanLock(
   };
 }
 
+/** Takes the lock from its holder, and marks the holder's history entry so that its run is stopped (O2.7). */
+export function displaceHolder(
+  { currentExecution, ...status }: DRPlanStatus,
+  { name, uid }: ExecutionIdentity,
+): DRPlanStatus {
+  const executionHistory = status.executionHistory?.map((entry) =>
+    entry.uid === currentExecution?.uid ? { ...entry, preemptedBy: { name, uid } } : entry,
+  );
+  return { ...status, executionHistory };
+}
+
 /** How an execution ended. */
 export interface ExecutionEnd extends Pick<DrillRecord, 'cleanedUp' | 'coverage' | 'measured'> {
   phase: 'Succeeded' | 'Failed' | 'Cancelled';

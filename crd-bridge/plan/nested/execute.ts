@@ -50,7 +50,9 @@ export async function pollNestedExecute(
   if (refusal !== undefined) return nestedFailedState(refusal);
   const parent = await objects.find(run, run.name);
   // A Revert's own rerun is ignored, but that of a rollback action counts.
-  const rerun = action.plan?.rerun ?? (run.operation === 'Execute' ? parent?.spec.rerun : undefined);
+  const requested = action.plan?.rerun ?? (run.operation === 'Execute' ? parent?.spec.rerun : undefined);
+  const rerun =
+    parent !== undefined && objects.wasExecutedByPreempted(parent, spec.planRef) ? 'Allowed' : requested;
   const created = await objects.create(task, {
     name,
     key,

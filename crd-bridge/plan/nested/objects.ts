@@ -24,6 +24,8 @@ import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { ActionRuns } from '../../terraform/action-runs.js';
 import { authorizeNestedExecution } from './permission.js';
 import type { NestedPermission, NestedPermissionDeps } from './permission.js';
+import { listSuperseded } from '../preemption/family.js';
+import { checkPreempted } from '../start/checks.js';
 
 export type NestedDeps = Pick<DrDeps, 'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing'> &
   NestedPermissionDeps & { verifier: CallerVerifier; actionRuns: ActionRuns };
@@ -51,6 +53,8 @@ export interface NestedObjects {
     execution: { name: string; uid: string },
     options: { stop: boolean; force: boolean },
   ): Promise<boolean>;
+  /** Whether a run that the parent has preempted made the plan Executed. */
+  wasExecutedByPreempted(parent: DRPlanExecution, plan: string): boolean;
   /** Returns the UID that the plan's history records for an execution with this name. */
   findUidInHistory(run: RunIdentity, plan: string, name: string): Promise<string | undefined>;
 }
@@ -120,7 +124,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
           },
         };
       });
-      // The annotation cannot express `force`.
+      // An earlier cancel keeps its annotation.
       if (force)
         await runs.signalCancel(workflowIdOf(run, execution.metadata), buildCancelRequest(run, force));
     },
@@ -130,6 +134,10 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
       if (stop) await runs.signalCancel(workflowId, { ...buildCancelRequest(run, force), via: 'Delete' });
       return true;
     },
+    wasExecutedByPreempted: (parent, plan) =>
+      listSuperseded(caches, parent, plan).includes(
+        caches.plans.get(parent.metadata.namespace, plan)?.status?.executedBy?.uid ?? '',
+      ),
     async findUidInHistory(run, planName, name) {
       const plan = await findPlan(deps, run.namespace, planName);
       const { executionHistory = [], drillHistory = [] } = plan?.status ?? {};
@@ -150,7 +158,7 @@ const executionGone = ({ name }: RunIdentity): Refusal => ({
   message: `execution "${name}" no longer exists`,
 });
 
-/** Rejects creating anything for a run whose execution has ended or is being deleted. */
+/** Rejects creating anything for a run whose execution has ended, was preempted or is being deleted. */
 export function checkParentExecution(
   run: RunIdentity,
   parent: DRPlanExecution | undefined,
@@ -165,7 +173,7 @@ export function checkParentExecution(
       message: `execution "${run.name}" is already ${parent.status?.phase ?? ''}`,
     };
   }
-  return undefined;
+  return checkPreempted(parent);
 }
 
 /** The rejection for an execution that has the expected name but was not created by this action. */

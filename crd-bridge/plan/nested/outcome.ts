@@ -1,6 +1,7 @@
 /** Maps the state of a nested execution to the state of the action that created it. */
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
+import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract-bridge.js';
 import { findCondition } from '../../core/conditions.js';
@@ -25,9 +26,13 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
   const { status, metadata } = execution;
   const progress = status?.summary?.progress;
   const progressing = findCondition(status?.conditions, 'Progressing');
+  const unreachable = status?.unreachable?.[0];
   const parts = [
     `${formatNestedExecution(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
-    progressing?.status === 'False' ? `${progressing.reason}: ${progressing.message}` : '',
+    unreachable === undefined ? '' : describeUnreachable(unreachable),
+    progressing?.status === 'False' && progressing.reason !== 'Unreachable'
+      ? `${progressing.reason}: ${progressing.message}`
+      : '',
     pendingApprovals(status?.stageStatuses ?? []).length > 0
       ? `it is waiting for approval: drover approve ${metadata.name}`
       : '',
@@ -36,6 +41,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
     kind: 'waiting',
     ref: nestedExecutionRef(execution),
     message: parts.filter((part) => part !== '').join('; '),
+    ...(unreachable !== undefined && { unreachable }),
   };
 }
 

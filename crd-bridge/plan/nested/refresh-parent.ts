@@ -10,6 +10,8 @@ import type { CachedExecution, DrDeps } from '../types.js';
 
 /** On startup, only executions that ended within this period trigger a refresh signal. */
 const RECENT_MS = 3_600_000;
+/** Each signal adds to the parent's history, and a long run may have an outage in every step. */
+const MAX_OUTAGE_SIGNALS = 50;
 
 /**
  * Creates a watch handler that sends the refresh signal to a run when one of its nested executions changes. The signal
@@ -22,10 +24,21 @@ export function createParentRefreshHandler(
     if ((await deps.runs.signalRefresh(stage)) === 'notRunning') await deps.runs.signalRefresh(rollback);
   }
 
+  const outageSignals = new Map<string | undefined, number>();
+  function hasOutageChanged(change: Change<CachedExecution>): boolean {
+    const { metadata, status } = change.object;
+    if (change.kind === 'gone' || isTerminalExecution(status?.phase))
+      return outageSignals.delete(metadata.uid);
+    if (status?.unreachable?.[0]?.since === change.previous?.status?.unreachable?.[0]?.since) return false;
+    const count = (outageSignals.get(metadata.uid) ?? 0) + 1;
+    outageSignals.set(metadata.uid, count);
+    return count <= MAX_OUTAGE_SIGNALS;
+  }
+
   return (change) => {
     const { object } = change;
     const nesting = readNesting(object.metadata.annotations?.[ANNOTATIONS.nestedIn]);
-    if (nesting === undefined || !isRelevantChange(change)) return;
+    if (nesting === undefined || !(hasOutageChanged(change) || isRelevantChange(change))) return;
     const { parent, at } = nesting;
     const { namespace = '' } = object.metadata;
     const runId = runWorkflowId({ cluster: deps.cluster, namespace, ...parent });
@@ -54,6 +67,6 @@ function stateFingerprint({ status, metadata }: CachedExecution): string {
   return JSON.stringify([
     metadata.uid,
     status?.phase,
-    progressing?.status === 'False' ? progressing.reason : '',
+    progressing?.status === 'False' && progressing.reason !== 'Unreachable' ? progressing.reason : '',
   ]);
 }

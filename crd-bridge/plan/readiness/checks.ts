@@ -24,12 +24,13 @@ const NOT_CHECKED: Result = ['Unknown', 'not checked, because a run would not st
 /** @param now Unix milliseconds */
 export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: number): ReadinessCheck[] {
   const { readiness, objectives, drill } = plan.spec;
-  const { maxDrillAge } = readiness ?? {};
+  const { maxDrillAge, assumeDown } = readiness ?? {};
   const { rto, rpo } = objectives ?? {};
   const lastDrill = findLastSuccessfulDrill(plan);
   const results: [name: string, required: boolean, result: Result | false][] = [
     ['PlanValid', true, checkPlanValid(facts)],
     ['ActionsAccepted', true, facts.kind === 'tried' ? checkActions(facts.outcome) : NOT_CHECKED],
+    ['SurvivesOutage', true, assumeDown !== undefined && checkOutage(facts)],
     ['DrillRecent', false, maxDrillAge !== undefined && checkDrillAge(lastDrill, maxDrillAge, now)],
     ['DrillWithinRTO', false, rto !== undefined && drill !== undefined && checkDrillTime(lastDrill, rto)],
     ['DataWithinRPO', false, rpo !== undefined && checkLag(facts)],
@@ -59,6 +60,13 @@ function checkActions(outcome: PreflightOutcome): Result {
     return ['True', `no problem in ${total}; ${warnings} with a warning, ${untried} not tried`];
   const cause = `"${first.action}" (${first.at}) with ${first.reason}: ${first.message}`;
   return ['False', `${problems} of ${total} would fail${problems === 1 ? ':' : ', first'} ${cause}`];
+}
+
+function checkOutage(facts: ReadinessFacts): Result {
+  if (facts.kind === 'invalid' || facts.outcome.kind === 'failed') return NOT_CHECKED;
+  const { verdict = 'Unknown', message = 'not checked, because the worker is of an older release' } =
+    facts.outcome.report.outage ?? {};
+  return [verdict === 'Recovers' ? 'True' : verdict === 'Unknown' ? 'Unknown' : 'False', message];
 }
 
 function checkDrillAge(drill: DrillRecord | undefined, maxAge: string, now: number): Result {

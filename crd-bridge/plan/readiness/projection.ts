@@ -26,6 +26,7 @@ export function buildReadinessStatus(
     evaluatedAt: new Date(now).toISOString(),
     checks: buildReadinessChecks(plan, facts, now),
     ...(report?.findings !== undefined && { findings: report.findings.slice(0, MAX_READINESS_FINDINGS) }),
+    ...(report?.outage !== undefined && { outage: report.outage }),
     inputDigest,
     ...(request !== undefined && { request }),
   };
@@ -77,6 +78,7 @@ function decideVerdict(plan: DRPlan, now: number): Verdict {
   const failed = listFailedRequired(readiness);
   if (failed.length > 0) return { status: 'False', reason: 'ChecksFailed', message: describeChecks(failed) };
   const open = (readiness.checks ?? []).filter(({ status }) => status !== 'True');
+  if (open.some(({ required }) => required)) return unknown('NotEvaluated', describeChecks(open));
   return {
     status: 'True',
     reason: open.length === 0 ? 'ChecksPassed' : 'Warnings',
@@ -101,6 +103,11 @@ export function findReadinessEvent(
   const failed = listFailedRequired(after);
   if (after === undefined || failed.length > 0 === listFailedRequired(before).length > 0) return undefined;
   const common = { action: 'Check', key: before?.evaluatedAt ?? after.inputDigest ?? '' };
+  if (
+    failed.length === 0 &&
+    after.checks?.some(({ required, status }) => required && status === 'Unknown') === true
+  )
+    return undefined;
   return failed.length > 0
     ? { ...common, type: 'Warning', reason: 'ReadinessRegressed', message: describeChecks(failed) }
     : { ...common, type: 'Normal', reason: 'ReadinessRestored', message: 'the required checks pass again' };

@@ -37,6 +37,7 @@ import { isFencedDrill } from '../drill/result.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 import { checkRunMode, warnAboutUnfencedDrill } from '../start/run-mode-checks.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
+import { decidePreemption } from '../preemption/decide.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -153,7 +154,11 @@ async function checkAuthorization(
   if (acting === undefined) return undefined;
   const { name, namespace = request.namespace } = plan.metadata;
   const subject = subjectOf(request);
-  const refusal = await authority.onPlan(subject, acting.verbs, { namespace, name });
+  const refusal =
+    (await authority.onPlan(subject, acting.verbs, { namespace, name })) ??
+    (execution.spec.preempt === true
+      ? await authority.onPlan(subject, ['override'], { namespace, name })
+      : undefined);
   if (refusal !== undefined) return refusal;
   const recorded = execution.metadata.annotations?.[ANNOTATIONS.authorizedAs];
   if (recorded !== undefined && recorded !== accountUser(namespace, acting.account)) {
@@ -227,7 +232,10 @@ async function checkBusy(
   if (holder === undefined) return undefined;
   try {
     const state = await inspectLockHolder(deps.dr, plan, holder);
-    return state.kind === 'live' ? planBusy(plan.metadata.name, state.why) : undefined;
+    if (state.kind === 'over') return undefined;
+    const decision = decidePreemption(deps.dr, execution, plan);
+    if (decision.kind === 'refused') return decision.refusal;
+    return decision.kind === 'notRequested' ? planBusy(plan.metadata.name, state.why) : undefined;
   } catch (error) {
     // The holder's state cannot be determined now. The start checks it again.
     deps.dr.log.warn(

@@ -1,4 +1,5 @@
 import { accountUser } from '../../../api/core/service-account.js';
+import { buildCancelStamp } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, COPY_STAMP, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
@@ -87,6 +88,9 @@ export async function stampExecution(
     // The bridge writes this when the execution ends, or when it starts if admission is not in use.
     [ANNOTATIONS.stamp]: isCreate ? admitted?.copy : before?.[ANNOTATIONS.stamp],
     [ANNOTATIONS.cancelRequestedBy]: isCancelNew ? canceller : before?.[ANNOTATIONS.cancelRequestedBy],
+    [ANNOTATIONS.cancelStamp]: isCancelNew
+      ? buildCancelStamp(annotations)
+      : before?.[ANNOTATIONS.cancelStamp],
     // Only the bridge writes these, and its own requests bypass the webhook.
     [ANNOTATIONS.nestedIn]: before?.[ANNOTATIONS.nestedIn],
     [ANNOTATIONS.key]: before?.[ANNOTATIONS.key],

@@ -139,6 +139,13 @@ export function checkRequestedAt(
 /** The fix suggested for an expired request. */
 const RERUN_HINT = 'to run the plan now, create an execution';
 
+/** Nothing starts for a preempted execution: neither its own run, nor a nested one. */
+export const checkPreempted = ({ status }: DRPlanExecution): Refusal | undefined =>
+  status?.preemptedBy && {
+    reason: 'Preempted',
+    message: `not started: execution "${status.preemptedBy.name}" has taken over`,
+  };
+
 /** Rejects an execution that has missed its start deadline. */
 export function checkDeadline(execution: DRPlanExecution, now: Date): Refusal | undefined {
   const deadline = startDeadline(execution);

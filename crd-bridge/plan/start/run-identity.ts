@@ -3,12 +3,13 @@ import { readNesting } from '../../../api/plan/order/nesting.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
+import { listSuperseded } from '../preemption/family.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { RunWork } from './work.js';
 
 /** Builds the identity of a run that is about to start. The seal is added together with the input. */
 export function buildRunIdentity(
-  { cluster, isAdmitted, settings }: Pick<DrDeps, 'cluster' | 'isAdmitted' | 'settings'>,
+  { caches, cluster, isAdmitted, settings }: Pick<DrDeps, 'caches' | 'cluster' | 'isAdmitted' | 'settings'>,
   {
     execution,
     plan,
@@ -31,6 +32,7 @@ export function buildRunIdentity(
   const requester =
     settings.answers.verified && isAdmitted(namespace) ? annotations?.[ANNOTATIONS.requestedBy] : undefined;
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
+  const supersedes = listSuperseded(caches, execution);
   return {
     cluster,
     namespace,
@@ -55,6 +57,7 @@ export function buildRunIdentity(
       revision: work.revision ?? 2,
     }),
     ...(nesting !== undefined && { nesting }),
+    ...(supersedes.length > 0 && { supersedes }),
     snapshot,
   };
 }

@@ -26,6 +26,7 @@ import {
   checkAuthorizedAs,
   checkDeadline,
   checkNameReused,
+  checkPreempted,
   checkRequestedAt,
   checkRestored,
 } from './checks.js';
@@ -38,10 +39,11 @@ import { relayReadinessRequest } from '../readiness/relay-request.js';
 import { resolveParameterValues } from './resolve-values.js';
 import { buildRunIdentity } from './run-identity.js';
 import { readVerifiedMemo } from './run-memo.js';
-import { awaitAdmission, awaitTemporal, createPlanWait } from './waits.js';
+import { awaitAdmission, awaitHolderStart, awaitTemporal, createPlanWait } from './waits.js';
 import type { PlanWait } from './waits.js';
 import { areWorkflowsOutdated, checkRunInputSize, findWorkSource, compileWork } from './work.js';
 import { checkRunMode } from './run-mode-checks.js';
+import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -73,11 +75,17 @@ interface StartContext {
   deps: DrDeps;
   plans: PlanLock;
   planWait: PlanWait;
+  preemptions: PreemptionStopper;
 }
 
 /** Prepares starts in this order: checks, plan, validation, metadata, lock, snapshot (S5.2). */
 export function createExecutionStarts(deps: DrDeps): ExecutionStarts {
-  const context: StartContext = { deps, plans: createPlanLock(deps), planWait: createPlanWait(deps) };
+  const context: StartContext = {
+    deps,
+    plans: createPlanLock(deps),
+    planWait: createPlanWait(deps),
+    preemptions: createPreemptionStopper(deps),
+  };
   const end = (execution: DRPlanExecution, phase: 'Failed' | 'Cancelled', refusal: Refusal): Promise<void> =>
     endUnstartedExecution(deps, context.plans, execution, { phase, refusal });
   return {
@@ -125,9 +133,14 @@ async function decideStart(context: StartContext, execution: CachedExecution): P
 async function startNewRun(context: StartContext, candidate: Candidate): Promise<StartDecision> {
   const { deps, plans, planWait } = context;
   const { execution, plan, identity } = candidate;
+  throwIfRejected(checkPreempted(execution));
   throwIfRejected(checkNameReused(execution, plan.status));
-  throwIfRejected(checkRequestedAt(execution, serverNow(deps), deps.settings.gitOps));
-  throwIfRejected(checkDeadline(execution, serverNow(deps)));
+  const preempts = execution.spec.preempt === true;
+  // Once the old run has lost the plan, refusing the new one would leave neither.
+  if (!preempts || !holdsPlanLock(plan.status, identity)) {
+    throwIfRejected(checkRequestedAt(execution, serverNow(deps), deps.settings.gitOps));
+    throwIfRejected(checkDeadline(execution, serverNow(deps)));
+  }
   const wait = (await awaitAdmission(deps, execution)) ?? (await planWait.check(execution, plan));
   if (wait !== undefined) return wait;
   if (isPreview(execution)) await relayReadinessRequest(deps.kube, execution, plan);
@@ -137,8 +150,9 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
   const account = accountFor(deps, plan, { snapshot: found, target });
   const { namespace = identity.namespace } = plan.metadata;
   throwIfRejected(checkAuthorizedAs(execution, accountUser(namespace, account)));
-  const proposed = await awaitApproval(deps, execution, found);
-  if (proposed !== undefined) return proposed;
+  const held =
+    (await awaitApproval(deps, execution, found)) ?? (await awaitHolderStart(deps, execution, plan));
+  if (held !== undefined) return held;
   const snapshot = await resolveParameterValues(
     found,
     buildAccountContext(deps.kube, found, { account, executionName: identity.name }),
@@ -149,7 +163,8 @@ async function startNewRun(context: StartContext, candidate: Candidate): Promise
     target === undefined,
   );
   if (prepared.kind !== 'start') return prepared;
-  throwIfRejected(checkDeadline(execution, serverNow(deps)));
+  if (!preempts) throwIfRejected(checkDeadline(execution, serverNow(deps)));
+  await context.preemptions.takeOver(execution);
   const latest = deps.caches.executions.get(execution.metadata.namespace, identity.name);
   if (wasWithdrawn(execution, latest)) {
     await plans.giveBack(execution, identity);
@@ -208,8 +223,11 @@ async function lockAndPrepare(
   };
   const isResumed = existingMemo !== undefined;
   const objectives = readObjectiveTargets(deps.kube, { execution, snapshot, account, isResumed });
+  const storing = located.write();
+  // A preemption cannot be taken back, so nothing that can fail comes after it.
+  if (execution.spec.preempt === true) await storing;
   const locking = isPreview(execution) ? Promise.resolve(true) : plans.take(execution, plan, holder);
-  const [locked] = await Promise.all([locking, located.write()]);
+  const [locked] = await Promise.all([locking, storing]);
   // The plan was edited between the snapshot and the lock. Retry with the edited plan.
   if (!locked) return { kind: 'wait', ms: 0 };
   const run = buildRunIdentity(deps, { execution, plan, identity, account, work, snapshot: located.ref });

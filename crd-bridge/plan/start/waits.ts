@@ -12,11 +12,13 @@ import { refOf } from '../../core/object-ref.js';
 import { formatTemporalIdentity } from './identity.js';
 import { rejectStart, StartRejectedError } from './start-rejected.js';
 import { lockViewOf } from '../lock/drill-lock.js';
+import { decidePreemption } from '../preemption/decide.js';
 
 /** Interval between checks of whether the bridge is connected to the right Temporal again. */
 const TEMPORAL_POLL_MS = 15_000;
 /** Interval between checks of whether admission is ready. */
 const ADMISSION_POLL_MS = 1_000;
+const HOLDER_POLL_MS = 250;
 
 /**
  * Waits if the lock was acquired while the bridge was connected to another Temporal. The run may have started there, so
@@ -75,6 +77,19 @@ export async function awaitAdmission(
       if (isAdmissionRequired) throw new StartRejectedError(found.refusal);
       return undefined;
   }
+}
+
+/** A run can be preempted only once its own start is recorded. */
+export async function awaitHolderStart(
+  deps: DrDeps,
+  execution: CachedExecution,
+  plan: DRPlan,
+): Promise<StartDecision | undefined> {
+  if (decidePreemption(deps, execution, plan).kind !== 'holderIsStarting') return undefined;
+  return holdExecutionAndRequeue(deps, HOLDER_POLL_MS, execution, {
+    reason: 'PlanBusy',
+    message: `execution "${plan.status?.currentExecution?.name ?? ''}" is still starting, and is preempted as soon as it runs`,
+  });
 }
 
 /** Waits until a plan has been reconciled. */

@@ -17,8 +17,14 @@ import { recordProgressEvents } from './failure-events.js';
 import { executionLogFields } from '../log-fields.js';
 import { assertNoNewRequests, withUnansweredRequests } from '../steering/records.js';
 import { toExecutionEnd } from './finish-run.js';
+import { shareAbandonedActions } from '../preemption/abandoned.js';
+import { withVerifiedCancel, type CancelTrust } from '../steering/cancel.js';
 
-export type ConcludeDeps = Pick<DrDeps, 'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'sealer' | 'writer'>;
+export type ConcludeDeps = Pick<
+  DrDeps,
+  'caches' | 'events' | 'kube' | 'log' | 'mutex' | 'sealer' | 'writer'
+> &
+  CancelTrust;
 
 /** Ends an execution on behalf of a run that can no longer do so. As always, the plan is updated first. */
 export async function concludeExecution(
@@ -52,12 +58,14 @@ export async function concludeExecution(
       before = status;
       if (status === undefined || isTerminalExecution(status.phase)) return undefined;
       assertNoNewRequests(execution, metadata);
-      return applyFinish(status, answered);
+      const next = applyFinish(status, answered);
+      return next && withVerifiedCancel(deps, { metadata, status }, next);
     },
     // Only the live object, not the cache, shows whether the run has written its final status after all.
     { live: true, smaller: smallestStatus },
   );
   if (result.kind === 'gone') return;
+  await shareAbandonedActions(deps, result.object);
   await releaseFinishedExecution(deps, result.object);
   if (result.kind !== 'written') return;
   const { phase, reason, message } = end;

@@ -4,7 +4,7 @@ import { isTerminalItem } from '../../../api/core/phase.js';
 import type { RunDescription } from '../../../client/runs/runs.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
-import { findCancelRequester } from '../kinds/execution-view.js';
+import { findCancelRequester } from '../steering/cancel.js';
 import { executionLogFields } from '../log-fields.js';
 import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';
 import type { CachedExecution, DrDeps } from '../types.js';

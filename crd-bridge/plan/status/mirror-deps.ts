@@ -2,7 +2,17 @@ import type { DrDeps } from '../types.js';
 
 export type MirrorDeps = Pick<
   DrDeps,
-  'caches' | 'writer' | 'mutex' | 'events' | 'log' | 'kube' | 'runs' | 'pace' | 'sealer'
+  | 'caches'
+  | 'writer'
+  | 'mutex'
+  | 'events'
+  | 'log'
+  | 'isAdmitted'
+  | 'settings'
+  | 'kube'
+  | 'runs'
+  | 'pace'
+  | 'sealer'
 >;
 
 /** Thrown if a run sends an update before its start is recorded in status. Temporal retries the activity shortly. */

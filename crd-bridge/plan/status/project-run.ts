@@ -8,16 +8,19 @@ import type { MirrorDeps } from './mirror-deps.js';
 import { smallestStatus } from './size-guard.js';
 import { findChangedStopUnconfirmed, STOP_UNCONFIRMED } from './stop-unconfirmed.js';
 import { recordProgressEvents } from './failure-events.js';
+import { shareAbandonedActions } from '../preemption/abandoned.js';
+import { withVerifiedCancel } from '../steering/cancel.js';
 
 /** Writes a projection of the execution's status and records events for failed actions. */
 export async function projectRun(
-  { caches, events, writer }: Pick<MirrorDeps, 'caches' | 'events' | 'writer'>,
+  deps: MirrorDeps,
   run: RunIdentity,
   apply: (
     status: DRPlanExecutionStatus,
     metadata: CachedExecution['metadata'],
   ) => DRPlanExecutionStatus | undefined,
 ): Promise<WriteResult<CachedExecution>> {
+  const { caches, events, writer } = deps;
   let before: DRPlanExecutionStatus | undefined;
   const result = await writer.status(
     caches.executions,
@@ -30,7 +33,8 @@ export async function projectRun(
         if (metadata.deletionTimestamp !== undefined) return undefined;
         throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
       }
-      return apply(status, metadata);
+      const next = apply(status, metadata);
+      return next && withVerifiedCancel(deps, { metadata, status }, next);
     },
     { smaller: smallestStatus },
   );
@@ -47,5 +51,6 @@ export async function projectRun(
       });
     }
   }
+  if (result.kind !== 'gone') await shareAbandonedActions(deps, result.object);
   return result;
 }

@@ -30,6 +30,8 @@ import { buildStopUnconfirmedCondition, listUnconfirmedLocations } from './stop-
 import { countDrillCoverage } from '../../../api/plan/drill/fenced.js';
 import { withDrillResult } from '../drill/result.js';
 import { withInterventions, withWaitingState } from '../steering/projection.js';
+import { withAbandonedActions } from '../preemption/abandoned.js';
+import { withUnreachable } from './unreachable.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -144,7 +146,7 @@ interface Ending {
  * In a terminal status, every item has ended, the counters add up, and all timestamps and conditions are set (S5.22).
  */
 function endedStatus(
-  { waitingFor: _, holdUntil: __, ...status }: DRPlanExecutionStatus,
+  { waitingFor: _, holdUntil: __, unreachable: ___, ...status }: DRPlanExecutionStatus,
   ending: Ending,
 ): DRPlanExecutionStatus {
   const { phase, reason, message, completionTime } = ending;
@@ -197,7 +199,11 @@ export function applyMirror(
   // The results of requests count even in an update that is otherwise out of date.
   const audited = withInterventions(status, update.interventions);
   const next = applyProgress(audited, update, now) ?? audited;
-  return next === status ? undefined : fitStatus(withWaitingState(next, now));
+  const { run, undoing } = update;
+  if (next === status && undoing === undefined) return undefined;
+  return fitStatus(
+    withWaitingState(withAbandonedActions(withUnreachable(next, status, undoing), run, undoing), now),
+  );
 }
 
 function applyProgress(
@@ -345,6 +351,7 @@ export function applyFinish(
     },
     {
       ...update,
+      ...(status.preemptedBy !== undefined && update.phase === 'Cancelled' && { reason: 'Preempted' }),
       unfinished: {
         running: { reason: 'Interrupted', message: 'the run ended while this was running' },
         pending: { reason: 'Interrupted', message: 'the run ended before this started' },
@@ -364,7 +371,12 @@ export function applyFinish(
       message: `${message}${complete ? formatUnconfirmedSuffix(update.rolledBack.stopUnconfirmed ?? []) : ''}`,
     });
   }
-  return fitStatus(withDrillResult(withConditions(ended, conditions, update.completionTime), update.cleanUp));
+  const concluded = withConditions(
+    withAbandonedActions(ended, update.run),
+    conditions,
+    update.completionTime,
+  );
+  return fitStatus(withDrillResult(concluded, update.cleanUp));
 }
 
 function rolledBackPositions(update: FinishUpdate, stages: readonly StageStatus[]): string[] {

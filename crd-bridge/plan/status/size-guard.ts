@@ -41,7 +41,7 @@ const REDUCTIONS: readonly Reduction[] = [
   { note: 'declared outputs that no undo reads', limit: MAX_STATUS_BYTES, action: withoutUnkeptValues },
   { note: 'the ends of long messages', limit: MAX_STATUS_BYTES, item: withShortMessage },
   { limit: MAX_STATUS_BYTES, item: without('duration', 'progress'), action: withoutRedundantFields },
-  { note: 'all messages', limit: MAX_STATUS_BYTES, item: without('message') },
+  { note: 'all messages', limit: MAX_STATUS_BYTES, item: without('message'), action: withoutPastOutage },
   { note: 'all outputs', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, action: withOnlyKeptValues },
   { note: 'all reasons', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, item: without('reason') },
 ];
@@ -205,6 +205,13 @@ function withOnlyKeptValues(action: ActionStatus): ActionStatus {
   const { outputs, ...rest } = withoutUnkeptValues(action);
   const { values, keptValues } = outputs ?? {};
   return values === undefined ? rest : { ...rest, outputs: { values, keptValues } };
+}
+
+const withoutOutage = without('unreachable');
+
+/** `status.unreachable` is derived from the running actions, so they keep theirs. */
+function withoutPastOutage(action: ActionStatus): ActionStatus {
+  return action.phase === 'Running' ? action : withoutOutage(action);
 }
 
 function withShortMessage(item: Item): Item {

@@ -1,4 +1,5 @@
 /** Projects the results of requests, and what a run waits for, onto an execution's status. */
+import { describeUnreachable } from '../../../api/plan/outage.js';
 import { MAX_INTERVENTIONS } from '../../../api/plan/schema/steering.js';
 import { deriveWaitingFor, findActivePause } from '../../../api/plan/steering/waiting.js';
 import type { DRPlanExecutionStatus, Intervention } from '../../../api/plan/types.js';
@@ -20,9 +21,9 @@ export function withInterventions(
 }
 
 /** The `Progressing` reasons that this file sets and clears. */
-const OWN_REASONS: ReadonlySet<string | undefined> = new Set(['PausedByUser', 'Holding']);
+const OWN_REASONS: ReadonlySet<string | undefined> = new Set(['PausedByUser', 'Holding', 'Unreachable']);
 
-/** Sets `waitingFor`, and `Progressing` while a user has paused the run or a drill holds its result. */
+/** Sets `waitingFor`, and `Progressing` while a user has paused the run, a target does not answer or a drill holds. */
 export function withWaitingState(given: DRPlanExecutionStatus, now: string): DRPlanExecutionStatus {
   const { waitingFor: _, ...rest } = given;
   const waitingFor = deriveWaitingFor(given);
@@ -48,6 +49,13 @@ function describeWait(
     const message = `paused by ${pause.user}${pause.reason === undefined ? '' : `: ${pause.reason}`}; no action starts until a resume`;
     return { status: 'False', reason: 'PausedByUser', message };
   }
+  // An HTTP request may rightly take minutes.
+  if (status.unreachable?.some(({ kind }) => kind !== 'Host') === true)
+    return {
+      status: 'False',
+      reason: 'Unreachable',
+      message: status.unreachable.map(describeUnreachable).join('; '),
+    };
   if (status.holdUntil === undefined) return undefined;
   const message = `the drill holds its result until ${status.holdUntil}, or until a clean-up request`;
   return { status: 'False', reason: 'Holding', message };

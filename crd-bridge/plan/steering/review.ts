@@ -140,6 +140,6 @@ function describePossibleRequests(status: DRPlanExecutionStatus): string {
   return [
     ...(waiting.length === 0 ? [] : [`retry, skip or abort at ${waiting.join(' or ')}`]),
     findActivePause(status) === undefined ? 'pause' : 'resume',
-    'skip of a pending action or a running Wait',
+    'skip of a pending action or a running Wait, or with force of any running action',
   ].join('; ');
 }

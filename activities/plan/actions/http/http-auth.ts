@@ -74,7 +74,10 @@ async function createOAuth2(
   let token = '';
   return {
     async authorize(_, signal) {
+      const endCall = attempt.beginCall?.({ kind: 'Host', name: url.host });
       const found = await tokens.get(grant, { policy: attempt.policy, signal });
+      if ('kind' in found && found.kind === 'retry') endCall?.({ kind: 'failed', cause: found.message });
+      else endCall?.({ kind: signal.aborted ? 'abandoned' : 'cached' });
       if ('kind' in found) return found;
       if (found.token !== token) secrets.add(found.token);
       ({ token } = found);

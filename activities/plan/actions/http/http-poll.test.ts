@@ -65,12 +65,20 @@ describe('a poll', () => {
     });
   });
 
-  it('sends nothing before Retry-After has passed [S8.6]', async () => {
+  it('asks only once more, just before its timeout, if Retry-After is longer [S8.6]', async () => {
     const { url, seen } = await answering((response) =>
       response.writeHead(429, { 'Retry-After': '60' }).end(),
     );
-    expect(await send({ url, ...POLL }, { timeoutMs: 1200 })).toMatchObject({ reason: 'Timeout' });
-    expect(seen).toHaveLength(1);
+    expect(await send({ url, ...POLL }, { timeoutMs: 4000 })).toMatchObject({
+      reason: 'Timeout',
+      message: expect.stringContaining('Retry-After 1m'),
+    });
+    expect(seen).toHaveLength(2);
+  });
+
+  it('sends a second request if the first would use up the timeout [S8.6]', async () => {
+    const { url } = await answering(() => undefined, json({ role: 'primary' }));
+    expect(await send({ url, ...POLL }, { timeoutMs: 3000 })).toMatchObject({ kind: 'succeeded' });
   });
 
   it('ends when failWhen holds, but not while it cannot be evaluated [S8.8]', async () => {

@@ -65,7 +65,9 @@ export async function pollUntil(
     const leftMs = end - start;
     const mayBeLast = isReadMethod(poll.request.method) && leftMs <= POLL_REQUEST_TIMEOUT_MS;
     const result = await withBoundedSignal(signal, Math.min(POLL_REQUEST_TIMEOUT_MS, leftMs), (bounded) =>
-      mayBeLast ? sendHedged(send, Math.max(intervalMs, leftMs / 2), bounded) : send(bounded),
+      mayBeLast
+        ? sendHedged(send, { afterMs: Math.max(intervalMs, leftMs / 2), intervalMs }, bounded)
+        : send(bounded),
     );
     if (result.kind === 'succeeded')
       return { ...result, message: `${result.message} after ${counter.text()}` };
@@ -103,23 +105,31 @@ function limitRetryAfter({ afterMs = 0 }: NotYet, end: number, { task }: Attempt
   return now + afterMs >= end && now < lastChance - DEADLINE_MARGIN_MS ? lastChance : now + afterMs;
 }
 
-/** Sends a second request if the first hangs. The first stays open, because the server may only be slow. */
-async function sendHedged<T>(
-  send: (signal: AbortSignal) => Promise<T>,
-  afterMs: number,
+/** Sends further requests if the first hangs. The first stays open, because the server may only be slow. */
+async function sendHedged(
+  send: (signal: AbortSignal) => Promise<Ended | NotYet>,
+  { afterMs, intervalMs }: { afterMs: number; intervalMs: number },
   signal: AbortSignal,
-): Promise<T> {
+): Promise<Ended | NotYet> {
   const both = new AbortController();
   const abort = (): void => both.abort('ended');
   signal.addEventListener('abort', abort, { once: true });
-  let timer: NodeJS.Timeout | undefined;
-  const second = new Promise<T>((resolve) => {
-    timer = setTimeout(() => resolve(send(both.signal)), Math.min(afterMs, MAX_SLEEP_MS));
-  });
+  const first = send(both.signal);
+  const pause = (ms: number): Promise<boolean> =>
+    sleep(Math.min(ms, MAX_SLEEP_MS), true, { signal: both.signal }).catch(() => false);
+  async function sendOthers(): Promise<Ended | NotYet> {
+    for (let ms = afterMs; await pause(ms);) {
+      const result = await send(both.signal);
+      if (result.kind === 'succeeded') return result;
+      // The server may reject a request only because the first is still open.
+      if (result.kind === 'failed') break;
+      ms = Math.max(intervalMs, result.afterMs ?? 0);
+    }
+    return first;
+  }
   try {
-    return await Promise.race([send(both.signal), second]);
+    return await Promise.race([first, sendOthers()]);
   } finally {
-    clearTimeout(timer);
     abort();
   }
 }

@@ -8,6 +8,7 @@ import type { EgressPolicy } from '../../../core/egress.js';
 import { firstHeaderValue } from '../../../core/http-body.js';
 import { sendHttpRequest } from '../../../core/http-exchange.js';
 import type { HttpExchange, OutboundDeps, OutgoingRequest } from '../../../core/http-exchange.js';
+import type { CallEnd } from '../../attempt/contact.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 
 type Failed = Extract<AttemptResult, { kind: 'failed' }>;
@@ -56,7 +57,7 @@ export interface Answered {
   refusal?: { reason: string; message: string };
 }
 
-export type Sender = Pick<Attempt, 'beforeEffect' | 'policy' | 'signal'>;
+export type Sender = Pick<Attempt, 'beforeEffect' | 'beginCall' | 'policy' | 'signal'>;
 
 export const MAX_REDIRECTS = 5;
 const SHOWN_URL_CHARACTERS = 200;
@@ -73,7 +74,7 @@ export async function sendFollowingRedirects(
     const shown = describeRequest(request, redact);
     const redirected = redirects > 0;
     const refused = checkRequestAllowed({ request, redact }, sender.policy, outgoing.egress);
-    const sent = refused ?? (await sendAuthorized(request, sender, outgoing));
+    const sent = refused ?? (await sendAuthorized({ request, redact }, sender, outgoing));
     if (!('exchange' in sent)) return redirected ? { ...sent, effect: 'Unknown' } : sent;
     const { exchange: response } = sent;
     if (response.kind !== 'answered') return toFailureResult(response, shown, redact, redirected);
@@ -97,7 +98,7 @@ export async function sendFollowingRedirects(
 
 /** A 401 may only mean that a cached token was revoked, so the request is repeated once with a new one. */
 async function sendAuthorized(
-  request: HttpRequest,
+  { request, redact }: Pick<HttpSendPlan, 'request' | 'redact'>,
   sender: Sender,
   outgoing: OutboundDeps,
   mayRepeat = true,
@@ -111,11 +112,21 @@ async function sendAuthorized(
   if ('kind' in granted) return granted;
   sender.beforeEffect();
   const headers = new Map([...marked.headers, ...Object.entries(granted.headers)]);
+  const endCall = sender.beginCall?.({ kind: 'Host', name: redact(request.url.host) });
   const exchange = await sendHttpRequest({ ...request, headers }, outgoing, sender.signal);
+  endCall?.(toCallEnd(exchange, redact));
   const isRejected = exchange.kind === 'answered' && exchange.status === 401;
   if (!isRejected || !mayRepeat || auth?.discard === undefined) return { exchange };
   auth.discard();
-  return sendAuthorized(request, sender, outgoing, false);
+  return sendAuthorized({ request, redact }, sender, outgoing, false);
+}
+
+function toCallEnd(exchange: HttpExchange, redact: Redactor): CallEnd {
+  if (exchange.kind === 'aborted') return { kind: 'abandoned' };
+  return exchange.kind === 'broken' &&
+    (exchange.reason === 'Unreachable' || exchange.reason === 'ConnectionLost')
+    ? { kind: 'failed', cause: redact(exchange.detail) }
+    : { kind: 'answered' };
 }
 
 /** Returns a failure if the request is not allowed, as far as that is known before DNS resolution. */

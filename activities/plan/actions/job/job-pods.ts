@@ -1,5 +1,6 @@
 /** Confirms that a Job's pods, which outlive the Job, have really stopped (S3.26, S3.27). */
 import type { PodsStopState } from '../../attempt/handler.js';
+import { LimitReached } from '../../attempt/limited-client.js';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
@@ -128,9 +129,13 @@ async function pollPods(wait: PodsWait): Promise<PollResult> {
       message: `StopUnconfirmed: ${prefix}, but these pods still exist ${formatDuration(wait.waitMs)} after their grace period: ${formatList(podNames)}; make sure that they have stopped before starting a replacement`,
     };
   } catch (error) {
-    if (wait.signal.aborted || isRetryable(error)) {
+    if (wait.signal.aborted || isRetryable(error) || (error instanceof KubeError && error.code === 401)) {
       const why = error instanceof KubeError ? `: ${error.message}` : '';
       return { kind: 'waiting', message: `${prefix}; its pods cannot be read${why}` };
+    }
+    if (error instanceof LimitReached) {
+      const message = `StopUnconfirmed: ${prefix}, but ${error.message}; make sure that its pods have stopped`;
+      return { kind: 'unconfirmed', places: [shown], message };
     }
     if (!(error instanceof KubeError)) throw error;
     // Without permission to list pods, the only thing known is how long they may take to stop.

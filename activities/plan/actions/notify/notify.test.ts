@@ -127,6 +127,7 @@ describe('chat and paging services [S3.56]', () => {
     ['WeCom', '{"errcode":45009,"errmsg":"api freq out of limit"}', 'retry'],
     ['DingTalk', '{"errcode":0,"errmsg":"ok"}', 'succeeded'],
     ['DingTalk', '{"errcode":310000,"errmsg":"sign not match"}', 'failed'],
+    ['DingTalk', '{"errcode":660026}', 'retry'],
     ['DingTalk', '{"errcode":130101,"errmsg":"send too fast"}', 'retry'],
     ['DingTalk', '<html>a login page</html>', 'failed'],
     ['Teams', '', 'succeeded'],

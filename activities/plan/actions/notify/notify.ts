@@ -53,10 +53,19 @@ async function run(attempt: Attempt, outgoing: OutboundDeps): Promise<AttemptRes
   if (prepared.kind === 'failed') return prepared;
   const result =
     prepared.kind === 'mail'
-      ? await sendMail(prepared.mail, attempt, outgoing.egress)
+      ? await sendTrackedMail(prepared.mail, attempt, outgoing.egress)
       : await post(prepared, attempt, outgoing);
   // The receiver's response is not exposed as outputs. The message reports what matters from it.
   if ('outputs' in result) delete result.outputs;
+  return result;
+}
+
+async function sendTrackedMail(mail: Mail, attempt: Attempt, egress: EgressPolicy): Promise<AttemptResult> {
+  const endCall = attempt.beginCall?.({ kind: 'Host', name: `${mail.server.host}:${mail.server.port}` });
+  const result = await sendMail(mail, attempt, egress);
+  if (result.kind === 'retry' && result.reason === 'Unreachable')
+    endCall?.({ kind: 'failed', cause: result.message });
+  else endCall?.({ kind: result.kind === 'interrupted' ? 'abandoned' : 'answered' });
   return result;
 }
 
@@ -215,7 +224,7 @@ async function prepareMail(
   }
   const server: MailServer = {
     host: renderString(email.host, scope),
-    port: email.port ?? DEFAULT_PORTS[email.security ?? 'StartTLS'],
+    port: mailPortOf(email),
     security: email.security ?? 'StartTLS',
     insecure: notify.insecureSkipVerify === true,
   };
@@ -233,6 +242,9 @@ async function prepareMail(
 }
 
 const DEFAULT_PORTS = { TLS: 465, StartTLS: 587, None: 25 } as const;
+
+export const mailPortOf = ({ port, security = 'StartTLS' }: NonNullable<NotifyAction['email']>): number =>
+  port ?? DEFAULT_PORTS[security];
 
 async function readOptionalSecret(
   ref: SecretKey | undefined,

@@ -133,7 +133,7 @@ async function findCollision(tasks: ObjectTask[], attempt: Attempt): Promise<Att
     const key = keyOf(object);
     // A kind defined by the manifest itself is not served until its CRD is applied.
     const found = await getObjectIfServed(attempt.kube, key, attempt.signal);
-    const effect = found === undefined ? undefined : checkCreateCollision(found, key, attempt);
+    const effect = found === undefined ? undefined : checkCreateCollision(found, object, attempt);
     if (effect?.kind === 'failed') return effect;
     if (effect?.kind === 'retry') return { ...effect, round: 'Unclear' };
   }

@@ -17,7 +17,7 @@ import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks } from '../../objects/marks.js';
 import { patchBody, buildReplaceBody, withoutManagedFields, withResourceVersion } from './object-body.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
-import { referenceTo } from '../../objects/objects.js';
+import { matchesManifest, referenceTo } from '../../objects/objects.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
 import { partOf, writeSubresource } from './subresource.js';
@@ -136,13 +136,14 @@ function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Prom
 
 /**
  * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
- * adopted.
+ * adopted, and so is an equal one of a run that this run has preempted.
  */
 export function checkCreateCollision(
   found: KubeObject,
-  key: ObjectKey,
+  wanted: KubeObject,
   attempt: Attempt,
 ): ObjectEffect | undefined {
+  const key = keyOf(wanted);
   if (found.metadata.deletionTimestamp !== undefined) {
     return {
       kind: 'retry',
@@ -152,6 +153,10 @@ export function checkCreateCollision(
     };
   }
   if (isMarkedBy(found, attempt.key)) return undefined;
+  const isOfPreempted = attempt.task.run.supersedes?.includes(
+    found.metadata.labels?.[LABELS.execution] ?? '',
+  );
+  if (isOfPreempted === true && matchesManifest(wanted, found)) return undefined;
   return {
     kind: 'failed',
     reason: 'AlreadyExists',
@@ -195,8 +200,9 @@ async function create(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect>
       effect: 'None',
     };
   }
-  const note = 'already created by an earlier attempt';
-  return checkCreateCollision(found, key, attempt) ?? done(key, found, { created: true, notes: [note] });
+  const created = isMarkedBy(found, attempt.key);
+  const note = `already created by ${created ? 'an earlier attempt' : 'the preempted run'}`;
+  return checkCreateCollision(found, object, attempt) ?? done(key, found, { created, notes: [note] });
 }
 
 async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {

@@ -1,5 +1,6 @@
 import { toCel } from '../../../../api/core/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
+import { errorMessage } from '../../../../api/core/errors.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
@@ -9,6 +10,7 @@ import {
 } from '../../../../api/plan/validate/output-source.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
@@ -19,6 +21,7 @@ import type { WaitJudge, WaitVerdict } from './wait-judge.js';
 
 const REPORT_INTERVAL_MS = 1000;
 const DEADLINE_MARGIN_MS = 200;
+const LAST_READ_MS = 2000;
 
 /** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
 export function createWaitHandler(watches: WatchPool): Handler {
@@ -42,7 +45,7 @@ interface Watched {
   apiVersion: string;
   kind: string;
   /** Reads them once. */
-  read: () => Promise<KubeObject[]>;
+  read: (signal: AbortSignal) => Promise<KubeObject[]>;
   /** Calls `check` after every change, until it returns true or the time is up. */
   watch: (check: (objects: KubeObject[]) => true | undefined, timeoutMs: number) => Promise<true | undefined>;
   /** The variables for declared outputs. */
@@ -76,7 +79,7 @@ async function watchUntilDecided(
   const { signal, task } = attempt;
   // If the cluster does not respond to the first read, the error is reported and retried. Later outages are simply
   // waited out.
-  let objects = await watched.read();
+  let objects = await watched.read(signal);
   let verdict = judge(objects);
   const check = (found: KubeObject[]): true | undefined => {
     [objects, verdict] = [found, judge(found)];
@@ -93,6 +96,8 @@ async function watchUntilDecided(
   } finally {
     stopReporting();
   }
+  // The watch may have missed the last change.
+  const doubt = verdict.kind === 'waiting' ? await readOnceMore(watched, check) : '';
   switch (verdict.kind) {
     case 'met': {
       const source = declaresOutputs(attempt) && { source: { variables: watched.variablesOf(objects) } };
@@ -107,8 +112,18 @@ async function watchUntilDecided(
     case 'waiting':
       return failed(
         'Timeout',
-        `${watched.shown} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${inParentheses(verdict.why)}`,
+        `${watched.shown} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${inParentheses(verdict.why)}${doubt}`,
       );
+  }
+}
+
+/** @returns the end of the timeout's message, which is empty if the read succeeded */
+async function readOnceMore(watched: Watched, check: (objects: KubeObject[]) => unknown): Promise<string> {
+  try {
+    check(await withBoundedSignal(new AbortController().signal, LAST_READ_MS, watched.read));
+    return '';
+  } catch (error) {
+    return `; this is the last state seen, and the current one is unknown: ${errorMessage(error)}`;
   }
 }
 
@@ -127,12 +142,16 @@ function renderWatched(
   const namespace = renderString(written.namespace ?? '', scope) || task.run.namespace;
   if (written.selector === undefined) {
     const key = { ...type, namespace, name: renderString(written.name ?? '', scope) };
-    const owner = { kube, id: `${attempt.identity} ${kube.server}` };
+    const owner = {
+      kube,
+      id: `${attempt.identity} ${kube.server}`,
+      isTarget: attempt.action.target !== undefined,
+    };
     const toList = (object: KubeObject | undefined): KubeObject[] => (object === undefined ? [] : [object]);
     return {
       ...type,
       shown: describeKey(key),
-      read: async () => toList(await kube.get(key, { signal })),
+      read: async (bounded) => toList(await kube.get(key, { signal: bounded })),
       watch: (check, timeoutMs) =>
         watches.until(owner, key, (found) => check(toList(found)), { signal, timeoutMs }),
       variablesOf: ([object = null]) => ({ object: toCel(object) }),
@@ -143,8 +162,13 @@ function renderWatched(
     ...type,
     shown: `${type.kind} with ${selection.labelSelector} in namespace ${namespace}`,
     // List items have no apiVersion or kind.
-    read: async () =>
-      byName((await kube.list(type, { ...selection, signal })).items.map((item) => ({ ...item, ...type }))),
+    read: async (bounded) =>
+      byName(
+        (await kube.list(type, { ...selection, signal: bounded })).items.map((item) => ({
+          ...item,
+          ...type,
+        })),
+      ),
     watch: (check, timeoutMs) =>
       watchObjectsUntil(kube, { selection }, (state) => check(byName(state.selection)), {
         signal,

@@ -10,8 +10,8 @@ export function addCancel(program: Command, perform: CommandRunner): void {
       'Cancel a run. Running actions are interrupted and the remaining actions are skipped. Completed actions are not undone, but can be reverted.',
     )
     .argument('<execution>', 'name of the execution')
-    .option('--reason <text>', 'reason for cancelling; recorded with the run if Temporal is reachable')
-    .option('--force', 'also abort a rollback in progress (requires access to Temporal)')
+    .option('--reason <text>', 'reason to record in the audit trail')
+    .option('--force', 'also abort a rollback in progress')
     .addOption(
       new Option(
         '--terminate',

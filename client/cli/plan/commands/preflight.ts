@@ -22,6 +22,11 @@ export function addPreflight(program: Command, perform: CommandRunner): void {
       collectRepeatedOption,
     )
     .addOption(new Option('--run-mode <mode>', 'run mode to test').choices(['Planned', 'Emergency', 'Drill']))
+    .option(
+      '--assume-down <name>',
+      'predict an Emergency run without this host, kubeconfig Secret or site (repeatable); exit with 1 unless it recovers in time',
+      collectRepeatedOption,
+    )
     .option('--service-account <name>', 'ServiceAccount to impersonate if the plan does not specify one')
     .option('--render', 'also print the objects that would be written, with secrets redacted')
     .option('--strict', 'also exit with code 1 on warnings and on actions that could not be tested')
@@ -34,6 +39,7 @@ export function addPreflight(program: Command, perform: CommandRunner): void {
   addExamples(command, [
     ['preflight shop-switchover -p to=site-b', 'check whether a failover would succeed right now'],
     ['preflight shop-switchover -f plans/ --render', 'test a plan that is not in the cluster yet'],
+    ['preflight shop-switchover --assume-down site-a', 'find the steps that need the old site'],
     ['preflight shop-switchover -o json', 'print the results as JSON'],
   ]);
 }

@@ -51,6 +51,7 @@ const MORE_EXAMPLES: Partial<Record<SteerVerb, [string, string][]>> = {
       'skip shop-switchover-x7k2p --action warm-cache --reason unneeded',
       'skip a pending action or a running Wait',
     ],
+    ['skip shop-switchover-x7k2p --action drain --force --reason "site is down"', 'give up a running action'],
   ],
 };
 
@@ -73,6 +74,11 @@ export function addResolve(program: Command, perform: CommandRunner): void {
         perform(self, async (context) =>
           (await import('../work/resolve.js')).answerFailure(context, answer, execution, options),
         ),
+      );
+    if (answer === 'skip')
+      command.option(
+        '--force',
+        'with --action: give it up even if it is running; its effect is then unknown',
       );
     if (answer === 'retry') {
       command

@@ -54,9 +54,10 @@ export function addRun(program: Command, perform: CommandRunner): void {
         '--dry-run',
         'change nothing: have a worker check every action, and print the findings (a Preview run)',
       )
-        .conflicts(['approver', 'approverGroup', 'previewOf'])
+        .conflicts(['approver', 'approverGroup', 'previewOf', 'preempt'])
         .implies({ watch: true }),
     )
+    .option('--preempt', 'with --run-mode Emergency and --reason: take the plan from the run that holds it')
     .option('--rerun', 'run the plan again even though its last run was not reverted')
     .option('--preflight', 'test every action with a server-side dry run first, and stop if one would fail')
     .addOption(yesOption())

@@ -7,6 +7,8 @@ import {
   describeDrillCoverage,
   describePreflight,
 } from '../../../../api/plan/view/facts.js';
+import { describeUnreachable } from '../../../../api/plan/outage.js';
+import { describeAbandoned } from '../../../../api/plan/view/outage.js';
 import { describeAuditTrail, describeFindings } from './run-details.js';
 import { describeCondition } from './attention.js';
 import { executionTree } from './execution-tree.js';
@@ -19,6 +21,7 @@ import { oneLine } from '../../core/render/text.js';
 import { age, elapsed } from '../../core/render/time.js';
 import { renderTree } from '../../core/render/tree.js';
 import { describeWaves } from './waves.js';
+import { describeForecast } from './forecast.js';
 
 export interface DescribeOptions {
   style: Style;
@@ -65,6 +68,7 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
         ['Started', timeWithAge(status.startTime, age(status.startTime, now))],
         ['Ended', timeWithAge(status.completionTime, age(status.completionTime, now))],
         ['Cancel', cancelText(status.cancelRequest)],
+        ...listOutageFields(status),
         ['Reverted by', status.revertedBy?.name],
         ['Not undone', status.unreverted?.map((position) => `action ${position}`).join(', ')],
         ['Run', status.temporal?.workflowId],
@@ -91,8 +95,23 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
     const layout = { style, wrapNotes: true, ...(width !== undefined && { width }) };
     lines.push('', style.dim('Stages:'), ...renderTree(executionTree(stages, now), layout));
   }
-  return [...lines, ...describeFindings(status, style), ...describeAuditTrail(execution, style)];
+  return [
+    ...lines,
+    ...describeFindings(status, style),
+    ...describeForecast(status.preflight?.outage),
+    ...describeAuditTrail(execution, style),
+  ];
 }
+
+const listOutageFields = ({ unreachable = [], preempted, preemptedBy }: DRPlanExecutionStatus): Field[] => [
+  ...unreachable.map((target): Field => ['Unreachable', oneLine(describeUnreachable(target))]),
+  ['Preempted', preempted?.name],
+  ['Preempted by', preemptedBy?.name],
+  ...[preempted, preemptedBy].map((record): Field => [
+    'May still take effect',
+    oneLine(describeAbandoned(record) ?? ''),
+  ]),
+];
 
 function listRehearsalFields(status: DRPlanExecutionStatus): Field[] {
   const texts = {
@@ -116,12 +135,12 @@ function phaseTime(phase: string | undefined, time: string): string {
 
 function cancelText(request: NonNullable<DRPlanExecution['status']>['cancelRequest']): string | undefined {
   if (request === undefined) return undefined;
-  const { via, requestedBy, reason, time } = request;
+  const { via, requestedBy, reason, time, verified } = request;
   return [
     `by ${via ?? 'someone'}`,
     requestedBy === undefined
       ? ''
-      : `, ${oneLine(requestedBy)}${via === 'Preemption' ? '' : ' (not verified)'}`,
+      : `, ${oneLine(requestedBy)}${verified === true || via === 'Preemption' ? '' : ' (not verified)'}`,
     time === undefined ? '' : ` at ${time}`,
     reason === undefined ? '' : `: ${oneLine(reason)}`,
   ].join('');

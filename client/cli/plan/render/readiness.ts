@@ -5,6 +5,7 @@ import type { Style } from '../../core/render/style.js';
 import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { age } from '../../core/render/time.js';
+import { describeForecast } from './forecast.js';
 
 const toneOf = (style: Style, status: string, isRequired = true): ((text: string) => string) =>
   status === 'True' ? style.good : status === 'False' && isRequired ? style.bad : style.warn;
@@ -18,7 +19,7 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
     message = '',
     observedGeneration,
   } = findRecoveryReady(plan) ?? {};
-  const { evaluatedAt, checks = [], findings = [] } = plan.status?.readiness ?? {};
+  const { evaluatedAt, checks = [], findings = [], outage } = plan.status?.readiness ?? {};
   const isOutdated = evaluatedAt !== undefined && observedGeneration !== plan.metadata.generation;
   const checked = timeWithAge(evaluatedAt, age(evaluatedAt, now));
   const lines = fieldLines(
@@ -47,6 +48,7 @@ export function describeReadiness(plan: DRPlan, { style, now }: { style: Style; 
       ['AT', 'ACTION', 'LEVEL', 'REASON', 'MESSAGE'],
       findings.map((one) => [one.at, one.action, one.level, one.reason, one.message].map(oneLine)),
     ),
+    ...describeForecast(outage).map((line) => line && `  ${line}`),
   ];
 }
 

@@ -1,4 +1,7 @@
 import { userInfo } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ANNOTATIONS } from '../../../../api/core/group.js';
+import { FORCED_CANCEL } from '../../../../api/plan/steering/request.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import type { CancelKind } from '../../../../api/core/cancel.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
@@ -72,10 +75,13 @@ export async function runCancelCommand(
     options.yes === true,
   );
 
-  // Send the signal first: the annotation carries no reason, and only the first request is recorded.
+  const annotated = await requestCancel(
+    kube,
+    { namespace, name },
+    { kind: getCancelKind(options), reason: options.reason },
+  );
   if (options.reason !== undefined || options.force === true)
-    await sendCancelSignal(context, cluster, execution, options);
-  const annotated = await requestCancel(kube, { namespace, name }, getCancelKind(options));
+    await ensureDelivery(context, cluster, execution, options);
   if (isTermination) return awaitTermination(context, kube, annotated, options.output);
   context.terminal.note(`requested cancellation of ${namespace}/${name}`);
   context.terminal.note(`next: ${context.formatCommand(`watch ${name}`)}`);
@@ -84,8 +90,8 @@ export async function runCancelCommand(
   return EXIT.ok;
 }
 
-const getCancelKind = ({ terminate = false, temporalLost = false }: CancelOptions): CancelKind =>
-  terminate ? 'terminate' : temporalLost ? 'temporalLost' : 'cancel';
+const getCancelKind = (options: CancelOptions): CancelKind =>
+  (['terminate', 'temporalLost', 'force'] as const).find((kind) => options[kind] === true) ?? 'cancel';
 
 /** Nothing can be settled for a run that cannot be reached. */
 const TEMPORAL_LOST_WARNINGS = [
@@ -135,6 +141,39 @@ async function awaitTermination(
   return code === EXIT.interrupted ? code : EXIT.ok;
 }
 
+const DELIVERY_WAIT_MS = 5_000;
+const DELIVERY_POLL_MS = 100;
+
+/** Falls back to Temporal's signal if the bridge does not pass the request on, because it is down or older. */
+async function ensureDelivery(
+  context: CommandContext,
+  cluster: ClusterConnection,
+  execution: DRPlanExecution,
+  options: CancelOptions,
+): Promise<void> {
+  const { note, noteStyle } = context.terminal;
+  const key = keyFor('DRPlanExecution', cluster.namespace, execution.metadata.name);
+  note('waiting for the run to record the request');
+  for (const deadline = Date.now() + DELIVERY_WAIT_MS; Date.now() < deadline; await sleep(DELIVERY_POLL_MS)) {
+    const {
+      phase,
+      cancelRequest,
+      interventions = [],
+    } = (await cluster.kube.get<DRPlanExecution>(key))?.status ?? {};
+    const record =
+      options.force === true ? interventions.find(({ id }) => id === FORCED_CANCEL) : cancelRequest;
+    if (record === undefined && !isTerminalExecution(phase)) continue;
+    if (options.reason !== undefined && (record ?? cancelRequest)?.reason !== options.reason)
+      note(
+        noteStyle.warn(
+          `status has not recorded this reason in full; annotation ${ANNOTATIONS.cancelReason} has it`,
+        ),
+      );
+    return;
+  }
+  await sendCancelSignal(context, cluster, execution, options);
+}
+
 async function sendCancelSignal(
   context: CommandContext,
   cluster: ClusterConnection,
@@ -155,9 +194,13 @@ async function sendCancelSignal(
       await temporal.close();
     }
   } catch (error) {
-    // --force needs the signal. Otherwise the annotation still cancels the run, only without the reason.
-    if (options.force === true) throw error;
-    const why = errorMessage(error);
-    context.terminal.note(context.terminal.noteStyle.warn(`the reason was not recorded: ${why}`));
+    const message = `the request is stored, but the run has not confirmed it, and it cannot be sent directly: ${errorMessage(error)}`;
+    // The user must not believe that a rollback has stopped.
+    if (options.force === true)
+      throw new CliError(message, {
+        hints: [`check the bridge: ${context.formatCommand('doctor')}`],
+        cause: error,
+      });
+    context.terminal.note(context.terminal.noteStyle.warn(message));
   }
 }

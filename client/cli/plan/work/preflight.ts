@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { ActionPreflight, PreflightFinding } from '../../../../activities/plan/preflight/preflight.js';
-import { CliError } from '../../core/cli-error.js';
+import { CliError, usageError } from '../../core/cli-error.js';
 import { type CommandContext, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { selectDroverObjects } from '../manifests/objects.js';
@@ -16,12 +16,14 @@ import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { getObject } from '../resources.js';
 import { parsePlanArgument } from '../name-argument.js';
+import { describeForecast } from '../render/forecast.js';
 
 /** Options of `drover preflight`. */
 export interface PreflightOptions {
   param?: string[];
   file?: string[];
   runMode?: 'Planned' | 'Emergency' | 'Drill';
+  assumeDown?: string[];
   serviceAccount?: string;
   render?: boolean;
   strict?: boolean;
@@ -37,18 +39,24 @@ export async function runPreflightCommand(
   const name = parsePlanArgument(text);
   const { terminal } = context;
   const params = parseParams(options.param ?? []);
+  const { assumeDown, runMode = assumeDown && 'Emergency', serviceAccount } = options;
+  if (assumeDown !== undefined && runMode !== 'Emergency')
+    throw usageError(
+      `--assume-down predicts an Emergency run, but --run-mode is ${runMode}`,
+      'remove --run-mode',
+    );
   const cluster = await context.openCluster();
   const fromFiles = await readPlanFiles(options.file ?? [], cluster.namespace);
   const plan =
     fromFiles.plans.find(
       ({ metadata }) => metadata.name === name && metadata.namespace === cluster.namespace,
     ) ?? (await getObject(cluster.kube, 'DRPlan', cluster.namespace, name, context.formatCommand));
-  const { runMode, serviceAccount } = options;
   const request = {
     plan,
     workflows: fromFiles.workflows,
     params,
     runMode,
+    assumeDown,
     serviceAccount,
     temporal: temporalAddress(context),
   };
@@ -60,7 +68,8 @@ export async function runPreflightCommand(
     },
   );
   const failsStrict = options.strict === true && report.warnings + report.untried > 0;
-  return report.problems > 0 || failsStrict ? EXIT.invalid : EXIT.ok;
+  const failsOutage = report.outage !== undefined && report.outage.verdict !== 'Recovers';
+  return report.problems > 0 || failsOutage || failsStrict ? EXIT.invalid : EXIT.ok;
 }
 
 /** A preview checks only stored objects, and returns only its findings. */
@@ -79,6 +88,7 @@ async function printReport(
 ): Promise<void> {
   if (options.output === undefined) {
     for (const line of formatPreflightFindings(report, terminal.outStyle)) terminal.out(line);
+    for (const line of describeForecast(report.outage)) terminal.out(line);
     if (options.render === true) for (const text of formatRenderedWrites(report)) terminal.out(text);
     terminal.note(formatPreflightSummary(report));
   } else {

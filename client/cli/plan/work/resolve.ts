@@ -28,6 +28,11 @@ interface Target extends Pick<SteerArguments, 'at' | 'round'> {
   label: string;
 }
 
+const FORCED_SKIP = [
+  'force',
+  'A running action is given up. It may have taken effect, or do so later.',
+] as const;
+
 /** Makes a retry, skip or abort request for each workflow that waits after a failure, or for one action. */
 export async function answerFailure(
   context: CommandContext,
@@ -44,7 +49,11 @@ export async function answerFailure(
   const params = options.param === undefined ? [] : [['parameters', options.param.join(' ')] as const];
   await confirmRequest(
     run,
-    [['actions', labels === '' ? 'those that have failed' : labels], ...params],
+    [
+      ['actions', labels === '' ? 'those that have failed' : labels],
+      ...params,
+      ...(answer === 'skip' && options.force === true ? [FORCED_SKIP] : []),
+    ],
     options,
   );
   const ids: string[] = [];
@@ -73,10 +82,12 @@ function buildArguments(
   { reason, param, force, action }: ResolveOptions,
 ): SteerArguments {
   if (answer === 'skip') {
+    if (force === true && action === undefined)
+      throw usageError('--force needs the running action to give up', 'add --action');
     if (reason === undefined && action !== undefined)
       throw usageError('skipping an action needs a reason for the audit trail', 'add --reason');
     // Scripts for earlier releases, which had no --action, skip without a reason.
-    return { reason: reason ?? 'no reason given' };
+    return { reason: reason ?? 'no reason given', force };
   }
   if (param === undefined && force === true)
     throw usageError('--force applies only with -p', 'remove --force');

@@ -35,6 +35,7 @@ export interface RunOptions extends ProposalOptions {
   mode?: Mode;
   reason?: string;
   rerun?: boolean;
+  preempt?: boolean;
   preflight?: boolean;
   dryRun?: boolean;
   yes?: boolean;
@@ -51,6 +52,7 @@ export async function executePlanCommand(
   flags: RunOptions,
 ): Promise<number> {
   const options = applyDryRun(flags);
+  assertPreemptOptions(options);
   const planName = parsePlanArgument(text);
   const params = parseParams(options.param ?? []);
   const approval = buildProposalSpec(options);
@@ -82,6 +84,7 @@ export async function executePlanCommand(
       ],
       warnings: [
         ...(options.runMode === 'Drill' && drill === undefined ? [NOT_FENCED] : []),
+        ...(options.preempt === true ? describePreemption(plan) : []),
         ...(await listWarnings(kube, plan, params)),
       ],
     },
@@ -103,10 +106,28 @@ export async function executePlanCommand(
       // The plan may lose its fence after the user has seen it.
       ...(drill !== undefined && { requireFence: true }),
       ...(options.rerun === true && { rerun: 'Allowed' as const }),
+      ...(options.preempt === true && { preempt: true }),
     },
   });
   return reportCreatedExecution(context, cluster, execution, options);
 }
+
+function assertPreemptOptions({ preempt = false, runMode = 'Planned', reason = '' }: RunOptions): void {
+  if (preempt && runMode !== 'Emergency')
+    throw usageError(
+      `--preempt applies only to an Emergency run, but the run mode is ${runMode}`,
+      'add --run-mode Emergency, or remove --preempt',
+    );
+  if (preempt && reason.trim() === '')
+    throw usageError('--preempt needs a reason for the audit trail', 'add --reason');
+}
+
+const describePreemption = ({ status }: DRPlan): string[] =>
+  status?.currentExecution === undefined
+    ? []
+    : [
+        `execution "${status.currentExecution.name}" is stopped and undoes nothing; what it has sent may still take effect`,
+      ];
 
 /** `--dry-run` previews the run that the other flags describe (O12.10). */
 function applyDryRun(options: RunOptions): RunOptions {
@@ -157,11 +178,12 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
   }
   if (options.runMode === 'Preview') return;
   const holder = status?.currentExecution ?? (isFenced ? status?.currentDrill : undefined);
-  if (holder !== undefined && buildProposalSpec(options) === undefined) {
+  if (holder !== undefined && options.preempt !== true && buildProposalSpec(options) === undefined) {
     throw new CliError(`plan "${metadata.name}" is busy with execution "${holder.name}"`, {
       hints: [
         `watch it: ${context.formatCommand(`watch ${holder.name}`)}`,
         `or cancel it: ${context.formatCommand(`cancel ${holder.name}`)}`,
+        ...(options.runMode === 'Emergency' ? ['or take the plan from it: add --preempt --reason TEXT'] : []),
       ],
     });
   }
@@ -185,6 +207,8 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
       'run',
       metadata.name,
       '--rerun',
+      ...(options.runMode === undefined ? [] : [`--run-mode ${options.runMode}`]),
+      ...(options.preempt === true ? [`--preempt --reason ${quoteShellWord(options.reason ?? '')}`] : []),
       ...(options.param ?? []).map((param) => `-p ${quoteShellWord(param)}`),
     ];
     throw new CliError(

@@ -621,6 +621,15 @@ spec:
                             type: string
                         required:
                           - name
+                    assumeDown:
+                      description: Hosts, kubeconfig Secrets and sites without which an Emergency run must still recover in time.
+                      minItems: 1
+                      maxItems: 50
+                      type: array
+                      items:
+                        minLength: 1
+                        maxLength: 300
+                        type: string
                     gate:
                       description: Whether a Planned Execute is rejected while RecoveryReady is False (default false).
                       type: boolean
@@ -1111,6 +1120,19 @@ spec:
                       revertOf:
                         description: "Revert: UID of the execution that it undoes."
                         type: string
+                      preemptedBy:
+                        description: The execution that took the plan from this one.
+                        type: object
+                        properties:
+                          name:
+                            description: Its name.
+                            type: string
+                          uid:
+                            description: Its UID.
+                            type: string
+                        required:
+                          - name
+                          - uid
                     required:
                       - name
                       - operationType
@@ -1192,6 +1214,19 @@ spec:
                       revertOf:
                         description: "Revert: UID of the execution that it undoes."
                         type: string
+                      preemptedBy:
+                        description: The execution that took the plan from this one.
+                        type: object
+                        properties:
+                          name:
+                            description: Its name.
+                            type: string
+                          uid:
+                            description: Its UID.
+                            type: string
+                        required:
+                          - name
+                          - uid
                       cleanedUp:
                         description: Whether the drill undid its changes.
                         type: boolean
@@ -1240,7 +1275,7 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: PlanValid, ActionsAccepted, DrillRecent, DrillWithinRTO or DataWithinRPO.
+                            description: PlanValid, ActionsAccepted, SurvivesOutage, DrillRecent, DrillWithinRTO or DataWithinRPO.
                             type: string
                           status:
                             description: True, False or Unknown.
@@ -1292,6 +1327,81 @@ spec:
                           - level
                           - reason
                           - message
+                    outage:
+                      description: What an Emergency run would do during an outage.
+                      type: object
+                      properties:
+                        assumeDown:
+                          description: What is assumed to be down.
+                          minItems: 1
+                          maxItems: 50
+                          type: array
+                          items:
+                            minLength: 1
+                            maxLength: 300
+                            type: string
+                        verdict:
+                          description: "Invalid: no step uses one of the names, or the run would not start."
+                          enum:
+                            - Recovers
+                            - TooSlow
+                            - Fails
+                            - Unknown
+                            - Invalid
+                          type: string
+                        message:
+                          description: Human-readable details.
+                          type: string
+                        timeLost:
+                          description: The longest that the outage delays the recovery.
+                          type: string
+                        rto:
+                          description: The plan's recovery time objective.
+                          type: string
+                        steps:
+                          description: Up to 100 affected steps.
+                          maxItems: 100
+                          type: array
+                          items:
+                            description: A step that the outage affects.
+                            type: object
+                            properties:
+                              at:
+                                description: Position of the action, such as 0/1/2, or 0/1/2>0/0/0 in a nested plan.
+                                type: string
+                              action:
+                                description: Name of the action.
+                                type: string
+                              result:
+                                description: What becomes of it.
+                                enum:
+                                  - Fails
+                                  - Hangs
+                                  - Tolerated
+                                  - Skipped
+                                  - Delayed
+                                  - Unknown
+                                type: string
+                              time:
+                                description: The longest that it takes.
+                                type: string
+                              message:
+                                description: What it needs.
+                                type: string
+                            required:
+                              - at
+                              - action
+                              - result
+                              - message
+                        omitted:
+                          description: Number of further steps that are not listed.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                      required:
+                        - assumeDown
+                        - verdict
+                        - message
                     inputDigest:
                       description: Digest of the plan, workflows, policies and drills that were checked.
                       type: string

@@ -1,0 +1,42 @@
+/** Describes the targets that a run waits for, and the actions that a preemption has abandoned. */
+import type { ViewProblem } from '../../core/view-model.js';
+import { describeTarget } from '../outage.js';
+import type { DRPlanExecutionStatus, Preemption } from '../types.js';
+
+export function listOutageProblems({
+  unreachable = [],
+  preempted,
+  preemptedBy,
+}: DRPlanExecutionStatus): ViewProblem[] {
+  const silent = unreachable.map((target): ViewProblem => ({
+    subject: `The ${describeTarget(target)} does not answer`,
+    tone: 'warning',
+    reason: 'Unreachable',
+    message: target.cause,
+    since: target.since,
+  }));
+  const abandoned = [preempted, preemptedBy].flatMap((record) => describeAbandoned(record) ?? []);
+  return [
+    ...silent,
+    ...abandoned.map((actions): ViewProblem => ({
+      subject: 'Abandoned actions may still take effect',
+      tone: 'warning',
+      reason: 'Preempted',
+      message: `${actions}; to settle them, revert both runs, newest first`,
+    })),
+  ];
+}
+
+const MAX_NAMED = 20;
+
+export function describeAbandoned(record: Preemption | undefined): string | undefined {
+  const { abandoned = [], incomplete = false } = record ?? {};
+  const names = abandoned
+    .slice(0, MAX_NAMED)
+    .map(
+      ({ execution, at, action, undo }) =>
+        `${undo === true ? 'the undo of ' : ''}"${action}" (${at} of ${execution})`,
+    );
+  const hasMore = incomplete || abandoned.length > MAX_NAMED;
+  return [...names, ...(hasMore ? ["more in the preempted run's status"] : [])].join(', ') || undefined;
+}

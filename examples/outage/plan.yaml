@@ -1,0 +1,26 @@
+apiVersion: dr.bkbcs.tencent.com/v1alpha1
+kind: DRWorkflow
+metadata: { name: ledger-failover }
+spec:
+  actions:
+    # An Emergency run tries this once, and goes on if the old site does not answer.
+    - name: demote-primary
+      type: KubernetesResource
+      target: { kubeconfigSecretRef: { name: primary } }
+      emergency: { timeout: 8s, retryLimit: 0, tolerateFailure: true }
+      resource:
+        operation: Apply
+        manifest: '{ apiVersion: v1, kind: ConfigMap, metadata: { name: ledger }, data: { role: standby } }'
+    - name: promote-standby
+      type: KubernetesResource
+      resource:
+        operation: Apply
+        manifest: '{ apiVersion: v1, kind: ConfigMap, metadata: { name: ledger }, data: { role: active } }'
+---
+apiVersion: dr.bkbcs.tencent.com/v1alpha1
+kind: DRPlan
+metadata: { name: ledger-failover }
+spec:
+  objectives: { rto: 30s }
+  readiness: { assumeDown: [primary] }
+  stages: [{ name: switch, workflows: [{ workflowRef: { name: ledger-failover } }] }]

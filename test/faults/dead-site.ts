@@ -1,0 +1,183 @@
+/**
+ * Lets the target of one action die, brings it back and reverts the run (S3.69). What Drover reports is compared with
+ * what the target itself holds.
+ */
+import type { IncomingMessage } from 'node:http';
+import { isDeepStrictEqual } from 'node:util';
+import type { Action, DRPlanExecution } from '../../api/plan/types.js';
+import type { KubeClient } from '../../kube/client.js';
+import { startRelay } from '../../local/relay.js';
+import type { RelayFault, Upstream } from '../../local/relay.js';
+import { poll } from '../support/poll.js';
+import { startRecorder } from '../support/recorder.js';
+import { unique } from '../support/unique.js';
+import { DR_API } from './oracle.js';
+import { createUnderFaults, retryUnderFaults } from './retry.js';
+
+export interface DeadSiteSetup {
+  kube: KubeClient;
+  namespace: string;
+  /** Its objects are in the namespace `default`. */
+  site: { kube: KubeClient; upstream: Upstream };
+  /** Called once the run has been created. */
+  disturb?: () => Promise<void>;
+}
+
+export interface DeadSiteCase {
+  type: keyof typeof ACTIONS;
+  fault: RelayFault;
+  moment: 'before' | 'during';
+  runMode: 'Emergency' | 'Planned';
+}
+
+const configMap = (id: string, name = id) => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace: 'default', labels: { id } },
+});
+const resource = (operation: string, manifest: object, more = {}) => ({
+  type: 'KubernetesResource',
+  resource: { operation, manifest: JSON.stringify(manifest), ...more },
+});
+const post = (url: string) => ({ type: 'HTTP', http: { url, method: 'POST', insecureSkipVerify: true } });
+const data = { role: 'changed' };
+
+export const hangingJob = (id: string) => ({
+  type: 'Job',
+  job: {
+    namespace: 'default',
+    template: {
+      metadata: { labels: { id } },
+      spec: {
+        template: {
+          metadata: { annotations: { 'sim.drover.dev/hang': '' } },
+          spec: { restartPolicy: 'Never', containers: [{ name: 'c', image: 'busybox' }] },
+        },
+      },
+    },
+  },
+});
+
+const ACTIONS = {
+  Create: (id: string) => resource('Create', { ...configMap(id, `${id}-new`), data }),
+  Apply: (id: string) => resource('Apply', { ...configMap(id), data }),
+  Patch: (id: string) =>
+    resource(
+      'Patch',
+      { ...configMap(id), metadata: { namespace: 'default' }, data },
+      { selector: { matchLabels: { id } } },
+    ),
+  Delete: (id: string) => resource('Delete', configMap(id)),
+  Job: hangingJob,
+  Wait: (id: string) => ({
+    type: 'Wait',
+    wait: {
+      for: { apiVersion: 'v1', kind: 'ConfigMap', namespace: 'default', name: id },
+      condition: 'object.data.role == "never"',
+    },
+  }),
+  HTTP: (_: string, url: string) => ({
+    ...post(`${url}/do`),
+    rollback: { name: 'undo', ...post(`${url}/undo`) },
+  }),
+  Notify: (_: string, url: string) => ({
+    type: 'Notify',
+    notify: { type: 'Webhook', url: `${url}/do`, insecureSkipVerify: true, required: true },
+  }),
+};
+export const DEAD_SITE_TYPES = Object.keys(ACTIONS) as DeadSiteCase['type'][];
+
+const LIMITS = {
+  // Without its emergency settings, the step would outlast the test.
+  Emergency: { timeout: '1h', emergency: { timeout: '8s', retryLimit: 0, tolerateFailure: true } },
+  Planned: { timeout: '8s', retryPolicy: { limit: 1, interval: '100ms' } },
+};
+
+/** @returns the violations */
+export async function runDeadSiteCase(
+  setup: DeadSiteSetup,
+  { type, fault, moment, runMode }: DeadSiteCase,
+): Promise<string[]> {
+  const { kube, namespace, site } = setup;
+  const id = unique('dead');
+  const host = type === 'HTTP' || type === 'Notify' ? await startRecorder() : undefined;
+  const relay = await startRelay(host === undefined ? site.upstream : { server: host.url });
+  const create = (kind: string, name: string, more: object) =>
+    createUnderFaults(() => kube.create({ ...DR_API, kind, metadata: { name, namespace }, ...more }));
+  const ended = async (name: string) =>
+    (
+      await poll(
+        () =>
+          retryUnderFaults(() =>
+            kube.get<DRPlanExecution>({ ...DR_API, kind: 'DRPlanExecution', namespace, name }),
+          ),
+        ({ status }: DRPlanExecution) => status?.completionTime,
+      )
+    ).status;
+  const readTarget = async () => {
+    if (host !== undefined) return host.of('/do').length > 0 && host.of('/undo').length === 0;
+    const kind = type === 'Job' ? { apiVersion: 'batch/v1', kind: 'Job' } : configMap(id);
+    const { items } = await site.kube.list(kind, { namespace: 'default', labelSelector: `id=${id}` });
+    return items.map((item) => [item.metadata.name, item.data]);
+  };
+  try {
+    const action = {
+      name: 'step',
+      ...ACTIONS[type](id, relay.url),
+      ...LIMITS[runMode],
+      target: host ? undefined : { kubeconfigSecretRef: { name: id } },
+    } as Action;
+    await site.kube.create({ ...configMap(id), data: { role: 'original' } });
+    await create('Secret', id, { apiVersion: 'v1', stringData: { kubeconfig: relay.kubeconfig } });
+    await create('DRWorkflow', id, { spec: { actions: [action] } });
+    await create('DRPlan', id, {
+      spec: { stages: [{ name: 'only', workflows: [{ workflowRef: { name: id } }] }] },
+    });
+    const before = await readTarget();
+    let hasDied = moment === 'before';
+    const isEffect = ({ method, url }: IncomingMessage) =>
+      (hasDied = type === 'Wait' ? url.includes('watch=') : method !== 'GET' && !url.includes('dryRun'));
+    if (hasDied) relay.fail(fault);
+    else relay.failAt(isEffect, fault);
+    await create('DRPlanExecution', id, { spec: { planRef: id, operationType: 'Execute', runMode } });
+    await setup.disturb?.();
+
+    const status = await ended(id);
+    const step = status.stageStatuses[0].workflowExecutions[0].actionStatuses[0];
+    const hasEffect = !isDeepStrictEqual(await readTarget(), before);
+    const admitsEffect = step.phase === 'Succeeded' || ['Done', 'Unknown'].includes(step.effect);
+    // To a plain HTTP request, a status code is an answer.
+    const answers =
+      fault === 'slow' || (host !== undefined && ['401', '503', 'mid-response'].includes(fault));
+    const violations = [
+      !hasDied && 'the action never reached its target',
+      runMode === 'Emergency' && status.phase !== 'Succeeded' && `the run is ${status.phase}`,
+      hasEffect && !admitsEffect && 'the effect happened, and is denied',
+      !hasEffect && step.phase === 'Succeeded' && 'it succeeded without an effect',
+      !answers && step.unreachable?.name !== new URL(relay.url).host && 'the target is not named',
+      type === 'Job' &&
+        hasEffect &&
+        !status.conditions.some((one) => one.type === 'StopUnconfirmed') &&
+        'the Job runs on unreported',
+    ];
+
+    await relay.restore();
+    if (admitsEffect && type !== 'Notify') {
+      await create('DRPlanExecution', `${id}-r`, {
+        spec: { planRef: id, operationType: 'Revert', revertExecutionRef: id },
+      });
+      const revert = await ended(`${id}-r`);
+      const isExact = revert.phase === 'Succeeded' && isDeepStrictEqual(await readTarget(), before);
+      violations.push(
+        !isExact &&
+          `the revert is not exact: ${JSON.stringify(revert.stageStatuses[0].workflowExecutions[0].actionStatuses)}`,
+      );
+    }
+    return violations
+      .filter(Boolean)
+      .map((violation) => `${type}, ${fault} ${moment}: ${violation}: ${JSON.stringify(step)}`);
+  } finally {
+    relay.close();
+    await host?.close();
+  }
+}
