@@ -4,6 +4,7 @@ import type { RawRequest } from './transport.js';
 export interface CallOptions {
   signal?: AbortSignal;
   timeoutMs?: number;
+  onWarning?: RawRequest['onWarning'];
 }
 
 /** How the API server handles unknown fields: reject them, or drop them with a warning. */
@@ -50,7 +51,8 @@ export interface ListOptions extends CallOptions {
 /** Extracts the timeout and the abort signal. */
 export const pickCallOptions = (
   options: CallOptions | undefined,
-): Pick<RawRequest, 'signal' | 'timeoutMs'> => ({
+): Pick<RawRequest, 'signal' | 'timeoutMs' | 'onWarning'> => ({
+  ...(options?.onWarning !== undefined && { onWarning: options.onWarning }),
   ...(options?.signal !== undefined && { signal: options.signal }),
   ...(options?.timeoutMs !== undefined && { timeoutMs: options.timeoutMs }),
 });

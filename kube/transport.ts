@@ -29,6 +29,8 @@ export interface RawRequest {
   clock?: ServerClock;
   /** Never sends the request again, not even after a 401 or a 403 that may be temporary. */
   once?: true;
+  /** Called with each warning of the API server or of admission. */
+  onWarning?: (text: string) => void;
 }
 
 /** Sends requests with the credentials of a kubeconfig. */
@@ -173,6 +175,8 @@ async function sendOnce(
     );
     (raw.clock ?? connection.clock).learn(response.headers.date);
     report(String(response.statusCode));
+    if (raw.onWarning !== undefined)
+      for (const text of parseWarnings(response.headers.warning)) raw.onWarning(text);
     return response;
   } catch (error) {
     const isAborted = raw.signal?.aborted === true;
@@ -188,6 +192,15 @@ async function sendOnce(
     });
   }
 }
+
+/** A proxy may join several Warning headers into one. Their bytes are UTF-8, which the HTTP client reads as Latin-1. */
+const parseWarnings = (header: string | string[] = []): string[] =>
+  [
+    ...[header]
+      .flat()
+      .join(',')
+      .matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g),
+  ].map(([, text = '']) => Buffer.from(text.replace(/\\(.)/g, '$1'), 'latin1').toString());
 
 function sendHttpRequest(
   endpoint: Endpoint,

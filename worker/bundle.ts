@@ -16,7 +16,9 @@ export async function buildBundle(options: Parameters<typeof bundlePath>[0]): Pr
       'workflows',
       options.of === 'flow' ? 'task-flow/entity.js' : 'index.js',
     ),
-    workflowInterceptorModules: [join(packageRoot(), 'dist', 'workflows', 'core', 'trace.js')],
+    workflowInterceptorModules: ['trace.js', 'local-activities.js'].map((file) =>
+      join(packageRoot(), 'dist', 'workflows', 'core', file),
+    ),
     ...(options.encrypted && { failureConverterPath: FAILURE_CONVERTER_PATH }),
     // Log errors only. They are also thrown as exceptions.
     logger: new DefaultLogger('ERROR'),

@@ -1,6 +1,8 @@
 import type { Refusal } from '../../api/core/refusal.js';
 import { isFixableByAllowList } from './egress-rules.js';
 
+export type StepVerdict = 'passed' | 'failed' | 'notChecked';
+
 /** A preflight result for one object or for a whole action. */
 export interface PreflightFinding {
   /**
@@ -14,7 +16,24 @@ export interface PreflightFinding {
    */
   reason: string;
   message: string;
+  /** How readiness counts the step. By default, `ok` and `warning` count as passed. */
+  verdict?: StepVerdict;
+  /** For a problem: a run would retry. */
+  isTransient?: true;
 }
+
+export const acceptedFinding = (message: string): PreflightFinding => ({
+  level: 'ok',
+  reason: 'Accepted',
+  message,
+});
+
+export const warningFinding = (verdict: StepVerdict, reason: string, message: string): PreflightFinding => ({
+  level: 'warning',
+  reason,
+  message,
+  verdict,
+});
 
 /** A finding for something that cannot be checked yet. */
 export const untriedFinding = (message: string): PreflightFinding => ({
@@ -24,10 +43,11 @@ export const untriedFinding = (message: string): PreflightFinding => ({
 });
 
 /** A finding for an action that would fail, with the reason and message that the run would report. */
-export const problemFinding = ({ reason, message }: Refusal): PreflightFinding => ({
+export const problemFinding = ({ kind, reason, message }: Refusal & { kind?: string }): PreflightFinding => ({
   level: 'problem',
   reason,
   message,
+  ...(kind === 'retry' && { isTransient: true }),
 });
 
 /**

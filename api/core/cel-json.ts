@@ -1,7 +1,7 @@
 /** Parses JSON for CEL expressions. */
 import { toCel } from './cel.js';
 
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
+export const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/g;
 const LONG_INTEGER = /^-?\d{16,}$/;
 /** A noncharacter, which marks the integers that were quoted to get them through `JSON.parse`. */
 const MARK = '\ufdd0';

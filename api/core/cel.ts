@@ -18,14 +18,37 @@ const MAX_ADDITIONS = 32;
  * @param growth the factor by which a rewrite may have enlarged a condition that was within the limits
  */
 export const createCelEnvironment = (growth = 1): Environment =>
-  new Environment({
-    limits: {
-      maxAstNodes: 1000 * growth,
-      maxDepth: growth === 1 ? 50 : 1000 * growth,
-      maxListElements: 500,
-      maxMapEntries: 100,
-    },
-  });
+  withMixedArithmetic(
+    new Environment({
+      limits: {
+        maxAstNodes: 1000 * growth,
+        maxDepth: growth === 1 ? 50 : 1000 * growth,
+        maxListElements: 500,
+        maxMapEntries: 100,
+      },
+      // `params.n * 2` may be an int or a double, and must still be allowed in a list of ints.
+      homogeneousAggregateLiterals: false,
+    }),
+  );
+
+const ARITHMETIC: Record<string, (a: number, b: number) => number> = {
+  '+': (a, b) => a + b,
+  '-': (a, b) => a - b,
+  '*': (a, b) => a * b,
+  '/': (a, b) => a / b,
+  '%': (a, b) => a % b,
+};
+
+/** JSON has one type of number, so the same field is an int in one response and a double in the next. */
+function withMixedArithmetic(environment: Environment): Environment {
+  for (const [operator, apply] of Object.entries(ARITHMETIC)) {
+    const handler = (a: number | bigint, b: number | bigint): number => apply(Number(a), Number(b));
+    environment.registerOperator(`int ${operator} double: double`, handler);
+    environment.registerOperator(`double ${operator} int: double`, handler);
+    if (operator === '%') environment.registerOperator('double % double: double', handler);
+  }
+  return environment;
+}
 
 /** Runs a function under a V8 timeout, which also interrupts loops in the CEL library and its regular expressions. */
 export function runWithCelTimeout<T>(run: () => T): T {
@@ -104,6 +127,9 @@ export function describeCelError(error: unknown): string {
   }
   return errorMessage(error);
 }
+
+/** Whether a message of {@link describeCelError} only reports that a field is absent. */
+export const isMissingFieldError = (message: string): boolean => message.includes('No such key');
 
 /** Describes a non-boolean result for an error message. */
 export function describeValue(value: unknown): string {

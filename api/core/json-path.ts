@@ -14,8 +14,21 @@ export type JsonPathStep =
 /** A parsed path, or the parse error. */
 export type JsonPath = { ok: true; steps: JsonPathStep[] } | { ok: false; problem: string };
 
-const STEP =
-  /\.([A-Za-z0-9_-]+)|\[\s*(?:'([^']*)'|"([^"]*)")\s*\]|\[\s*(-?\d+)\s*\]|\.\*|\[\s*\*\s*\]|\[\?\(\s*@((?:\.[A-Za-z0-9_-]+)+)\s*(==|!=)\s*(?:'([^']*)'|"([^"]*)"|([A-Za-z0-9_.-]+))\s*\)\]/y;
+/** As in kubectl, a backslash escapes the next character, such as a dot in the key of a label. */
+const NAME = String.raw`(?:[A-Za-z0-9_/:-]|\\.)+`;
+const QUOTED = `'([^']*)'|"([^"]*)"`;
+const STEP = new RegExp(
+  [
+    String.raw`\.(${NAME})`,
+    String.raw`\[\s*(?:${QUOTED})\s*\]`,
+    String.raw`\[\s*(-?\d+)\s*\]`,
+    String.raw`\.\*|\[\s*\*\s*\]`,
+    String.raw`\[\?\(\s*@((?:\.${NAME})+)\s*(==|!=)\s*(?:${QUOTED}|([A-Za-z0-9_.-]+))\s*\)\]`,
+  ].join('|'),
+  'y',
+);
+
+const withoutEscapes = (name: string): string => name.replace(/\\(.)/g, '$1');
 
 /** Parses a path. The surrounding braces and the leading `$` are optional. */
 export function readJsonPath(text: string): JsonPath {
@@ -48,7 +61,7 @@ function parseStep(match: RegExpExecArray): JsonPathStep {
   if (filterPath === undefined) return { kind: 'all' };
   return {
     kind: 'filter',
-    path: filterPath.slice(1).split('.'),
+    path: filterPath.match(new RegExp(NAME, 'g')) ?? [],
     equal: operator === '==',
     value: values.find((value) => value !== undefined) ?? all,
   };
@@ -61,8 +74,11 @@ export function findByPath(steps: readonly JsonPathStep[], value: unknown): unkn
 
 function applyStep(step: JsonPathStep, value: unknown): unknown[] {
   switch (step.kind) {
-    case 'field':
-      return isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [];
+    case 'field': {
+      if (!isObject(value)) return [];
+      const name = Object.hasOwn(value, step.name) ? step.name : withoutEscapes(step.name);
+      return Object.hasOwn(value, name) ? [value[name]] : [];
+    }
     case 'index':
       return Array.isArray(value) && value.at(step.at) !== undefined ? [value.at(step.at)] : [];
     case 'all':

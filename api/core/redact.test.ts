@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createSecretRedactor } from './redact.js';
+import { createSecretRedactor, REDACTED, redactUrlPasswords } from './redact.js';
 
 const redactor = (value: string) => {
   const secrets = createSecretRedactor();
@@ -44,4 +44,15 @@ it.each([
   ['the answer is correct', 'the answer is correct'],
 ])('what a shortened message keeps of a secret is redacted in %j [SEC9]', (text, shown) => {
   expect(redactor('correct-horse-battery')(text)).toBe(shown);
+});
+
+it.each([
+  'postgres://app:canary@db/shop',
+  'postgres://app:canary…',
+  'app:canary@tcp(db:3306)/shop',
+  'jdbc:oracle:thin:app/canary@db',
+  'https://canary@git.example/x',
+  'https://chat.example:8443/send?key=canary&to=ops',
+])('redacts only the password in %s [O7.2]', (text) => {
+  expect(redactUrlPasswords(text)).toBe(text.replace('canary', REDACTED));
 });

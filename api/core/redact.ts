@@ -12,7 +12,7 @@ const MIN_BASE64_LENGTH = 6;
 /**
  * Collects the secret values that an attempt has read and redacts them from everything it reports. It matches the plain
  * value and its JSON, HTML, URL and base64 encodings, including base64 of a longer string that contains the value. It
- * also matches the beginning of a value in front of an ellipsis, which is what remains in a shortened message.
+ * also matches the part of a value on either side of an ellipsis, which is what remains in a shortened message.
  */
 export function createSecretRedactor(): { add: (value: string) => void; redact: Redactor } {
   const forms = new Set<string>();
@@ -37,9 +37,33 @@ function redactCutValues(text: string, forms: readonly string[]): string {
     const start = Math.min(...forms.map((form) => findCutStart(part, form)));
     return start === Infinity ? part : part.slice(0, start) + REDACTED;
   };
-  const parts = text.split('…');
+  const mirrored = forms.map(reverse);
+  const redactStart = (part: string): string => {
+    const reversed = reverse(part);
+    const kept = Math.min(...mirrored.map((form) => findCutStart(reversed, form)));
+    return kept === Infinity ? part : REDACTED + part.slice(part.length - kept);
+  };
+  const parts = text.split('…').map((part, index) => (index === 0 ? part : redactStart(part)));
   return parts.map((part, index) => (index === parts.length - 1 ? part : redactEnd(part))).join('…');
 }
+
+const reverse = (text: string): string => text.split('').reverse().join('');
+
+/** The password of a URL, and a secret in its query or in a connection string. */
+const URL_PASSWORDS = [
+  /(https?:\/\/)([^\s:/@"']{1,1024})(?=@)/g,
+  /(\w:)([^\s":]{1,1024})(?=@(?:tcp|unix)\()/g,
+  /(jdbc:oracle:\w+:[^\s/@]{1,256}\/)([^\s"@]{1,1024})(?=@)/g,
+  /(:\/\/[^\s:/@"'[]{0,256}:)(?!\d*[/…])([^\s"@…]{1,1024})(?=…)/g,
+  /(:\/\/[^\s:/"']{0,256}:)(?!\d+\/)([^\s"]{1,1024})(?=@)/g,
+  /((?:[?&;][\w-]{0,40}(?:secret|token|signature|api_?key)|[?&](?:sig|key)|password|pwd)=)([^\s&;"']+)/gi,
+];
+
+export const findUrlPasswords = (text: string): string[] =>
+  URL_PASSWORDS.flatMap((pattern) => [...text.matchAll(pattern)].map(([, , password = '']) => password));
+
+export const redactUrlPasswords = (text: string): string =>
+  URL_PASSWORDS.reduce((clean, pattern) => clean.replace(pattern, `$1${REDACTED}`), text);
 
 /** Returns where the longest beginning of `form` that ends `text` starts, or Infinity. */
 function findCutStart(text: string, form: string): number {

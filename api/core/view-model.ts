@@ -132,6 +132,8 @@ export interface AuditEntry {
   /** Whether the API server authenticated the user. */
   verified: boolean;
   step?: string | undefined;
+  /** Set if the request was made to an execution below `step`. */
+  nested?: { execution: string; step?: string | undefined; name?: string | undefined } | undefined;
   /** The reason or comment that the user gave. */
   comment?: string | undefined;
   params?: Record<string, unknown> | undefined;

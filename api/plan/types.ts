@@ -45,3 +45,4 @@ export type {
 export type { DrillCoverage, DrillFence, DrillMode, DrillSpec } from './schema/drill.js';
 export type { Intervention, ParamOverride } from './schema/steering.js';
 export type { AbandonedAction, Preemption, Unreachable } from './schema/outage.js';
+export type { StepCounts } from './schema/readiness.js';

@@ -71,7 +71,7 @@ describe('the view of an execution', () => {
     expect(view.operations[2]).toMatchObject({
       step: '0/0',
       inputs: [{ name: 'reason', isRequired: true }],
-      write: { annotations: { 'dr.bkbcs.tencent.com/skip': '{"at":"0/0","round":2}' } },
+      write: { annotations: { 'dr.bkbcs.tencent.com/skip': '{"at":"0/0/0","round":2}' } },
     });
   });
 

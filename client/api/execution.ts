@@ -21,10 +21,11 @@ export function toExecution({ metadata, spec, status = {} }: DRPlanExecution): E
   };
 }
 
-export const toApproval = ({ at, stage, action, state }: PendingApproval): Approval => ({
+export const toApproval = ({ at, round, stage, action, state }: PendingApproval): Approval => ({
   stage,
   action: action.name,
   position: at,
+  round,
   message: state.message,
   quorum: state.quorum,
   approvedBy: state.answers.filter(({ decision }) => decision === 'Approve').map(({ user }) => user),

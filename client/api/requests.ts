@@ -1,6 +1,11 @@
 /** Client methods that return after one or two requests. */
 import { isTerminalExecution } from '../../api/core/phase.js';
-import { MAX_COMMENT, type PendingApproval } from '../../api/plan/actions/approval-answers.js';
+import {
+  describeOtherRound,
+  formatQuestion,
+  MAX_COMMENT,
+  type PendingApproval,
+} from '../../api/plan/actions/approval-answers.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import { generateExecutionName } from '../shared/execution-name.js';
 import {
@@ -92,14 +97,23 @@ export async function answerApproval(
     const execution = await readExecution(connection, target, call);
     assertNotFinished(execution, answer);
     const pending = chooseApproval(execution, options);
+    const { round = findSeenRound(ref, pending) } = options;
+    if (round !== pending.round)
+      throw new DroverError('InvalidState', describeOtherRound(round, pending.round));
     const { verified } = await sendApprovalAnswer(
       connection.kube,
       target,
-      { answer, at: pending.at, comment },
+      { answer, at: formatQuestion(pending), comment },
       call,
     );
     return { approval: toApproval(pending), verified };
   });
+}
+
+/** A caller that passes an execution with this approval has read the question there. */
+function findSeenRound(ref: ExecutionRef, { at, round }: PendingApproval): number {
+  const { pendingApprovals = [] }: Partial<Execution> = typeof ref === 'string' ? {} : ref;
+  return pendingApprovals.find(({ position }) => position === at)?.round ?? round;
 }
 
 export async function revertExecution(
@@ -110,7 +124,7 @@ export async function revertExecution(
   const target = resolveRef(connection, ref);
   return runCall(`the revert request for ${describeTarget(target)}`, options, async (call) => {
     const execution = await readExecution(connection, target, call);
-    const obstacle = findRevertObstacle(execution);
+    const obstacle = findRevertObstacle(execution, options);
     if (obstacle !== undefined) throw new DroverError('InvalidState', obstacle.message);
     const spec = buildRevertSpec(execution, options);
     const name = options.name ?? generateExecutionName(spec.planRef, 'Revert');

@@ -58,11 +58,13 @@ export interface AnswerOptions extends CallOptions {
   stage?: string | undefined;
   /** Selects one of several pending approvals by its action's name or its position. */
   action?: string | undefined;
+  /** The round of the question that was read (default: that of the passed execution, or else the current one). */
+  round?: number | undefined;
   /** At most 500 characters. */
   comment?: string | undefined;
 }
 
-/** Options of {@link DroverClient.revert}. */
+/** Options of {@link DroverClient.cancel}. */
 export interface CancelOptions extends CallOptions {
   /** Why the run is cancelled, for the audit trail. */
   reason?: string | undefined;
@@ -70,6 +72,7 @@ export interface CancelOptions extends CallOptions {
   force?: boolean | undefined;
 }
 
+/** Options of {@link DroverClient.revert}. */
 export interface RevertOptions extends CallOptions {
   /** Name of the new execution. */
   name?: string | undefined;
@@ -79,6 +82,8 @@ export interface RevertOptions extends CallOptions {
   skip?: readonly string[] | undefined;
   /** Actions whose prior values are restored even if they have changed since, by name or position. */
   overwrite?: readonly string[] | undefined;
+  /** Also undoes the actions that a restored or lost run may have taken. */
+  undoUnknown?: boolean | undefined;
   /** Why the revert is requested, for the record. */
   reason?: string | undefined;
 }
@@ -140,6 +145,8 @@ export interface Approval {
   readonly action: string;
   /** Indexes of stage, workflow and action, such as `0/0/2`. Unique within the execution. */
   readonly position: string;
+  /** Increases whenever a retry asks again. */
+  readonly round: number;
   readonly message: string;
   /** How many users must approve. */
   readonly quorum: number;

@@ -7,6 +7,7 @@ import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/a
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
+import { listUnobservedPositions } from '../../api/plan/undo/effects.js';
 
 export const EXECUTION_TYPE = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 
@@ -31,7 +32,7 @@ export async function submitExecution(
     spec,
     annotations,
   }: ExecutionKey & { spec: DRPlanExecutionSpec; annotations?: Record<string, string> },
-  call: CallOptions = {},
+  call: CallOptions & { dryRun?: boolean } = {},
 ): Promise<DRPlanExecution> {
   const object = {
     ...EXECUTION_TYPE,
@@ -101,20 +102,24 @@ export type RevertObstacle = { message: string } & (
 );
 
 /** Returns the reason why an execution cannot be reverted, based only on the execution itself. */
-export function findRevertObstacle({ metadata, spec, status }: DRPlanExecution): RevertObstacle | undefined {
+export function findRevertObstacle(
+  { metadata, spec, status }: DRPlanExecution,
+  { undoUnknown = false }: RevertRequest = {},
+): RevertObstacle | undefined {
   const subject = `execution "${metadata.name}"`;
   if (spec.operationType === 'Revert')
     return { kind: 'isRevert', message: `${subject} is itself a revert and cannot be undone` };
   if (!isTerminalExecution(status?.phase))
     return { kind: 'notEnded', message: `${subject} has not finished (${status?.phase ?? 'Pending'})` };
   const by = status?.revertedBy?.name;
-  if (by === undefined) return undefined;
+  if (by === undefined || (undoUnknown && listUnobservedPositions(status).length > 0)) return undefined;
   return { kind: 'reverted', by, message: `${subject} was already reverted by "${by}"` };
 }
 
 /** How a revert differs from the default. */
 export interface RevertRequest {
   force?: boolean | undefined;
+  undoUnknown?: boolean | undefined;
   skip?: readonly string[] | undefined;
   overwrite?: readonly string[] | undefined;
   reason?: string | undefined;
@@ -123,12 +128,13 @@ export interface RevertRequest {
 /** The spec of the execution that reverts `target`. */
 export const buildRevertSpec = (
   target: DRPlanExecution,
-  { force = false, skip = [], overwrite = [], reason }: RevertRequest = {},
+  { force = false, undoUnknown = false, skip = [], overwrite = [], reason }: RevertRequest = {},
 ): DRPlanExecutionSpec => ({
   planRef: target.spec.planRef,
   operationType: 'Revert',
   revertExecutionRef: target.metadata.name,
   ...(force && { force }),
+  ...(undoUnknown && { undoUnknown }),
   ...(skip.length > 0 && { skipActions: [...skip] }),
   ...(overwrite.length > 0 && { overwriteActions: [...overwrite] }),
   ...(reason !== undefined && { reason }),

@@ -54,6 +54,10 @@ function listSections(report: RunReport, options: PageOptions): { id: string; ti
   const more = problems.length - MAX_PROBLEMS;
   const allProblems = markup`<ul>${problems.slice(0, MAX_PROBLEMS).map((problem) => renderProblem(problem, maxText))}</ul>
     ${more > 0 && markup`<p class="note">report.json has ${countOf(more, 'more problem')}.</p>`}`;
+  const nested = (report.nested ?? []).map(
+    ({ step, plan, operation, execution, phase, steps }) =>
+      markup`<h3>${step}: ${operation} of ${shorten(plan, 80)}, ${phase} <small>${shorten(execution, 80)}</small></h3>${renderSteps({ ...report, steps, criticalPath: [] }, maxText)}`,
+  );
   return [
     { id: 'timeline', title: 'Timeline', body: renderTimeline(report) },
     { id: 'stages', title: 'Stages', body: renderStageGraph(report.steps) },
@@ -61,6 +65,7 @@ function listSections(report: RunReport, options: PageOptions): { id: string; ti
       ? [{ id: 'problems', title: 'Problems', body: allProblems }]
       : []),
     { id: 'steps', title: 'Steps', body: renderSteps(report, maxText) },
+    ...(nested.length > 0 ? [{ id: 'nested', title: 'Nested plans', body: markup`${nested}` }] : []),
     ...((report.preflight?.untried ?? 0) > 0
       ? [{ id: 'untried', title: 'Not checked', body: renderUntried(report, maxText) }]
       : []),

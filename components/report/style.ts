@@ -88,7 +88,7 @@ th.n { width: 84px; }
 .steps .workflow { break-after: avoid; }
 .steps .workflow td:first-child { padding-left: 20px; font-style: italic; }
 .steps .action td:first-child { padding-left: 32px; }
-.steps .cluster td:first-child { padding-left: 44px; }
+.steps :is(.cluster, .attempt) td:first-child { padding-left: 44px; }
 .audit th:nth-child(-n + 2) { width: 23%; }
 .audit th:last-child { width: 24%; }
 .pairs th { width: 28%; color: var(--soft); font-weight: 400; }

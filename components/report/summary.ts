@@ -49,6 +49,7 @@ export function describeVerdict(report: RunReport): string {
   const missed = (['rto', 'rpo'] as const).filter((name) => objectives[name]?.state === 'Missed');
   if (missed.length > 0)
     return `${verdict}, but missed the ${missed.join(' and the ').replace(/r[tp]o/g, (name) => name.toUpperCase())}`;
+  if (objectives.rto?.state === 'NotMeasured') return `${verdict}, but no recovery ran`;
   if (result.tone === 'warning')
     return `${verdict}${objectives.rto?.state === 'Met' ? ' within the RTO' : ''}, with warnings`;
   return objectives.rto?.state === 'Met' ? `${verdict} within the RTO` : verdict;
@@ -95,6 +96,7 @@ const OBJECTIVE_TONES = new Map<string, Tone>([
   ['Missed', 'failure'],
   ['AtRisk', 'warning'],
   ['Unknown', 'warning'],
+  ['NotMeasured', 'warning'],
 ]);
 
 /** A bar for the measured value, with a mark at the target. */
@@ -114,7 +116,12 @@ function recoveryTile(report: RunReport): Html {
   const { measured, target, state } = rto;
   return renderTile({
     label: 'Recovery time (RTO)',
-    value: measured === undefined ? 'Not recovered' : formatGoDuration(measured),
+    value:
+      measured === undefined
+        ? state === 'NotMeasured'
+          ? 'Not measured'
+          : 'Not recovered'
+        : formatGoDuration(measured),
     tone: OBJECTIVE_TONES.get(state),
     meter: renderMeter(measured, target),
     note: describeTarget(state, target),
@@ -142,7 +149,7 @@ const listCounts = (counts: Record<string, number>): string =>
     .map(([label, count]) => `${formatCount(count)} ${label}`)
     .join(', ');
 
-function actionsTile({ steps, drill, preflight, execution }: RunReport): Html {
+function actionsTile({ steps, nested = [], drill, preflight, execution }: RunReport): Html {
   if (execution.runMode === 'Preview' && preflight !== undefined) {
     const { actions, accepted, warnings, problems, untried } = preflight;
     const note = listCounts({ 'would fail': problems, 'with warnings': warnings, 'not checked': untried });
@@ -152,13 +159,20 @@ function actionsTile({ steps, drill, preflight, execution }: RunReport): Html {
       note,
     });
   }
-  const actions = steps.filter(({ level }) => level === 'action');
+  const inner = nested.filter(({ isLatest }) => isLatest).flatMap((run) => run.steps);
+  // A Plan action that succeeded counts as the actions of its execution.
+  const actions = [...steps, ...inner].filter(
+    ({ level, type, phase }) =>
+      level === 'action' && !(inner.length > 0 && type === 'Plan' && phase === 'Succeeded'),
+  );
+  const retried = [...steps, ...inner].filter(({ level, tone }) => level === 'attempt' && tone === 'warning');
   const count = (...phases: string[]): number => actions.filter(({ phase }) => phases.includes(phase)).length;
   const dryRun = drill?.coverage.dryRun ?? 0;
   const note = listCounts({
     failed: count('Failed'),
     'checked by dry run': dryRun,
     skipped: count('Skipped') - dryRun,
+    'retried after a failure': new Set(retried.map(({ parent }) => parent)).size,
     'not finished': count('Pending', 'Running'),
   });
   const value = `${formatCount(count('Succeeded'))} of ${formatCount(actions.length)}`;
@@ -169,6 +183,8 @@ function drillTile({ cleanUp }: ReportedDrill): Html {
   const label = 'Drill clean-up';
   if (cleanUp === undefined)
     return renderTile({ label, value: 'Pending', note: 'The clean-up has not ended' });
+  if (cleanUp.reason === 'LeftToParent')
+    return renderTile({ label, value: 'Deferred', note: 'Its parent drill cleans up' });
   if (!cleanUp.isComplete)
     return renderTile({ label, value: 'Failed', tone: 'failure', note: 'The drill left changes behind' });
   return cleanUp.reason === 'Undone'

@@ -43,7 +43,7 @@ function renderStep(
 ): Html {
   const { id, level, name, type, retries, effect, phase, tone, reason, message } = step;
   const tags = [
-    level === 'cluster' || level === 'stage' ? undefined : id,
+    level === 'workflow' || level === 'action' ? id : undefined,
     type,
     retries > 0 ? `${retries} ${retries === 1 ? 'retry' : 'retries'}` : undefined,
     EFFECTS.get(effect ?? ''),
@@ -80,7 +80,7 @@ function renderAuditEntry(
   entry: AuditEntry,
   { name, maxText }: { name: string | undefined; maxText: number },
 ): Html {
-  const { time, verb, step, comment, result, refusal, message, user, verified } = entry;
+  const { time, verb, step, comment, result, refusal, message, user, verified, nested } = entry;
   const isProposal = step === undefined && (verb === 'approve' || verb === 'reject');
   const params = describeAuditParams(entry);
   const outcome = [refusal, message].filter((part) => part !== undefined).join(': ');
@@ -89,6 +89,7 @@ function renderAuditEntry(
     <td>${describeAuditUser({ user: user && shorten(user, MAX_NAME), verified })}</td>
     <td>
       <b>${verb}</b> ${isProposal ? 'the proposal' : name && shorten(name, MAX_NAME)} <small>${step}</small>
+      ${nested && markup`<p>${shorten(nested.name ?? '', MAX_NAME)} <small>${nested.step} in ${shorten(nested.execution, MAX_NAME)}</small></p>`}
       ${params !== '' && markup`<p><code>${excerpt(params, maxText)}</code></p>`}
       ${comment !== undefined && markup`<p><q>${excerpt(comment, maxText)}</q></p>`}
     </td>

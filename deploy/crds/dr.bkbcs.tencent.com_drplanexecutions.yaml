@@ -191,12 +191,13 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                 enum:
                                   - Last
                                   - First
                                   - Single
                                   - Any
+                                  - All
                                 type: string
                             required:
                               - apiVersion
@@ -311,6 +312,9 @@ spec:
                   minimum: 0
                 force:
                   description: "Revert: undo the execution even if it is not the newest unreverted one."
+                  type: boolean
+                undoUnknown:
+                  description: "Revert: also undo the actions that a restored or lost run may have taken."
                   type: boolean
                 skipActions:
                   description: "Revert: actions that are not undone. Each is an action's name, if unambiguous, or its position such as 0/1/2."
@@ -507,6 +511,75 @@ spec:
                                     description: How many of the workflow's paramOverrides applied to the action.
                                     type: integer
                                     format: int64
+                                  unobserved:
+                                    description: It may have run after the last known status.
+                                    type: boolean
+                                  earlierAttempts:
+                                    description: The attempts before users' retries.
+                                    maxItems: 250
+                                    type: array
+                                    items:
+                                      description: A failed attempt.
+                                      type: object
+                                      properties:
+                                        number:
+                                          description: Counts from 1.
+                                          type: integer
+                                          format: int64
+                                        startTime:
+                                          description: When it started.
+                                          type: string
+                                          format: date-time
+                                        completionTime:
+                                          description: When it ended.
+                                          type: string
+                                          format: date-time
+                                        reason:
+                                          description: Stable CamelCase reason of a failure or a skip.
+                                          type: string
+                                        message:
+                                          description: Human-readable details.
+                                          type: string
+                                        effect:
+                                          description: Whether there was an effect.
+                                          enum:
+                                            - Done
+                                            - None
+                                            - Unknown
+                                          type: string
+                                        answers:
+                                          description: "Approval: the answers."
+                                          maxItems: 100
+                                          type: array
+                                          items:
+                                            description: An accepted answer.
+                                            type: object
+                                            properties:
+                                              user:
+                                                description: Who answered.
+                                                type: string
+                                              decision:
+                                                description: Approve or Reject.
+                                                enum:
+                                                  - Approve
+                                                  - Reject
+                                                type: string
+                                              comment:
+                                                description: The user's comment.
+                                                type: string
+                                              time:
+                                                description: When the user answered.
+                                                type: string
+                                                format: date-time
+                                              verified:
+                                                description: Whether the API server authenticated the user.
+                                                type: boolean
+                                            required:
+                                              - user
+                                              - decision
+                                              - verified
+                                      required:
+                                        - number
                                   unreachable:
                                     description: A target that does not answer.
                                     type: object
@@ -916,6 +989,35 @@ spec:
                                           phase:
                                             description: Last observed phase of the execution.
                                             type: string
+                                          waitingFor:
+                                            description: What the execution waits for, if it needs a user.
+                                            type: string
+                                          waitingSince:
+                                            description: When that wait began.
+                                            type: string
+                                          coverage:
+                                            description: How much of the plan a fenced drill has exercised.
+                                            type: object
+                                            properties:
+                                              ran:
+                                                description: Actions that ran.
+                                                type: integer
+                                                format: int64
+                                              dryRun:
+                                                description: Actions that were only checked by dry run.
+                                                type: integer
+                                                format: int64
+                                              skipped:
+                                                description: Actions that were neither run nor checked.
+                                                type: integer
+                                                format: int64
+                                            required:
+                                              - ran
+                                              - dryRun
+                                              - skipped
+                                          ranNothing:
+                                            description: It succeeded, but its actions were left out.
+                                            type: boolean
                                         required:
                                           - name
                                           - plan
@@ -1220,7 +1322,7 @@ spec:
                           description: Part of that time spent in pauses, waiting failures and approvals.
                           type: string
                         state:
-                          description: OnTrack, AtRisk, Met or Missed.
+                          description: OnTrack, AtRisk, Met, Missed, or NotMeasured if no recovery ran.
                           type: string
                       required:
                         - target
@@ -1640,6 +1742,12 @@ spec:
                   type: array
                   items:
                     type: string
+                unfinishedHooks:
+                  description: Rollback hooks that the next revert resumes, as positions.
+                  maxItems: 2000
+                  type: array
+                  items:
+                    type: string
                 unreverted:
                   description: "Revert: actions not undone, as stage/workflow/action."
                   maxItems: 256
@@ -1647,8 +1755,16 @@ spec:
                   items:
                     type: string
                 waitingFor:
-                  description: "What the run waits for: Proposal, Failure, Approval, Pause or Hold."
+                  description: "What the run waits for: Proposal, Failure, Approval, Pause, Hold or Nested."
                   type: string
+                changeableParams:
+                  description: Parameters that a user may change when retrying a failed action.
+                  maxItems: 50
+                  type: array
+                  items:
+                    minLength: 1
+                    maxLength: 253
+                    type: string
                 interventions:
                   description: Requests to steer the run and their results, oldest first.
                   maxItems: 250

@@ -212,12 +212,13 @@ spec:
                                             maxLength: 1024
                                             type: string
                                           select:
-                                            description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                            description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                             enum:
                                               - Last
                                               - First
                                               - Single
                                               - Any
+                                              - All
                                             type: string
                                         required:
                                           - apiVersion
@@ -329,12 +330,13 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                 enum:
                                   - Last
                                   - First
                                   - Single
                                   - Any
+                                  - All
                                 type: string
                             required:
                               - apiVersion
@@ -480,12 +482,13 @@ spec:
                                     maxLength: 1024
                                     type: string
                                   select:
-                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                     enum:
                                       - Last
                                       - First
                                       - Single
                                       - Any
+                                      - All
                                     type: string
                                 required:
                                   - apiVersion
@@ -604,12 +607,13 @@ spec:
                                     maxLength: 1024
                                     type: string
                                   select:
-                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                     enum:
                                       - Last
                                       - First
                                       - Single
                                       - Any
+                                      - All
                                     type: string
                                 required:
                                   - apiVersion
@@ -684,12 +688,13 @@ spec:
                               maxLength: 1024
                               type: string
                             select:
-                              description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                              description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                               enum:
                                 - Last
                                 - First
                                 - Single
                                 - Any
+                                - All
                               type: string
                           required:
                             - apiVersion
@@ -1250,6 +1255,9 @@ spec:
                           - ran
                           - dryRun
                           - skipped
+                      ranNothing:
+                        description: Set if the drill left out every action that changes something.
+                        type: boolean
                     required:
                       - name
                       - operationType
@@ -1275,7 +1283,7 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: PlanValid, ActionsAccepted, SurvivesOutage, DrillRecent, DrillWithinRTO or DataWithinRPO.
+                            description: PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillWithinRTO or DataWithinRPO.
                             type: string
                           status:
                             description: True, False or Unknown.
@@ -1295,6 +1303,29 @@ spec:
                           - status
                           - required
                           - message
+                    steps:
+                      description: The steps of the plan by the result of their checks.
+                      type: object
+                      properties:
+                        passed:
+                          description: Steps that passed their checks.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        failed:
+                          description: Steps that failed a check, also one that only warns.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                        notChecked:
+                          description: Steps that only a run can check in full.
+                          type: integer
+                          format: int64
+                          minimum: 0
+                      required:
+                        - passed
+                        - failed
+                        - notChecked
                     findings:
                       description: "The first 20 findings of the preflight: problems, then warnings."
                       maxItems: 20

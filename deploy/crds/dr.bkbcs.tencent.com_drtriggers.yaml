@@ -162,12 +162,13 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                 enum:
                                   - Last
                                   - First
                                   - Single
                                   - Any
+                                  - All
                                 type: string
                             required:
                               - apiVersion
@@ -324,6 +325,9 @@ spec:
                     alertGroup:
                       description: Hash of the alert's groupKey.
                       type: string
+                    alertSubject:
+                      description: Hash of the alert's parameters.
+                      type: string
                     alertStartTime:
                       description: When the alert began to fire.
                       type: string
@@ -342,6 +346,37 @@ spec:
                   type: array
                   items:
                     type: string
+                firingAlerts:
+                  description: The matching alerts that were last reported as firing.
+                  maxItems: 3000
+                  type: array
+                  items:
+                    description: A firing alert.
+                    type: object
+                    properties:
+                      id:
+                        description: Hash of its labels.
+                        type: string
+                      group:
+                        description: Hash of its groupKey.
+                        type: string
+                      subject:
+                        description: Hash of its parameters.
+                        type: string
+                      since:
+                        description: When it began to fire.
+                        type: string
+                      proposal:
+                        description: Key of its proposal. Absent while it waits for one.
+                        type: string
+                      labels:
+                        description: Its labels, for the first 20 alerts that wait.
+                        type: string
+                    required:
+                      - id
+                      - group
+                      - subject
+                      - since
                 conditions:
                   description: Conditions of the object.
                   x-kubernetes-list-type: map

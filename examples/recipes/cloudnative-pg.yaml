@@ -10,22 +10,49 @@ spec:
     - { name: local, required: true, description: The replica Cluster next to the plan. }
     - { name: kubeconfig, required: true, description: The Secret for the site of the remote Cluster. }
   actions:
-    # Demote nothing unless there is a replica to promote.
-    - name: local-is-a-replica
+    # Demote nothing unless there is a replica to promote. The outputs are the names in the topology.
+    - name: replica
       type: Wait
       timeout: 10s
       wait:
         for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
-        jsonPath: '{.spec.replica.primary}'
-        value: '{{ .params.remote }}'
-    # The operator clears the token of a primary. One that is still there belongs to an earlier demotion.
-    - name: remote-has-no-token
+        condition: >-
+          object.spec.replica.primary !=
+          (has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name)
+      outputs:
+        self: 'has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name'
+        primary: object.spec.replica.primary
+    # The operator's webhook refuses a primary that does not list itself, or that delays its replay.
+    - name: replica-can-be-promoted
+      type: Wait
+      timeout: 10s
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        condition: object.status.phase == "Cluster in healthy state"
+        failWhen: >-
+          has(object.spec.replica.minApplyDelay) ||
+          !object.spec.externalClusters.exists(one, one.name ==
+          (has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name))
+    - name: same-topology
       type: Wait
       timeout: 10s
       target: { kubeconfigSecretRef: { name: '{{ .params.kubeconfig }}' } }
       wait:
         for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.remote }}' }
-        condition: '!has(object.status.demotionToken)'
+        jsonPath: '{.spec.replica.primary}'
+        value: '{{ .outputs.replica.values.primary }}'
+    # A token, a fence or a switch in progress is left from something else, which must be finished first.
+    - name: primary-can-be-demoted
+      type: Wait
+      timeout: 10s
+      target: { kubeconfigSecretRef: { name: '{{ .params.kubeconfig }}' } }
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.remote }}' }
+        condition: >-
+          object.spec.replica.primary == (has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name) &&
+          !has(object.status.demotionToken) &&
+          !(has(object.status.switchReplicaClusterStatus) && has(object.status.switchReplicaClusterStatus.inProgress)) &&
+          !(has(object.metadata.annotations) && "cnpg.io/fencedInstances" in object.metadata.annotations)
     # The operator rejects a replica that still has the token of its last promotion.
     - name: demote
       type: KubernetesResource
@@ -38,18 +65,19 @@ spec:
           metadata: { name: '{{ .params.remote }}' }
           spec:
             replica:
-              primary: '{{ .params.local }}'
-              source: '{{ .params.local }}'
+              primary: '{{ .outputs.replica.values.self }}'
+              source: '{{ .outputs.replica.values.self }}'
               promotionToken: ''
-      # For a run that stopped before "promote". After the rollback of "promote", this changes nothing.
       rollback:
-        resource:
-          operation: Patch
-          manifest: |
-            apiVersion: postgresql.cnpg.io/v1
-            kind: Cluster
-            metadata: { name: '{{ .params.remote }}' }
-            spec: { replica: { primary: '{{ .params.remote }}' } }
+        type: Plan
+        plan:
+          name: cloudnative-pg-resume
+          rerun: Allowed
+          params:
+            - { name: remote, value: '{{ .params.remote }}' }
+            - { name: local, value: '{{ .params.local }}' }
+            - { name: kubeconfig, value: '{{ .params.kubeconfig }}' }
+            - { name: primary, value: '{{ .outputs.replica.values.primary }}' }
     - name: demoted
       type: Wait
       timeout: 10m
@@ -69,7 +97,7 @@ spec:
           metadata: { name: '{{ .params.local }}' }
           spec:
             replica:
-              primary: '{{ .params.local }}'
+              primary: '{{ .outputs.replica.values.self }}'
               promotionToken: '{{ .outputs.demoted.values.token }}'
       # Restoring the two specs would promote the old primary without a token, and could lose the writes made since.
       rollback:
@@ -81,6 +109,7 @@ spec:
             - { name: remote, value: '{{ .params.remote }}' }
             - { name: local, value: '{{ .params.local }}' }
             - { name: kubeconfig, value: '{{ .params.kubeconfig }}' }
+            - { name: primary, value: '{{ .outputs.replica.values.primary }}' }
     - name: promoted
       type: Wait
       timeout: 10m
@@ -89,7 +118,68 @@ spec:
         jsonPath: '{.status.lastPromotionToken}'
         value: '{{ .outputs.demoted.values.token }}'
 ---
-# The same steps in the other direction. It is a plan of its own because a rollback cannot declare outputs.
+# Makes the remote Cluster serve again, however far the run got.
+apiVersion: dr.bkbcs.tencent.com/v1alpha1
+kind: DRWorkflow
+metadata: { name: cloudnative-pg-resume, namespace: storefront }
+spec:
+  parameters:
+    - { name: remote, required: true, description: The Cluster that is primary before the run. }
+    - { name: local, required: true, description: The replica Cluster next to the plan. }
+    - { name: kubeconfig, required: true, description: The Secret for the site of the remote Cluster. }
+    - { name: primary, required: true, description: The name of the remote Cluster in the topology. }
+  actions:
+    - name: local-is-a-replica
+      type: Wait
+      timeout: 10s
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        jsonPath: '{.spec.replica.primary}'
+        value: '{{ .params.primary }}'
+    # An instance that did not answer is listed without a timeline.
+    - name: local-takes-no-writes
+      type: Wait
+      timeout: 10m
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        condition: >-
+          has(object.status.demotionToken) || (has(object.status.instancesReportedState) ?
+          object.status.instancesReportedState.all(pod, !object.status.instancesReportedState[pod].isPrimary &&
+          "timeLineID" in object.status.instancesReportedState[pod]) :
+          object.status.phase == "Cluster in healthy state")
+    # A demotion fences all instances, and the operator lifts that fence only from a replica.
+    - name: resume
+      type: KubernetesResource
+      target: { kubeconfigSecretRef: { name: '{{ .params.kubeconfig }}' } }
+      resource:
+        operation: Patch
+        manifest: |
+          apiVersion: postgresql.cnpg.io/v1
+          kind: Cluster
+          metadata:
+            name: '{{ .params.remote }}'
+            annotations: { cnpg.io/fencedInstances: null }
+          spec: { replica: { primary: '{{ .params.primary }}' } }
+      # A Patch needs a rollback, but this plan is never reverted.
+      rollback:
+        type: Wait
+        wait:
+          for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.remote }}' }
+          condition: object != null
+    - name: remote-serves
+      type: Wait
+      timeout: 10m
+      target: { kubeconfigSecretRef: { name: '{{ .params.kubeconfig }}' } }
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.remote }}' }
+        condition: >-
+          object.status.phase == "Cluster in healthy state" &&
+          (!has(object.status.instances) || object.status.readyInstances > 0) &&
+          (!has(object.status.instancesReportedState) ||
+          object.status.instancesReportedState[object.status.currentPrimary].isPrimary) &&
+          !(has(object.metadata.annotations) && "cnpg.io/fencedInstances" in object.metadata.annotations)
+---
+# Switches in the other direction. It is a plan of its own because a rollback cannot declare outputs.
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow
 metadata: { name: cloudnative-pg-back, namespace: storefront }
@@ -98,6 +188,7 @@ spec:
     - { name: remote, required: true, description: The Cluster that is primary before the run. }
     - { name: local, required: true, description: The replica Cluster next to the plan. }
     - { name: kubeconfig, required: true, description: The Secret for the site of the remote Cluster. }
+    - { name: primary, required: true, description: The name of the remote Cluster in the topology. }
   actions:
     - name: demote
       type: KubernetesResource
@@ -109,17 +200,38 @@ spec:
           metadata: { name: '{{ .params.local }}' }
           spec:
             replica:
-              primary: '{{ .params.remote }}'
-              source: '{{ .params.remote }}'
+              primary: '{{ .params.primary }}'
+              source: '{{ .params.primary }}'
               promotionToken: ''
+      outputs:
+        wasPromoted: has(object.status.lastPromotionToken)
+    - name: token-issued
+      type: Wait
+      when: outputs.demote.values.wasPromoted
+      timeout: 10m
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        condition: object.status.demotionToken != ""
+    # A replica that never reached the token issues none of its own. If it was promoted at the last moment, the
+    # operator starts to demote it now.
+    - name: grace
+      type: Wait
+      when: '!outputs.demote.values.wasPromoted'
+      wait: { duration: 15s }
     - name: demoted
       type: Wait
       timeout: 10m
       wait:
         for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
-        condition: object.status.demotionToken != ""
+        condition: >-
+          has(object.status.demotionToken) || (!has(object.status.lastPromotionToken) &&
+          (has(object.status.instancesReportedState) ?
+          object.status.instancesReportedState.all(pod, !object.status.instancesReportedState[pod].isPrimary &&
+          "timeLineID" in object.status.instancesReportedState[pod]) :
+          object.status.phase == "Cluster in healthy state") &&
+          !(has(object.status.switchReplicaClusterStatus) && has(object.status.switchReplicaClusterStatus.inProgress)))
       outputs:
-        token: object.status.demotionToken
+        token: 'has(object.status.demotionToken) ? object.status.demotionToken : ""'
     - name: promote
       type: KubernetesResource
       target: { kubeconfigSecretRef: { name: '{{ .params.kubeconfig }}' } }
@@ -131,16 +243,75 @@ spec:
           metadata: { name: '{{ .params.remote }}' }
           spec:
             replica:
-              primary: '{{ .params.remote }}'
+              primary: '{{ .params.primary }}'
               promotionToken: '{{ .outputs.demoted.values.token }}'
     - name: promoted
       type: Wait
+      when: outputs.demoted.values.token != ""
       timeout: 10m
       target: { kubeconfigSecretRef: { name: '{{ .params.kubeconfig }}' } }
       wait:
         for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.remote }}' }
         jsonPath: '{.status.lastPromotionToken}'
         value: '{{ .outputs.demoted.values.token }}'
+---
+# For the loss of the primary's site. Writes that had not reached the replica are lost.
+apiVersion: dr.bkbcs.tencent.com/v1alpha1
+kind: DRWorkflow
+metadata: { name: cloudnative-pg-failover, namespace: storefront }
+spec:
+  parameters:
+    - { name: local, required: true, description: The replica Cluster next to the plan. }
+  actions:
+    - name: replica
+      type: Wait
+      timeout: 10s
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        condition: >-
+          object.spec.replica.primary !=
+          (has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name)
+      outputs:
+        self: 'has(object.spec.replica.self) ? object.spec.replica.self : object.metadata.name'
+        primary: object.spec.replica.primary
+    - name: promote
+      type: KubernetesResource
+      resource:
+        operation: Apply
+        manifest: |
+          apiVersion: postgresql.cnpg.io/v1
+          kind: Cluster
+          metadata: { name: '{{ .params.local }}' }
+          spec:
+            replica:
+              primary: '{{ .outputs.replica.values.self }}'
+      # The histories have diverged, so no write can undo this. A revert succeeds once you have switched back.
+      rollback:
+        type: Wait
+        timeout: 10s
+        wait:
+          for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+          jsonPath: '{.spec.replica.primary}'
+          value: '{{ .outputs.replica.values.primary }}'
+    - name: promoted
+      type: Wait
+      timeout: 10m
+      wait:
+        for: { apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: '{{ .params.local }}' }
+        condition: object.status.instancesReportedState[object.status.currentPrimary].isPrimary
+---
+apiVersion: dr.bkbcs.tencent.com/v1alpha1
+kind: DRPlan
+metadata: { name: cloudnative-pg-failover, namespace: storefront }
+spec:
+  description: Promotes the replica cluster at this site without the primary.
+  serviceAccountName: cloudnative-pg
+  globalParams:
+    - { name: local, value: db-b }
+  stages:
+    - name: failover
+      workflows:
+        - workflowRef: { name: cloudnative-pg-failover }
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan
@@ -152,10 +323,27 @@ spec:
     - { name: remote, value: db-a }
     - { name: local, value: db-b }
     - { name: kubeconfig, value: site-a }
+    - { name: primary, value: db-a }
   stages:
     - name: switch
       workflows:
         - workflowRef: { name: cloudnative-pg-back }
+---
+apiVersion: dr.bkbcs.tencent.com/v1alpha1
+kind: DRPlan
+metadata: { name: cloudnative-pg-resume, namespace: storefront }
+spec:
+  description: Runs when cloudnative-pg is reverted.
+  serviceAccountName: cloudnative-pg
+  globalParams:
+    - { name: remote, value: db-a }
+    - { name: local, value: db-b }
+    - { name: kubeconfig, value: site-a }
+    - { name: primary, value: db-a }
+  stages:
+    - name: switch
+      workflows:
+        - workflowRef: { name: cloudnative-pg-resume }
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan

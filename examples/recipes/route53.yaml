@@ -18,10 +18,10 @@ spec:
         auth:
           awsSigV4: { region: us-east-1, service: route53, secretRef: { name: route53 } }
         # The list starts at the name, so a missing record yields the next one. The rollback can restore only a
-        # record with one value and no routing policy.
+        # record with one value and no routing policy. Route 53 returns a wildcard as its octal code.
         failWhen: >-
           response.status == 200 && (
-          !response.body.contains("<Name>" + params.record + "</Name>") ||
+          !response.body.contains("<Name>" + params.record.split("*").join("\\052") + "</Name>") ||
           !response.body.contains("<Type>" + params.type + "</Type>") ||
           response.body.contains("<SetIdentifier>") ||
           size(response.body.split("<Value>")) != 2)

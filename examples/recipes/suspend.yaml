@@ -7,6 +7,8 @@ spec:
   parameters:
     - { name: app, required: true, description: The value of the label app.kubernetes.io/part-of. }
   actions:
+    # Argo CD reads any "automated" without "enabled" as on. With all of its fields set, a revert either removes all
+    # of it from a manual Application, or stops at a field that someone has changed.
     - name: applications
       type: KubernetesResource
       resource:
@@ -16,7 +18,7 @@ spec:
           apiVersion: argoproj.io/v1alpha1
           kind: Application
           metadata: { namespace: argocd }
-          spec: { syncPolicy: { automated: { enabled: false } } }
+          spec: { syncPolicy: { automated: { enabled: false, prune: false, selfHeal: false, allowEmpty: false } } }
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow

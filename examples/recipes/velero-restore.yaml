@@ -6,16 +6,19 @@ metadata: { name: velero-restore, namespace: storefront }
 spec:
   parameters:
     - { name: backup, required: true, description: The name of the Backup. }
+    - { name: schedule, default: '', description: A Schedule whose newest completed Backup is taken instead. }
   actions:
     # At a new site, Velero needs a moment to find the backups in the bucket.
     - name: backup-is-complete
       type: Wait
+      when: params.schedule == ""
       wait:
         for: { apiVersion: velero.io/v1, kind: Backup, namespace: velero, name: '{{ .params.backup }}' }
         condition: object.status.phase == "Completed"
         failWhen: object.status.phase in ["Failed", "PartiallyFailed", "FailedValidation"]
     - name: restore
       type: KubernetesResource
+      when: params.schedule == ""
       resource:
         operation: Create
         manifest: |
@@ -27,6 +30,19 @@ spec:
             includedNamespaces: [storefront]
             # The backup of this namespace includes the executions of its plans, which must not run again.
             excludedResources: [drplanexecutions.dr.bkbcs.tencent.com]
+    - name: restore-newest
+      type: KubernetesResource
+      when: params.schedule != ""
+      resource:
+        operation: Create
+        manifest: |
+          apiVersion: velero.io/v1
+          kind: Restore
+          metadata: { name: '{{ .executionName }}', namespace: velero }
+          spec:
+            scheduleName: '{{ .params.schedule }}'
+            includedNamespaces: [storefront]
+            excludedResources: [drplanexecutions.dr.bkbcs.tencent.com]
     - name: restored
       type: Wait
       timeout: 1h
@@ -36,6 +52,16 @@ spec:
         failWhen: object.status.phase in ["Failed", "PartiallyFailed", "FailedValidation"]
       outputs:
         warnings: 'has(object.status.warnings) ? object.status.warnings : 0'
+    # A Restore is also Completed if the backup lacks the namespace, or if every object was skipped with a warning.
+    - name: something-was-restored
+      type: Wait
+      timeout: 10s
+      wait:
+        for: { apiVersion: velero.io/v1, kind: Restore, namespace: velero, name: '{{ .executionName }}' }
+        condition: object.status.progress.itemsRestored > 0
+        failWhen: >-
+          !has(object.status.progress) || !has(object.status.progress.itemsRestored) ||
+          object.status.progress.itemsRestored <= (has(object.status.warnings) ? object.status.warnings : 0)
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRPlan

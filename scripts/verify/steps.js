@@ -80,6 +80,14 @@ function planSoak(seed) {
       files: unit.files.filter((file) => /^test\/fuzz\/(placement|migration|task-flow)\//.test(file)),
       env: { DROVER_PLACEMENT_CASES: cases, DROVER_SCHEDULES: cases, DROVER_FUZZ_CASES: cases },
     });
+  const planModel = (name, minutes, cases) =>
+    taking(
+      minutes,
+      onServers(name, ['test/verdicts/model.test.ts', 'test/verdicts/readiness.test.ts'], {
+        DROVER_MODEL_CASES: cases,
+        DROVER_MODEL_SEED: String(100 * seed),
+      }),
+    );
   const compile = (name) =>
     check(`build-${name}`, ['tsc', '-p', `tsconfig.${name}.json`, '--noCheck'], { isPrerequisite: true });
   // Load tests measure delays, so they need the machine for themselves.
@@ -108,6 +116,7 @@ function planSoak(seed) {
       [mutate('mutations-unit', 12, '--guards tests,built')],
     ],
     ...inOrder(
+      planModel('plan-model', 8, '200'),
       taking(10, onServers('fault-samples', filesOf('fault-samples'))),
       taking(15, onServers('load', filesOf('load'), smallLoad)),
       mutate('mutations-servers', 25, '--guards servers'),
@@ -121,6 +130,7 @@ function planSoak(seed) {
       faults('long-migration', 45, 'migration'),
       faults('long-kafka', 30, 'migration --kafka'),
       fuzz('long-admission', 20, `--seed ${seed} --cases 100000`),
+      planModel('long-plan-model', 40, '1000'),
       models('long-models', 30, '10000'),
       taking(60, onServers('long-load', filesOf('load'), alone)),
     ),

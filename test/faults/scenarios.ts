@@ -207,7 +207,7 @@ export async function runFaultScenario(
       report(`reason is ${found.status?.reason} instead of ${reason}: ${found.status?.message}`);
     }
     const opened = endpoint.keys(`/${id}/open`).length > 0;
-    const canUndo = hasEffects(found.status?.stageStatuses, found.status?.undone);
+    const canUndo = hasEffects(found.status);
     if (opened && !canUndo) report(`the status records no effect to undo: ${JSON.stringify(found.status)}`);
     if (canUndo) await revert(`${id}-x`);
     const names = jobs();

@@ -48,7 +48,9 @@ function isSigned({ method, url, headers, body }: Received): boolean {
   const time = String(headers['x-amz-date']);
   const scope = [time.slice(0, 8), 'us-east-1', 'route53', 'aws4_request'];
   const names = /SignedHeaders=([^,]+)/.exec(headers.authorization ?? '')?.[1]?.split(';') ?? [];
-  const query = [...url.searchParams].map((pair) => pair.map(encodeURIComponent).join('='));
+  const query = [...url.searchParams].map((pair) =>
+    pair.map(encodeURIComponent).join('=').replaceAll('*', '%2A'),
+  );
   const canonical = [
     method,
     url.pathname,
@@ -91,7 +93,7 @@ const UPSERT = new RegExp(
       'ChangeBatch',
       element(
         'Changes',
-        element('Change', element('Action', 'UPSERT'), recordSet('([a-z.]+)', '(\\d+)', ['([\\d.]+)'])),
+        element('Change', element('Action', 'UPSERT'), recordSet('([a-z.*]+)', '(\\d+)', ['([\\d.]+)'])),
       ),
     ),
   )}$`,
@@ -107,7 +109,7 @@ export async function startRoute53(records: Record<string, { ttl: string; values
   const list = (start: string): Answer => {
     const sorted = Object.entries(records).toSorted(([a], [b]) => a.localeCompare(b));
     const found = sorted.filter(([name]) => name >= start).slice(0, 1);
-    const sets = found.map(([name, { ttl, values }]) => recordSet(name, ttl, values));
+    const sets = found.map(([name, { ttl, values }]) => recordSet(name.replace('*', '\\052'), ttl, values));
     return [200, document('ListResourceRecordSetsResponse', element('ResourceRecordSets', ...sets))];
   };
   const upsert = (body: string): Answer => {

@@ -16,7 +16,11 @@ export const KINDS = {
   application: {
     apiVersion: 'argoproj.io/v1alpha1',
     kind: 'Application',
-    spec: { syncPolicy: object({ automated: object({ enabled: boolean, selfHeal: boolean }) }) },
+    spec: {
+      syncPolicy: object({
+        automated: object({ enabled: boolean, prune: boolean, selfHeal: boolean, allowEmpty: boolean }),
+      }),
+    },
   },
   kustomization: {
     apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
@@ -28,19 +32,31 @@ export const KINDS = {
   restore: {
     apiVersion: 'velero.io/v1',
     kind: 'Restore',
-    spec: { backupName: string, includedNamespaces: strings, excludedResources: strings },
+    spec: {
+      backupName: string,
+      scheduleName: string,
+      includedNamespaces: strings,
+      excludedResources: strings,
+    },
   },
   cluster: {
     apiVersion: 'postgresql.cnpg.io/v1',
     kind: 'Cluster',
     spec: {
+      externalClusters: { type: 'array', items: object({ name: string }) },
       replica: {
-        ...object({ primary: string, source: string, promotionToken: string }),
+        ...object({
+          self: string,
+          minApplyDelay: string,
+          primary: string,
+          source: string,
+          promotionToken: string,
+        }),
         required: ['source'],
       },
     },
     // CloudNativePG's webhook has this rule.
-    rule: '!has(self.spec.replica.promotionToken) || size(self.spec.replica.promotionToken) == 0 || self.spec.replica.primary == self.metadata.name',
+    rule: '!has(self.spec.replica.promotionToken) || size(self.spec.replica.promotionToken) == 0 || self.spec.replica.primary == (has(self.spec.replica.self) ? self.spec.replica.self : self.metadata.name)',
   },
 };
 
@@ -83,9 +99,15 @@ export async function installCrd(
   return { ...type, name };
 }
 
+export const FENCE = 'cnpg.io/fencedInstances';
+
 export interface PostgresSite {
   kube: KubeClient;
   name: string;
+  /** Its name in the topology, if that differs. */
+  self?: string;
+  /** The change of role that it never finishes. */
+  stuckIn?: 'demotion' | 'promotion';
 }
 
 type Cluster = KubeObject & { spec: { replica: { primary: string; promotionToken?: string } } };
@@ -100,31 +122,53 @@ export async function runCloudNativePg(
   sites: [PostgresSite, PostgresSite],
 ): Promise<string[]> {
   const type = { apiVersion: KINDS.cluster.apiVersion, kind: KINDS.cluster.kind };
-  const [{ name: first }, { name: second }] = sites;
-  for (const { kube, name } of sites) {
-    const replica = { primary: first, source: name === first ? second : first };
-    await kube.create({ ...type, metadata: { name, namespace }, spec: { replica } });
-    const status = { phase: 'Cluster in healthy state' };
+  const [first, second] = sites.map(({ name, self = name }) => self);
+  for (const [index, { kube, name, self }] of sites.entries()) {
+    const replica = { self, primary: first, source: index === 0 ? second : first };
+    const externalClusters = [{ name: first }, { name: second }];
+    await kube.create({ ...type, metadata: { name, namespace }, spec: { replica, externalClusters } });
+    const status = { phase: 'Cluster in healthy state', instances: 1, readyInstances: 1 };
     await kube.patch({ ...type, namespace, name }, { status }, { kind: 'merge', subresource: 'status' });
   }
   const log: string[] = [];
   const primaries = new Set([first]);
   let token: string | undefined;
-  const reconcile = async ({ kube, name }: PostgresSite): Promise<void> => {
+  const reconcile = async ({ kube, name, self = name, stuckIn }: PostgresSite): Promise<void> => {
     const key = { ...type, namespace, name };
-    const { primary, promotionToken } = (await kube.get<Cluster>(key))!.spec.replica;
-    if ((primary === name) === primaries.has(name)) return;
+    const { metadata, spec } = (await kube.get<Cluster>(key))!;
+    const { primary, promotionToken } = spec.replica;
     const report = (status: object) => kube.patch(key, { status }, { kind: 'merge', subresource: 'status' });
-    if (primaries.delete(name)) {
+    const fence = async (on: boolean) => {
+      await kube.patch(
+        key,
+        { metadata: { annotations: { [FENCE]: on ? '["*"]' : null } } },
+        { kind: 'merge' },
+      );
+      await report({ switchReplicaClusterStatus: { inProgress: on || null } });
+    };
+    const isFenced = metadata.annotations?.[FENCE] !== undefined;
+    await report({
+      currentPrimary: `${name}-1`,
+      instancesReportedState: { [`${name}-1`]: { isPrimary: primaries.has(self), timeLineID: 1 } },
+      readyInstances: isFenced ? null : 1,
+      ...(!promotionToken && { lastPromotionToken: null }),
+      ...(primary === self && { demotionToken: null }),
+    });
+    if ((primary === self) === primaries.has(self)) return;
+    if (primaries.has(self)) {
+      if (!isFenced) await fence(true);
+      if (stuckIn === 'demotion') return;
+      primaries.delete(self);
       token = btoa(randomUUID());
-      log.push(`${name} demoted`);
-      await report({ demotionToken: token, lastPromotionToken: null });
-      return;
+      log.push(`${self} demoted`);
+      await report({ demotionToken: token });
+      await fence(false);
+    } else if (stuckIn !== 'promotion') {
+      const isClean = primaries.size === 0 && promotionToken === token;
+      log.push(`${self} promoted ${isClean ? 'with' : 'without'} the token`);
+      primaries.add(self);
+      await report({ lastPromotionToken: promotionToken || null });
     }
-    const isClean = primaries.size === 0 && promotionToken === token;
-    log.push(`${name} promoted ${isClean ? 'with' : 'without'} the token`);
-    primaries.add(name);
-    await report({ demotionToken: null, lastPromotionToken: promotionToken });
   };
   const stop = new AbortController();
   const running = (async () => {

@@ -19,7 +19,7 @@ import {
   startOAuth2Api,
   startRoute53,
 } from './fake-apis.js';
-import { installCrd, KINDS, runCloudNativePg } from './fake-operators.js';
+import { FENCE, installCrd, KINDS, runCloudNativePg } from './fake-operators.js';
 
 const FOLDER = 'examples/recipes';
 const RECIPES = [
@@ -187,15 +187,10 @@ describeRecipe('suspend', () => {
   // 30 February never comes.
   const cron = { schedule: '0 0 30 2 *', jobTemplate: { spec: { template } } };
   const automated = (fields: object) => ({ syncPolicy: { automated: fields } });
+  const OFF = automated({ enabled: false, prune: false, selfHeal: false, allowEmpty: false });
   const OBJECTS = [
-    [
-      KINDS.application,
-      'argocd',
-      'auto',
-      automated({ selfHeal: true }),
-      automated({ selfHeal: true, enabled: false }),
-    ],
-    [KINDS.application, 'argocd', 'manual', { syncPolicy: {} }, automated({ enabled: false })],
+    [KINDS.application, 'argocd', 'auto', automated({ selfHeal: true }), OFF],
+    [KINDS.application, 'argocd', 'manual', { syncPolicy: {} }, OFF],
     [KINDS.kustomization, 'flux-system', 'apps', {}, { suspend: true }],
     [KINDS.kustomization, 'flux-system', 'unrelated', {}, {}],
     [KINDS.helmRelease, NAMESPACE, 'cache', { suspend: false }, { suspend: true }],
@@ -215,6 +210,11 @@ describeRecipe('suspend', () => {
     expect(await specs()).toEqual(
       OBJECTS.map((object, index) => ({ ...(before[index] as object), ...object[4] })),
     );
+    await stack.kube.patch(
+      keyOf(KINDS.application, 'manual', 'argocd'),
+      { spec: automated({ prune: false }) },
+      { kind: 'merge' },
+    );
     await revert(done);
     // An empty `automated` would turn automatic sync on.
     expect(await specs()).toEqual(before);
@@ -230,10 +230,10 @@ describeRecipe('cloudnative-pg', () => {
     await createSecret('site-a', { kubeconfig: remote.kubeconfig });
   });
   afterAll(() => remote?.close());
-  const startClusters = (primary: string, replica: string) =>
+  const startClusters = (primary: string, replica: string, more: object[] = []) =>
     runCloudNativePg(NAMESPACE, [
-      { kube: remote.kube, name: primary },
-      { kube: stack.kube, name: replica },
+      { kube: remote.kube, name: primary, ...more[0] },
+      { kube: stack.kube, name: replica, ...more[1] },
     ]);
 
   it('promotes with the token from the other cluster, and reverts the same way [S8.1] [S8.2]', async () => {
@@ -247,10 +247,67 @@ describeRecipe('cloudnative-pg', () => {
     }
   });
 
+  /** Cancels a run once a Cluster shows that it is stuck, and reverts it. */
+  async function giveUp(execution: DRPlanExecution, isStuck: () => Promise<unknown>) {
+    await poll(isStuck, Boolean);
+    const { code, err } = await drover('cancel', execution.metadata.name, '-n', NAMESPACE, '--yes');
+    expect(code, err).toBe(0);
+    await revert(await ended(execution));
+  }
+
+  it('lifts the fence of a demotion that did not finish', async () => {
+    await startClusters('f-a', 'f-b', [{ stuckIn: 'demotion' }]);
+    const primary = async () => (await remote.kube.get(keyOf(KINDS.cluster, 'f-a')))!;
+    await giveUp(
+      await start('cloudnative-pg', { remote: 'f-a', local: 'f-b' }),
+      async () => (await primary()).metadata.annotations?.[FENCE],
+    );
+    expect((await primary()).metadata.annotations?.[FENCE]).toBeUndefined();
+    expect(await primary()).toMatchObject({
+      spec: { replica: { primary: 'f-a' } },
+      status: { readyInstances: 1 },
+    });
+  });
+
+  it('promotes the old primary again if the replica never reached the token, also with equal names', async () => {
+    const log = await startClusters('same', 'same', [
+      { self: 'east' },
+      { self: 'west', stuckIn: 'promotion' },
+    ]);
+    const replica = async () => (await read(KINDS.cluster, 'same')).spec.replica;
+    await giveUp(
+      await start('cloudnative-pg', { remote: 'same', local: 'same' }),
+      async () => (await replica()).promotionToken,
+    );
+    expect(log).toEqual(['east demoted', 'east promoted without the token']);
+    expect(await replica()).toMatchObject({ primary: 'east' });
+  });
+
+  it.each([
+    ['delayed', { replica: { minApplyDelay: '1h' } }],
+    ['unlisted', { externalClusters: [{ name: 'unlisted-a' }] }],
+  ])('demotes nothing if the replica is %s', async (local, spec) => {
+    const log = await startClusters(`${local}-a`, local);
+    await stack.kube.patch(keyOf(KINDS.cluster, local), { spec }, { kind: 'merge' });
+    const failed = await failureOf(await start('cloudnative-pg', { remote: `${local}-a`, local }));
+    expect(failed).toMatchObject({ name: 'replica-can-be-promoted', reason: 'FailWhen' });
+    expect(log).toEqual([]);
+  });
+
+  it('fails over without the primary, and a revert does not pretend to undo that', async () => {
+    const log = await startClusters('lost-a', 'lost-b');
+    const { metadata, spec } = await run('cloudnative-pg-failover', { local: 'lost-b' });
+    const undone = await ended(
+      await submit({ planRef: spec.planRef, operationType: 'Revert', revertExecutionRef: metadata.name }),
+    );
+    expect(undone.status?.phase).toBe('Failed');
+    expect(log).toEqual(['lost-b promoted without the token']);
+  });
+
   it('demotes nothing if the replica does not exist', async () => {
     const log = await startClusters('pg-a', 'pg-b');
     const failed = await failureOf(await start('cloudnative-pg', { remote: 'pg-a', local: 'misspelled' }));
-    expect(failed).toMatchObject({ name: 'local-is-a-replica', message: containing('it does not exist') });
+    expect(failed).toMatchObject({ name: 'replica', message: containing('it does not exist') });
     expect(log).toEqual([]);
   });
 });
@@ -261,26 +318,43 @@ describeRecipe('velero-restore', () => {
   );
 
   /** Starts the recipe, and gives its Restore a final status once the run waits for it. */
-  async function restore(status: object) {
-    const execution = await start('velero-restore', { backup: 'nightly' });
+  async function restore(status: object, source = 'backup') {
+    const execution = await start('velero-restore', { [source]: 'nightly' });
     const key = keyOf(KINDS.restore, execution.metadata.name, 'velero');
     await poll(
       () => refresh(execution),
-      (now) => actionAt(now, 0, 0, 2)?.phase === 'Running' || isTerminalExecution(now.status?.phase),
+      (now) => actionAt(now, 0, 0, 3)?.phase === 'Running' || isTerminalExecution(now.status?.phase),
     );
     await stack.kube.patch(key, { status: { phase: 'InProgress' } }, { kind: 'merge' });
     const { spec } = await stack.kube.patch(key, { status }, { kind: 'merge' });
-    expect(spec).toMatchObject({ backupName: 'nightly', includedNamespaces: [NAMESPACE] });
+    expect(spec).toMatchObject({ [`${source}Name`]: 'nightly', includedNamespaces: [NAMESPACE] });
     return { execution, key };
   }
 
-  it('waits for the Restore, and a revert deletes it [S8.2]', async () => {
-    const { execution, key } = await restore({ phase: 'Completed', warnings: 2 });
-    const done = await succeeded(execution);
-    expect(actionAt(done, 0, 0, 2)?.outputs?.values).toEqual({ warnings: 2 });
-    await revert(done);
-    expect(await stack.kube.get(key)).toBeUndefined();
-  });
+  it.each(['backup', 'schedule'])(
+    'waits for the Restore of a %s, and a revert deletes it [S8.2]',
+    async (source) => {
+      const { execution, key } = await restore(
+        { phase: 'Completed', warnings: 2, progress: { itemsRestored: 9 } },
+        source,
+      );
+      const done = await succeeded(execution);
+      expect(actionAt(done, 0, 0, 3)?.outputs?.values).toEqual({ warnings: 2 });
+      await revert(done);
+      expect(await stack.kube.get(key)).toBeUndefined();
+    },
+  );
+
+  it.each([{}, { progress: {} }, { progress: { itemsRestored: 4 }, warnings: 4 }])(
+    'fails if nothing was restored: %j',
+    async (status) => {
+      const { execution } = await restore({ phase: 'Completed', ...status });
+      expect(await failureOf(execution)).toMatchObject({
+        name: 'something-was-restored',
+        reason: 'FailWhen',
+      });
+    },
+  );
 
   it('fails if the restore partially fails', async () => {
     const { execution } = await restore({ phase: 'PartiallyFailed' });
@@ -302,6 +376,14 @@ describeRecipe('route53', () => {
     expect(changes).toEqual([{ reads: 2 }]);
     await revert(done);
     expect(records).toEqual(zone());
+  });
+
+  it('switches a wildcard record', async () => {
+    const record = '*.apps.example.com.';
+    const { url, records } = await startRoute53({ [record]: { ttl: '45', values: ['192.0.2.10'] } });
+    const done = await run('route53', { api: url, zone: 'Z1', record });
+    expect(records).toEqual({ [record]: { ttl: '45', values: ['203.0.113.20'] } });
+    await revert(done);
   });
 
   it.each(['pool.example.com.', 'red.example.com.'])(

@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { condition, http, openStack, poll, type Stack } from '../support/stack.js';
+import { checkCases } from '../verdicts/model/check.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -34,6 +35,10 @@ it('a plan changes an object, and its revert restores the object', async () => {
   expect(condition(revert, 'FullyReverted')?.status).toBe('True');
   expect(await site()).toBe('east');
 });
+
+it('every claim in a few generated cases matches what the targets recorded', async () => {
+  expect(await checkCases(0, 4)).toEqual([]);
+}, 600_000);
 
 it('a run continues after bridge and worker are killed, and has each effect once [S5.53]', async () => {
   const steps = ['first', 'second', 'third'];

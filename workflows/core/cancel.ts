@@ -8,6 +8,8 @@ export const cancelSignal = defineSignal<[unknown?]>(SIGNALS.cancel);
 
 /** A worker of release 0.2.0 treats a preemption as a forced cancel. */
 const PREEMPT_PATCH = 'preempts';
+/** A worker of release 0.2.0 cleans up everything. */
+const LEAVE_PATCH = 'leaves-to-real-run';
 
 /** A workflow's cancellation state. Every kind of cancel request goes through it. */
 export interface Cancellation {
@@ -16,6 +18,8 @@ export interface Cancellation {
   /** Whether a request asked to abort a rollback too. */
   readonly forced: boolean;
   readonly preempted: boolean;
+  /** The union of the requests' `leave`. */
+  readonly leave: string[];
   /** Accepts a request that another workflow of the run received. */
   accept(request: CancelRequest, via: string): void;
 }
@@ -25,7 +29,7 @@ export interface Cancellation {
  * before the first await, after everything that `onCancel` uses is initialized.
  *
  * @param root the workflow's root scope, which is the only scope that Temporal's cancellation request reaches
- * @param onCancel called for the first request, and again for the first forced request and the first preemption
+ * @param onCancel called for the first request, and again for each that asks for more
  */
 export function listenForCancel(
   root: CancellationScope,
@@ -35,6 +39,7 @@ export function listenForCancel(
     record: undefined,
     forced: false,
     preempted: false,
+    leave: [],
     accept: (request, via) => {
       accept(request, via);
     },
@@ -43,7 +48,9 @@ export function listenForCancel(
     const first = state.record === undefined;
     const firstForced = request.force === true && !state.forced;
     const firstPreempted = request.preempt === true && !state.preempted && patched(PREEMPT_PATCH);
-    if (!first && !firstForced && !firstPreempted) return;
+    const added = (request.leave ?? []).filter((at) => !state.leave.includes(at) && patched(LEAVE_PATCH));
+    if (!first && !firstForced && !firstPreempted && added.length === 0) return;
+    state.leave = [...state.leave, ...added];
     state.preempted ||= firstPreempted;
     state.forced ||= firstForced;
     state.record ??= {
@@ -69,7 +76,7 @@ const VIA = ['Annotation', 'Signal', 'CancelRequest', 'Delete', 'Preemption'] as
 export function parseCancelRequest(argument: unknown): CancelRequest {
   if (typeof argument === 'string') return argument === '' ? {} : { reason: argument };
   if (typeof argument !== 'object' || argument === null) return {};
-  const { reason, requestedBy, via, force, preempt } = argument as Record<string, unknown>;
+  const { reason, requestedBy, via, force, preempt, leave } = argument as Record<string, unknown>;
   const known = VIA.find((value) => value === via);
   return {
     ...(typeof reason === 'string' && { reason }),
@@ -77,5 +84,6 @@ export function parseCancelRequest(argument: unknown): CancelRequest {
     ...(known !== undefined && { via: known }),
     ...(force === true && { force }),
     ...(force === true && preempt === true && { preempt }),
+    ...(Array.isArray(leave) && { leave: leave.filter((at) => typeof at === 'string') }),
   };
 }

@@ -126,6 +126,8 @@ export interface CancelRequest {
   force?: boolean;
   /** With `force`: another run has taken over, so even work that is not interruptible stops. */
   preempt?: true;
+  /** For a drill: the positions of the actions that its clean-up must not undo. */
+  leave?: string[];
 }
 
 export interface CancelRecord {

@@ -26,7 +26,7 @@ export interface EffectStatus extends ItemStatus {
 
 /** The outcome of an item that has a side effect. */
 export type EffectOutcome = { message?: string; round: number; retryCount: number } & (
-  | { phase: 'Succeeded' }
+  | { phase: 'Succeeded'; reason?: string }
   | { phase: 'Skipped'; reason: string }
   | { phase: 'Failed'; reason: string; effect: Effect }
 );
@@ -53,6 +53,7 @@ export function writeOutcome(status: EffectStatus, outcome: EffectOutcome): void
   switch (outcome.phase) {
     case 'Succeeded':
       status.effect = 'Done';
+      if (outcome.reason !== undefined) status.reason = outcome.reason;
       return;
     case 'Skipped':
       status.reason = outcome.reason;

@@ -8,7 +8,11 @@ import {
   setHandler,
 } from '@temporalio/workflow';
 import { formatDuration } from '../../api/core/duration.js';
-import { approvalOutcomeOf, validateApprovalAnswer } from '../../api/plan/actions/approval-answers.js';
+import {
+  approvalOutcomeOf,
+  describeOtherRound,
+  validateApprovalAnswer,
+} from '../../api/plan/actions/approval-answers.js';
 import type { ApprovalAnswer, ApprovalState } from '../../api/plan/actions/approval-answers.js';
 import type { ActionOutputs } from '../../api/plan/types.js';
 import { PLAN_SIGNALS } from './contract.js';
@@ -16,6 +20,8 @@ import type { ActionOutcome, StepDecision, VerifyAnswerTask, WorkerActivities } 
 
 /** Histories without this patch come from releases that did not verify that the bridge sent an answer. */
 const SEALED_ANSWERS = 'sealed-answers';
+/** A worker of release 0.2.0 counts an answer in any round. */
+const BOUND_ANSWERS = 'bound-answers';
 
 /** A user's answer to one of the stage's approvals. */
 export const answerSignal = defineSignal<[ApprovalAnswer]>(PLAN_SIGNALS.answer);
@@ -38,7 +44,7 @@ export interface Approvals {
    * @throws CancelledFailure if the current scope is cancelled
    */
   wait: (
-    at: string,
+    question: { at: string; round: number },
     request: Extract<StepDecision, { kind: 'approval' }>,
     report: ((message: string, outputs?: ActionOutputs) => void) | undefined,
   ) => Promise<ApprovalEnding>;
@@ -74,6 +80,8 @@ export function createApprovals({ run, stage }: Pick<VerifyAnswerTask, 'run' | '
 
   const seen = new Set<string>();
   setHandler(answerSignal, (answer) => {
+    // A forged signal can have any argument.
+    if (answer === undefined || answer === null) return;
     const approval = waiting.get(answer.at);
     if (!patched(SEALED_ANSWERS)) {
       take(answer, approval);
@@ -90,7 +98,7 @@ export function createApprovals({ run, stage }: Pick<VerifyAnswerTask, 'run' | '
   });
 
   return {
-    async wait(at, request, report) {
+    async wait({ at, round }, request, report) {
       const { message, approvers, quorum, excludeRequester, timeoutMs } = request;
       const state: ApprovalState = {
         message,
@@ -107,7 +115,11 @@ export function createApprovals({ run, stage }: Pick<VerifyAnswerTask, 'run' | '
       waiting.set(at, {
         take: (answer) => {
           if (approvalOutcomeOf(state) !== undefined) return;
-          refused = validateApprovalAnswer(state, answer, requester);
+          const { round: given = round } = answer;
+          refused =
+            given !== round && patched(BOUND_ANSWERS)
+              ? describeOtherRound(given, round)
+              : validateApprovalAnswer(state, answer, requester);
           if (refused === undefined) {
             const { user, decision, comment, time, verified } = answer;
             state.answers.push({ user, decision, ...(comment !== undefined && { comment }), time, verified });

@@ -154,6 +154,8 @@ export interface PriorRef {
 export type ActionOutcome = { spent?: Spent } & (
   | {
       phase: 'Succeeded';
+      /** Makes the message a warning. */
+      reason?: string;
       message?: string;
       outputs?: ActionOutputs;
       /** Output fields that were omitted as duplicates (see `compactOutputs`). */

@@ -75,7 +75,7 @@ export interface MirrorUpdate {
 
 /** The result of a drill's clean-up, as the reason and message of the `CleanedUp` condition (O4.7). */
 export interface CleanUpResult {
-  reason: 'Undone' | 'RequestsNotUndone' | 'DrillLeftovers';
+  reason: 'Undone' | 'RequestsNotUndone' | 'DrillLeftovers' | 'LeftToParent';
   message: string;
 }
 
@@ -101,6 +101,8 @@ export interface FinishUpdate {
   /** For a Revert: the stage/workflow/action positions that were and were not undone. */
   undone?: string[];
   unreverted?: string[];
+  /** The positions of the rollback hooks that the run's undo did not finish. */
+  unfinishedHooks?: string[] | undefined;
   /** For onFailure: Rollback: whether everything was undone. */
   rolledBack?: {
     complete: boolean;

@@ -86,6 +86,7 @@ export interface RunIdentity {
     mode?: string;
     /** The key that sealed it. Absent if a release without seals started it. */
     sealKey?: string;
+    undoUnknown?: true;
   } & RevertChoices;
   /** Set if the run uses fields that older workers would ignore. It selects the purpose of the run's seal (S8.21). */
   revision?: 2 | 3;
@@ -93,6 +94,8 @@ export interface RunIdentity {
   nesting?: Nesting;
   /** The UIDs of the preempted runs that this run replaces. A Create accepts their objects. */
   supersedes?: string[];
+  /** For a real run: the UIDs of the plan's drills that have not cleaned up. A Create replaces their objects. */
+  drills?: string[];
   snapshot: SnapshotRef;
   /**
    * The run's workflow ID. Only this workflow, its stages and their rollbacks may act for the run. This field and those

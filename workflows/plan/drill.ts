@@ -1,5 +1,5 @@
 /** Runs a fenced drill: preflight, stages, hold and clean-up (O4.2, O4.7). */
-import { condition } from '@temporalio/workflow';
+import { condition, patched } from '@temporalio/workflow';
 import { formatDuration } from '../../api/core/duration.js';
 import { listPlacedInputs } from '../../api/plan/drill/placed-inputs.js';
 import type { DrillTimes } from './contract.js';
@@ -10,6 +10,7 @@ import { concludeStages, runStages } from './stage-scheduler.js';
 import { undoOwnEffects } from './undoing.js';
 import type { OwnUndo } from './undoing.js';
 import type { PreflightOutcome } from './contract-preflight.js';
+import { planUndo } from '../../api/plan/undo/undo.js';
 
 /** How the cancel of a drill that exceeds its timeout is recorded. */
 const VIA_TIMEOUT = 'DrillTimeout';
@@ -25,14 +26,25 @@ export async function runDrill(
   const checked = dryRuns.length === 0 ? undefined : await checkActions(context);
   await runStagesWithin(context, timeoutMs);
   const conclusion = concludeDrill(context, checked && findDryRunProblem(dryRuns, checked));
+  if (conclusion.phase === 'Succeeded' && isLeftToParent(context)) {
+    const message = `its changes stay until the clean-up of execution "${context.input.run.nesting?.parent.name}"`;
+    return { ...conclusion, cleanUp: { reason: 'LeftToParent', message } };
+  }
   if (holdMs > 0 && !context.isCancelled()) await holdResult(context, holdMs);
   const undo = await undoOwnEffects(context, 'cleaning up');
   const cleanUp = describeCleanUp(context, undo);
-  const outcome = { cleanUp, undone: undo.undone };
+  const outcome = { cleanUp, undone: undo.undone, unfinishedHooks: undo.unfinishedHooks };
   if (cleanUp.reason !== 'DrillLeftovers') return { ...conclusion, ...outcome };
   const message = `${conclusion.message}; ${cleanUp.message}`;
   return { phase: 'Failed', reason: 'DrillCleanupFailed', message, ...outcome };
 }
+
+/** The parent's later actions may need what this drill has made. A worker of release 0.2.0 cleans up at once. */
+const isLeftToParent = ({ input, stages, isCancelled }: RunContext): boolean =>
+  input.run.nesting?.parentCleansUp === true &&
+  !isCancelled() &&
+  planUndo({ stages: input.stages, statuses: stages, undone: [] }).some(({ steps }) => steps.length > 0) &&
+  patched('parent-cleans-up');
 
 /** The timeout includes pauses, so that a forgotten drill does not keep its resources. */
 async function runStagesWithin(context: RunContext, timeoutMs: number): Promise<void> {
@@ -82,7 +94,7 @@ async function holdResult(context: RunContext, holdMs: number): Promise<void> {
   context.show({ holdUntil: undefined });
 }
 
-function describeCleanUp({ input }: RunContext, undo: OwnUndo): CleanUpResult {
+function describeCleanUp({ input, inUse }: RunContext, undo: OwnUndo): CleanUpResult {
   const { missing, irreversible, failed, unconfirmed } = undo;
   const names = new Map(
     listPlacedInputs(input.stages).map(({ position, action }) => [position, action.name]),
@@ -92,7 +104,8 @@ function describeCleanUp({ input }: RunContext, undo: OwnUndo): CleanUpResult {
   const leftovers = missing.filter((position) => !irreversible.includes(position));
   if (failed !== undefined || leftovers.length > 0) {
     const cause = failed === undefined ? '' : `the clean-up stopped: ${failed.message ?? failed.name}; `;
-    const message = `${cause}not undone: ${formatActions(leftovers)}; revert this execution to finish the clean-up`;
+    const first = inUse().length === 0 ? '' : 'a real run uses the same targets, so revert that first, then ';
+    const message = `${cause}not undone: ${formatActions(leftovers)}; ${first}revert this execution to finish the clean-up`;
     return { reason: 'DrillLeftovers', message };
   }
   const running =

@@ -18,7 +18,7 @@ export const noteSignal = defineSignal<[AttemptNote]>(PLAN_SIGNALS.note);
 export function listenForNotes(status: StageStatus, changed: (at: ActionAddress) => void): void {
   setHandler(noteSignal, (note: Partial<AttemptNote> | undefined) => {
     const { at, message, retryCount, unreachable } = note ?? {};
-    if (at === undefined || typeof message !== 'string') return;
+    if (at === undefined || at === null || typeof message !== 'string') return;
     const action = status.workflowExecutions?.[at.workflow]?.actionStatuses?.[at.action];
     const own = at.cluster === undefined ? action : action?.clusterStatuses?.find(matchesCluster(at.cluster));
     if (own?.phase !== 'Running') return;

@@ -78,12 +78,15 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
       );
     },
   });
-  const cancellation = listenForCancel(root, ({ forced, preempted, record }) => {
+  let isUndoPlanned = false;
+  const cancellation = listenForCancel(root, ({ forced, preempted, leave, record }) => {
     runStatus.cancelRequest = record;
     forward.cancel();
-    if (forced) {
+    // An undo that has begun has already planned its steps.
+    const mustYield = leave.length > 0 && (run.operation === 'Revert' || isUndoPlanned);
+    if (forced || mustYield) {
       rollback.cancel();
-      force(record, preempted);
+      force(record, preempted || mustYield);
     }
     announce(`cancelling${record?.reason === undefined ? '' : `: ${record.reason}`}`);
   });
@@ -100,6 +103,11 @@ export function openRun(input: RunInput, startTime: string, root: CancellationSc
     rollback,
     isCancelled: () => runStatus.cancelRequest !== undefined,
     cancelRequest: () => runStatus.cancelRequest,
+    beginUndo: () => {
+      isUndoPlanned = true;
+      context.steering.beginUndo();
+    },
+    inUse: () => cancellation.leave,
     cancel: (reason, via) => cancellation.accept({ reason }, via),
     steering: createRunSteering({ input, stages, scope: forward, trail, forward: steer }),
     show: (fields) => {

@@ -1,11 +1,10 @@
 import { condition, defineSignal, patched, setHandler } from '@temporalio/workflow';
 import type { CancellationScope } from '@temporalio/workflow';
-import { isTerminalItem } from '../../api/core/phase.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../api/plan/types.js';
 import { PLAN_SIGNALS } from './contract.js';
 import type { Resolution, StageRunInput } from './contract.js';
 import type { MirrorUpdate } from './contract-updates.js';
-import { isIntentionalSkip } from './outcome.js';
+import { resolveFailures, UNKNOWN_USER } from './failure-decision.js';
 import { cutText } from '../../api/core/text.js';
 import { buildIntervention, MAX_REASON_LENGTH, stateChanged } from '../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../api/plan/steering/request.js';
@@ -125,17 +124,9 @@ function listenForUnsealedDecisions({ input, status, trail }: PauseSetup, decide
   setHandler(abortSignal, handlerFor('abort'));
 }
 
-const UNKNOWN_USER = 'an unknown user';
-
 /** A signal can have any argument, and status accepts only text. */
 const readText = (value: unknown): string | undefined =>
   typeof value === 'string' ? cutText(value, MAX_REASON_LENGTH, '…') : undefined;
-
-/** The message of an action that a user skipped. */
-export function describeUserSkip({ user, verified, reason }: SteerRequest): string {
-  const by = user === UNKNOWN_USER ? '' : ` by ${user}${verified ? '' : ' (not verified)'}`;
-  return `skipped${by}${reason === undefined ? '' : `: ${reason}`}`;
-}
 
 function reopen(workflow: WorkflowExecutionStatus, message: string): void {
   workflow.phase = 'Running';
@@ -143,26 +134,4 @@ function reopen(workflow: WorkflowExecutionStatus, message: string): void {
   delete workflow.completionTime;
   delete workflow.duration;
   delete workflow.reason;
-}
-
-/** Retries or skips the failed actions, and resets the actions that were skipped because of them to Pending. */
-function resolveFailures(workflow: WorkflowExecutionStatus, decision: SteerRequest): void {
-  const { verb, override } = decision;
-  if (override !== undefined) workflow.paramOverrides = [...(workflow.paramOverrides ?? []), override];
-  for (const action of workflow.actionStatuses ?? []) {
-    if (!isTerminalItem(action.phase)) continue;
-    if (action.phase === 'Failed' && verb === 'skip') {
-      action.message = `${describeUserSkip(decision)}; it had failed: ${action.message ?? action.reason ?? ''}`;
-      action.phase = 'Skipped';
-      action.reason = 'SkippedByUser';
-    } else if (
-      action.phase === 'Failed' ||
-      (action.phase === 'Skipped' && !isIntentionalSkip(action.reason))
-    ) {
-      action.phase = 'Pending';
-      delete action.completionTime;
-      delete action.reason;
-      delete action.message;
-    }
-  }
 }

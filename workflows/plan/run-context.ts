@@ -24,6 +24,10 @@ export interface RunContext {
   isCancelled: () => boolean;
   /** The request that cancelled the run, if any. */
   cancelRequest: () => MirrorUpdate['cancelRequest'];
+  /** A rollback or the clean-up of a drill begins. */
+  beginUndo: () => void;
+  /** For a drill: the positions that its clean-up must leave to a real run. */
+  inUse: () => string[];
   /** Cancels the run on its own behalf. */
   cancel: (reason: string, via: string) => void;
   steering: RunSteering;
@@ -78,4 +82,5 @@ export interface RunConclusion {
   cleanUp?: FinishUpdate['cleanUp'];
   /** The positions that a rollback undid. A later revert skips them. */
   undone?: string[];
+  unfinishedHooks?: string[] | undefined;
 }

@@ -13,7 +13,7 @@ import type { Intervention, StageStatus } from '../../api/plan/types.js';
 import type { StartGate } from '../core/concurrency.js';
 import type { AuditTrail } from './audit-trail.js';
 import type { RunInput, StageSteering } from './contract.js';
-import { describeUserSkip } from './pause.js';
+import { describeUserSkip } from './failure-decision.js';
 import { isPauseOrResume, listenForRequests } from './steer-requests.js';
 import type { RequestListener } from './steer-requests.js';
 

@@ -28,7 +28,7 @@ export async function buildStageResult(
 }
 
 /** Keeps only what a rollback needs. It drops messages, and response bodies except those stored for a rollback. */
-function withoutBulk({ message: _, ...action }: ActionStatus): ActionStatus {
+function withoutBulk({ message: _, earlierAttempts: __, ...action }: ActionStatus): ActionStatus {
   const { outputs } = action;
   if (outputs?.httpResponse === undefined || withBodyExcerpt(outputs) !== outputs) return action;
   const { statusCode } = outputs.httpResponse;

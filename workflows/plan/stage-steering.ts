@@ -9,7 +9,7 @@ import type { Cause } from '../core/outcome.js';
 import type { AuditTrail } from './audit-trail.js';
 import type { StageRunInput } from './contract.js';
 import type { RunningWork } from './give-up.js';
-import { describeUserSkip } from './pause.js';
+import { describeUserSkip, repeatsInterrupted } from './failure-decision.js';
 import type { Pauses } from './pause.js';
 import { isPauseOrResume, listenForRequests } from './steer-requests.js';
 
@@ -76,7 +76,7 @@ export function createActionSteering({
 
   function apply(request: SteerRequest): SteerResult {
     const force = request.force === true && (request.verb !== 'skip' || patched(FORCED_SKIP_PATCH));
-    const target = findSteerTarget(status, { ...request, force }, steering);
+    const target = findSteerTarget(status, { ...request, force }, { ...steering, repeatsInterrupted });
     if ('reason' in target) return target;
     if (target.kind === 'failure') return pauses.decide(target.workflow, request);
     const { position, action } = target;

@@ -33,7 +33,11 @@ export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Pro
         };
       case 'approval': {
         if (series.approvals === undefined) throw new Error('an approval outside a stage');
-        const outcome = await series.approvals.wait(positionOf(task.at), decision, series.report);
+        const outcome = await series.approvals.wait(
+          { at: positionOf(task.at), round: task.round },
+          decision,
+          series.report,
+        );
         return { ...outcome, ...counts };
       }
       case 'timer': {

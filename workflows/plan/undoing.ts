@@ -9,6 +9,7 @@ import {
   planUndo,
   positionOf,
   listUndonePositions,
+  reportUnfinishedHooks,
 } from '../../api/plan/undo/undo.js';
 import { now } from '../core/outcome.js';
 import type { Cause } from '../core/outcome.js';
@@ -112,7 +113,9 @@ export async function revert(context: RunContext): Promise<RunConclusion> {
 
 const hasSkippedUndo = ({ workflowExecutions = [] }: StageStatus): boolean =>
   workflowExecutions.some(({ actionStatuses = [] }) =>
-    actionStatuses.some(({ reason }) => reason === 'SkippedByUser' || reason === 'ConflictSkipped'),
+    actionStatuses.some(
+      ({ reason }) => reason === 'SkippedByUser' || reason === 'ConflictSkipped' || reason === 'MayHaveRun',
+    ),
   );
 
 /** What an undo within a run has achieved. */
@@ -123,6 +126,7 @@ export interface OwnUndo {
   missing: string[];
   /** The positions of actions that have neither an inverse nor a rollback. */
   irreversible: string[];
+  unfinishedHooks?: string[];
   /** The stage whose undo failed. */
   failed: StageStatus | undefined;
   /** Where removed workloads may still be running. */
@@ -131,9 +135,14 @@ export interface OwnUndo {
 
 /** Undoes what the run has done. Only a forced cancel stops it. */
 export async function undoOwnEffects(context: RunContext, announcement: string): Promise<OwnUndo> {
-  context.steering.beginUndo();
+  context.beginUndo();
   context.announce(announcement);
-  const plan = planUndo({ stages: context.input.stages, statuses: context.stages, undone: [] });
+  const plan = planUndo({
+    stages: context.input.stages,
+    statuses: context.stages,
+    undone: [],
+    skip: context.inUse(),
+  });
   // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo
   // them.
   const unknown = context.stages.filter((stage) => stage.reason === 'StageTerminated');
@@ -158,18 +167,30 @@ export async function undoOwnEffects(context: RunContext, announcement: string):
   return {
     undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),
     missing,
-    irreversible: plan.flatMap(({ index, status }) => listIrreversiblePositions(index, status)),
+    // Only its undo shows that a nested plan has such actions.
+    irreversible: [
+      ...new Set(
+        [...plan, ...ended].flatMap(({ index, status }) => listIrreversiblePositions(index, status)),
+      ),
+    ],
+    ...reportUnfinishedHooks([...ended, ...left]),
     failed,
     unconfirmed,
   };
 }
 
 /** Rolls back a failed run (`onFailure: Rollback`). */
-export async function rollBack(context: RunContext): Promise<Pick<RunConclusion, 'rolledBack' | 'undone'>> {
-  const { undone, missing, failed, unconfirmed } = await undoOwnEffects(context, 'rolling back');
+export async function rollBack(
+  context: RunContext,
+): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | 'unfinishedHooks'>> {
+  const { undone, unfinishedHooks, missing, failed, unconfirmed } = await undoOwnEffects(
+    context,
+    'rolling back',
+  );
   const list = `not undone: ${missing.join(', ')}`;
   return {
     undone,
+    unfinishedHooks,
     rolledBack: {
       complete: failed === undefined && missing.length === 0,
       message:

@@ -116,7 +116,8 @@ export interface OutputSource {
 
 /** How an attempt ended. The attempt runner decides whether to retry. */
 export type AttemptResult =
-  | { kind: 'succeeded'; outputs?: ActionOutputs; message?: string; source?: OutputSource }
+  /** With `isUnproven`, the message explains why the success proves less than it seems to. */
+  | { kind: 'succeeded'; outputs?: ActionOutputs; message?: string; source?: OutputSource; isUnproven?: true }
   /** Undo only: there was nothing to do. */
   | { kind: 'skipped'; reason: string; message: string }
   | (PermanentFailure & { outputs?: ActionOutputs })

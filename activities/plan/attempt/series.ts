@@ -161,6 +161,7 @@ function conclude(state: State, result: AttemptResult, aborted: AbortReason | un
     case 'succeeded':
       return {
         phase: 'Succeeded',
+        ...(result.isUnproven && { reason: 'NoEvidence' }),
         ...(result.message !== undefined && { message: truncateAttemptMessage(result.message) }),
         ...(result.outputs !== undefined && { outputs: result.outputs }),
         ...counts,

@@ -21,6 +21,8 @@ export interface DeletionOptions {
   gracePeriodSeconds?: number | undefined;
   /** When to stop waiting, in Unix milliseconds. */
   deadline: number;
+  /** Deletes only this version. If the object has changed, the call throws a conflict. */
+  resourceVersion?: string | undefined;
   /** Called just before the object is deleted. */
   beforeEffect: () => void;
 }
@@ -51,6 +53,7 @@ export async function deleteObject(
     try {
       const existed = await kube.delete(key, {
         uid,
+        resourceVersion: options.resourceVersion,
         propagationPolicy: 'Background',
         gracePeriodSeconds,
         signal,

@@ -12,7 +12,8 @@ import type { PlanAccountDeps } from '../attempt/plan-account.js';
 import { SnapshotError } from '../attempt/snapshots.js';
 import type { SnapshotStore } from '../attempt/snapshots.js';
 import { preflight } from './preflight.js';
-import { summarizePreflight } from './report.js';
+import { predictRun } from './readiness.js';
+import { countVerdicts, summarizePreflight } from './report.js';
 import { predictOutage } from './survey.js';
 
 export interface SnapshotCheckDeps extends PlanAccountDeps {
@@ -69,7 +70,7 @@ async function checkAsAccount(
     (await predictOutage(snapshot, assumeDown, { kube: account.kube, definitions: account.kube, signal }));
   if (purpose === 'run' && outage?.forecast.verdict === 'Invalid')
     return failed('InvalidField', `spec.assumeDown: ${outage.forecast.message}`);
-  const actions = await preflight({
+  const actions = await (purpose === 'run' ? preflight : predictRun)({
     snapshot,
     namespace: run.namespace,
     ...account,
@@ -79,7 +80,10 @@ async function checkAsAccount(
     leaveOut: purpose === 'run' ? outage?.leaveOut : undefined,
     signal,
   });
-  const outcome = summarizePreflight(actions, snapshot);
+  const outcome = {
+    ...summarizePreflight(actions, snapshot),
+    ...(purpose === 'readiness' && { steps: countVerdicts(actions) }),
+  };
   return outage === undefined
     ? outcome
     : { ...outcome, report: { ...outcome.report, outage: outage.forecast } };

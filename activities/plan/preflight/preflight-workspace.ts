@@ -44,7 +44,12 @@ export async function preflightWorkspace({
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status !== 'True') {
     const why = ready === undefined ? 'it has not been reconciled yet' : `${ready.reason}: ${ready.message}`;
-    return { level: 'warning', reason: ready?.reason ?? 'NotReady', message: `${what} is not ready: ${why}` };
+    return {
+      level: 'warning',
+      verdict: 'notChecked',
+      reason: ready?.reason ?? 'NotReady',
+      message: `${what} is not ready: ${why}`,
+    };
   }
   const approvalNote = spec.autoApply === true ? '' : '; its plan will wait for an approval';
   return { level: 'ok', reason: 'Accepted', message: `${what} is ready${approvalNote}` };

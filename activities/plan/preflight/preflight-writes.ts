@@ -10,8 +10,8 @@ import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { describeKey } from '../../../kube/object.js';
-import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import { findCrdSpec, isCrdObject } from '../actions/objects/documents.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { findCrdSpec } from '../actions/objects/documents.js';
 import { dryRunWrite } from '../actions/objects/dry-run.js';
 import { untriedFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
@@ -20,47 +20,25 @@ import { withMarks } from '../objects/marks.js';
 import { readPriorDocuments } from '../actions/objects/object-capture.js';
 import { patchBody } from '../actions/objects/object-body.js';
 import type { ObjectTask } from '../objects/object-task.js';
-import { isSameKey } from '../objects/objects.js';
 import { formatTruncatedList } from '../actions/objects/ownership.js';
 import { checkPriorStateSize } from '../objects/prior-store.js';
-
-/** The predicted effects of earlier actions in the same run, which later actions may rely on. */
-export interface PredictedEffects {
-  written: { key: ObjectKey; by: string }[];
-  deleted: { key: ObjectKey; by: string }[];
-  defined: { object: KubeObject; by: string }[];
-  applied: { key: ObjectKey; by: string; body: unknown }[];
-  /** The API servers already checked for field validation support. */
-  servers: Set<string>;
-}
-
-export const createPredictedEffects = (): PredictedEffects => ({
-  written: [],
-  deleted: [],
-  defined: [],
-  applied: [],
-  servers: new Set(),
-});
+import { explainAway, listLatestWrites, toPredictedWrite } from './predicted.js';
+import type { PredictedWrite } from './predicted.js';
 
 /** Dry-runs an action's writes and adds them to the predicted effects. */
 export async function dryRunActionWrites(
   tasks: readonly ObjectTask[],
   attempt: Attempt,
   findings: PreflightFinding[],
-  predicted: PredictedEffects,
+  predicted: PredictedWrite[],
 ): Promise<void> {
-  const by = `action "${attempt.action.name}"`;
   const objects = tasks.map(({ object }) => object);
   for (const task of tasks) {
+    if (attempt.action.hookCleanup?.beforeCreate === true && task.operation !== 'Patch')
+      predicted.push(toPredictedWrite({ ...task, operation: 'Delete' }, attempt.action.name));
     findings.push(...(await tryWrite(task, objects, attempt, predicted)));
     findings.push(...findPlannedConflicts(task, predicted));
-    const key = keyOf(task.object);
-    if (task.operation === 'Delete') predicted.deleted.push({ key, by });
-    else predicted.written.push({ key, by });
-    if (task.operation === 'Apply') predicted.applied.push({ key, by, body: patchBody(task.object) });
-    if (task.operation !== 'Delete' && isCrdObject(task.object)) {
-      predicted.defined.push({ object: task.object, by });
-    }
+    predicted.push(toPredictedWrite(task, attempt.action.name));
   }
   const tooLarge = await findTooLarge(tasks, attempt);
   if (tooLarge !== undefined) findings.push(tooLarge);
@@ -70,7 +48,7 @@ async function tryWrite(
   task: ObjectTask,
   objects: KubeObject[],
   attempt: Attempt,
-  predicted: PredictedEffects,
+  predicted: PredictedWrite[],
 ): Promise<PreflightFinding[]> {
   const key = keyOf(task.object);
   const marked: ObjectTask = { ...task, object: withMarks(task.object, attempt) };
@@ -82,32 +60,26 @@ async function tryWrite(
     signal: attempt.signal,
     replaceDeletes: findDescriptor(attempt.task.type)?.recreates === true,
   });
-  const [{ level, reason }] = found;
+  const [{ level, reason, message }] = found;
   if (level !== 'problem') return found;
-  if (reason === 'KindNotFound') {
-    if (findCrdSpec(task.object, objects) !== undefined) {
-      return [untriedFinding(`${describeKey(key)}: its kind is defined by the same manifest`)];
-    }
-    const definer = predicted.defined.find(({ object }) => findCrdSpec(task.object, [object]) !== undefined);
-    if (definer !== undefined) {
-      return [untriedFinding(`${describeKey(key)} is of a kind that ${definer.by} defines earlier`)];
-    }
-  }
-  if (reason === 'NotFound') {
-    const creator = predicted.written.find(
-      (one) => isSameKey(one.key, key) || (one.key.kind === 'Namespace' && one.key.name === key.namespace),
-    );
-    if (creator !== undefined)
-      return [untriedFinding(`${describeKey(key)} depends on an object that ${creator.by} creates earlier`)];
-  }
-  if (reason === 'AlreadyExists') {
-    const remover = predicted.deleted.find((one) => isSameKey(one.key, key));
-    if (remover !== undefined) {
-      return [untriedFinding(`${describeKey(key)} exists until ${remover.by} deletes it`)];
-    }
-  }
-  return found;
+  if (reason === 'KindNotFound' && findCrdSpec(task.object, objects) !== undefined)
+    return [untriedFinding(`${describeKey(key)}: its kind is defined by the same manifest`)];
+  const last = listLatestWrites(key, predicted).at(-1);
+  if (
+    task.operation === 'Apply' &&
+    message.includes('Required value') &&
+    last !== undefined &&
+    last.operation !== 'Delete'
+  )
+    return [untriedFinding(`${describeKey(key)} is complete only after ${last.by}`)];
+  // The dry run of a Create validates only the new object, so no deletion can make it valid.
+  if (reason === 'Invalid' && (task.operation === 'Create' || !IMMUTABLE.test(message))) return found;
+  const why = explainAway(reason, task.object, predicted);
+  return why === undefined ? found : [untriedFinding(why)];
 }
+
+/** How the API server refuses a change that a new object could have. */
+const IMMUTABLE = /immutable|forbidden|may not change|can ?not (?:be )?change/i;
 
 /**
  * Finds fields that an earlier action of the plan applies with a different value. A dry run cannot detect this, because
@@ -115,14 +87,15 @@ async function tryWrite(
  */
 function findPlannedConflicts(
   { operation, object, force }: ObjectTask,
-  { applied }: PredictedEffects,
+  predicted: readonly PredictedWrite[],
 ): PreflightFinding[] {
   if (operation !== 'Apply') return [];
   const key = keyOf(object);
   const latest = new Map<string, string>();
-  for (const { key: other, by, body } of applied) {
-    if (!isSameKey(other, key)) continue;
-    for (const field of findDifferingFields(body, patchBody(object), '')) latest.set(field, by);
+  for (const earlier of listLatestWrites(key, predicted)) {
+    if (earlier.operation !== 'Apply') continue;
+    for (const field of findDifferingFields(patchBody(earlier.object), patchBody(object), ''))
+      latest.set(field, earlier.by);
   }
   return [...new Set(latest.values())].map((by): PreflightFinding => {
     const fields = formatTruncatedList(

@@ -5,20 +5,16 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { pino } from 'pino';
-import { findDescriptor } from '../../../api/plan/actions/table.js';
 import { isStepType } from '../../../api/plan/actions/traits.js';
 import { fieldManager, idempotencyKey } from '../../../api/plan/naming.js';
 import { describeLiteralPlaceholder, placeholderIn } from '../../../api/plan/template/parameters.js';
 import type { Policy } from '../../../api/plan/policy.js';
-import { collectWhenReferences, listUntypedParameters } from '../../../api/plan/template/references.js';
 import { RenderError } from '../../../api/plan/template/render.js';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { ActionBody } from '../../../api/plan/snapshot/run.js';
-import { mergeStageParameters, resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { Action, ActionType } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
-import { evaluateWhen } from '../../../api/plan/when/when.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
@@ -26,18 +22,22 @@ import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
-import { problemFinding, untriedFinding } from '../../core/finding.js';
+import { acceptedFinding, problemFinding, untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { EgressPolicy } from '../../core/egress.js';
-import type { Attempt, Handler } from '../attempt/handler.js';
+import type { Attempt } from '../attempt/handler.js';
 import { fromKubeError } from '../../core/kube-errors.js';
 import { preflightWorkspace } from './preflight-workspace.js';
-import { createPredictedEffects, dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
-import type { PredictedEffects } from './preflight-writes.js';
+import { dryRunActionWrites, warnIfNoFieldValidation } from './preflight-writes.js';
+import type { Refusal } from '../../../api/core/refusal.js';
+import type { TriedStep } from './further-checks.js';
+import { listPredictedCrds } from './predicted.js';
+import type { PredictedWrite } from './predicted.js';
+import { listPlannedSteps } from './steps.js';
+import type { PlannedStep } from './steps.js';
+import type { TargetConnector } from '../attempt/target.js';
 import { createTargetConnector } from '../attempt/target.js';
 import { NO_PRIOR_STORE } from '../objects/prior-store.js';
-import { workflowLabel } from '../../../api/plan/progress.js';
-import { hasNoItems } from '../../../api/plan/snapshot/references.js';
 import { isTolerated, tolerate, toleratedCheckMs, warnOfToleratedOutputs } from './tolerated.js';
 
 export type { PreflightFinding } from '../../core/finding.js';
@@ -66,6 +66,8 @@ export interface PreflightOptions {
   skipsSites?: boolean;
   /** The positions of the actions that an assumed outage affects. They are not tried. */
   leaveOut?: ReadonlySet<string> | undefined;
+  /** Adds findings to those of a step's dry run. */
+  checkFurther?: (step: TriedStep) => Promise<PreflightFinding[]>;
   /** Once it is aborted, every remaining action has the problem `Timeout`. */
   signal: AbortSignal;
 }
@@ -89,50 +91,55 @@ const ACTION_MS = 30_000;
 const checkMsOf = (action: Action, snapshot: Snapshot): number =>
   isTolerated(action, snapshot) ? toleratedCheckMs(action) : ACTION_MS;
 
-/** Checks all actions of a plan in the order they are defined. */
+/** What the checks of all steps share. */
+interface Pass extends PreflightOptions {
+  run: RunIdentity;
+  targets: TargetConnector;
+  /** The writes of the steps so far, by API server. */
+  predicted: Map<string, PredictedWrite[]>;
+  /** The API servers already checked for field validation support. */
+  servers: Set<string>;
+}
+
+/** Checks all actions of a plan in an order in which they can run. Returns them in the order they are defined. */
 export async function preflight(options: PreflightOptions): Promise<ActionPreflight[]> {
-  const { snapshot } = options;
+  const pass: Pass = {
+    ...options,
+    run: buildPreflightRun(options),
+    targets: createTargetConnector(options.egress),
+    predicted: new Map(),
+    servers: new Set(),
+  };
   const results: ActionPreflight[] = [];
-  const predicted = createPredictedEffects();
-  const targets = createTargetConnector(options.egress);
-  const run = buildPreflightRun(options);
-  for (const [stage, { name, workflows, when }] of snapshot.plan.spec.stages.entries()) {
-    const skipsStage = when !== undefined && isStageConditionFalse(when, snapshot);
-    for (const [workflow, reference] of workflows.entries()) {
-      if (hasNoItems(reference)) continue;
-      const item = reference.copy?.item;
-      const ref = workflowAt(snapshot, { stage, workflow });
-      const found = ref && snapshot.workflows[`${ref.namespace}/${ref.name}`];
-      for (const action of found?.spec.actions.keys() ?? []) {
-        const at = { stage, workflow, action };
-        const body = resolveBody(snapshot, at);
-        const result: ActionPreflight = {
-          at: positionOf(at),
-          stage: name,
-          workflow: workflowLabel({ ...reference, item: item === undefined ? undefined : String(item) }),
-          action: body.action.name,
-          type: body.action.type as ActionType,
-          findings: warnOfLiterals(body),
-          writes: [],
-        };
-        results.push(result);
-        const untried = explainUntried(body, { at: result.at, skipsStage, leftOut: found?.skipped }, options);
-        if (untried === undefined) {
-          result.findings.push(...warnOfToleratedOutputs(body, found?.spec.actions ?? [], snapshot));
-          await withBoundedSignal(options.signal, checkMsOf(body.action, snapshot), (signal) =>
-            tryAction(buildPreflightAttempt(run, at, body, { ...options, signal }), result, predicted, {
-              ...options,
-              targets,
-            }),
-          );
-        } else result.findings.push(untried);
-        if (isTolerated(body.action, snapshot)) result.findings = result.findings.map(tolerate);
-        // Many actions need no I/O, and a worker must keep sending heartbeats meanwhile.
-        await setImmediate();
-      }
-    }
+  for (const step of listPlannedSteps(options.snapshot)) {
+    results.push(await checkStep(step, pass));
+    // Many actions need no I/O, and a worker must keep sending heartbeats meanwhile.
+    await setImmediate();
   }
-  return results;
+  const { compare } = new Intl.Collator('en', { numeric: true });
+  return results.sort((a, b) => compare(a.at, b.at));
+}
+
+async function checkStep(step: PlannedStep, pass: Pass): Promise<ActionPreflight> {
+  const { at, stage, workflow, body } = step;
+  const { snapshot } = pass;
+  const result: ActionPreflight = {
+    at: positionOf(at),
+    stage,
+    workflow,
+    action: body.action.name,
+    type: body.action.type as ActionType,
+    findings: warnOfLiterals(body),
+    writes: [],
+  };
+  const untried = explainUntried(step, pass);
+  if (untried === undefined) {
+    result.findings.push(...warnOfToleratedOutputs(body, step.siblings, snapshot));
+    await withBoundedSignal(pass.signal, checkMsOf(body.action, snapshot), (signal) =>
+      tryAction(buildPreflightAttempt(pass.run, at, body, { ...pass, signal }), result, pass),
+    );
+  } else result.findings.push(untried);
+  return isTolerated(body.action, snapshot) ? { ...result, findings: result.findings.map(tolerate) } : result;
 }
 
 const buildPreflightRun = ({ snapshot, namespace }: PreflightOptions): RunIdentity => ({
@@ -147,34 +154,22 @@ const buildPreflightRun = ({ snapshot, namespace }: PreflightOptions): RunIdenti
   snapshot: { name: '', namespace: '', digest: '', parts: 0 },
 });
 
-/** A condition that depends on the phases of other stages does not skip the stage. */
-export function isStageConditionFalse(when: string, snapshot: Snapshot): boolean {
-  const merged = mergeStageParameters(snapshot);
-  const result = evaluateWhen(when, {
-    params: merged.values,
-    untyped: listUntypedParameters([collectWhenReferences(when, '')], merged),
-    outputs: {},
-    phases: {},
-    ...(snapshot.mode !== undefined && { mode: snapshot.mode }),
-    runMode: snapshot.runMode,
-    operation: 'Execute',
-  });
-  return 'value' in result && !result.value;
-}
-
 /** Returns the finding for an action that is not tried at all. */
 function explainUntried(
-  { action }: ActionBody,
-  { at, skipsStage, leftOut = [] }: { at: string; skipsStage: boolean; leftOut?: readonly string[] },
+  { at, body: { action }, conditions, leftOut }: PlannedStep,
   { snapshot, skipsSites, leaveOut, signal }: PreflightOptions,
 ): PreflightFinding | undefined {
-  if (skipsStage) return untriedFinding('the condition (when) of its stage is false with these parameters');
-  if (leaveOut?.has(at) === true) return untriedFinding('it depends on what is assumed to be down');
+  if (conditions.stage === 'false')
+    return untriedFinding('the condition (when) of its stage is false with these parameters');
+  if (leaveOut?.has(positionOf(at)) === true)
+    return untriedFinding('it depends on what is assumed to be down');
   // A check without a mode covers the hooks of all modes.
   const skip = snapshot.mode === undefined ? undefined : findModeSkip(action, snapshot, leftOut);
   if (skip !== undefined) return untriedFinding(skip.message);
   if (skipsSites === true && action.site !== undefined)
     return untriedFinding(`only the workers of site "${action.site.name}" can reach its target`);
+  if (conditions.own === 'false')
+    return untriedFinding('its condition (when) is false with these parameters');
   if (!signal.aborted) return undefined;
   return { level: 'problem', reason: 'Timeout', message: 'the preflight ran out of time before this action' };
 }
@@ -245,97 +240,92 @@ function buildPreflightAttempt(
   };
 }
 
-async function tryAction(
-  attempt: Attempt,
-  result: ActionPreflight,
-  predicted: PredictedEffects,
-  reach: Pick<PreflightOptions, 'egress' | 'listsUnknown'> & {
-    targets: ReturnType<typeof createTargetConnector>;
-  },
-): Promise<void> {
-  const { findings } = result;
+async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): Promise<void> {
+  const { findings, type } = result;
+  let tried: TriedStep | undefined;
   try {
-    if (isSkipped(attempt)) {
-      findings.push(untriedFinding('its condition (when) is false with these parameters'));
+    if (isStepType(type)) {
+      findings.push(await checkWorkflowStep(local));
       return;
     }
-    const { action, kube, signal } = attempt;
-    let acting = attempt;
-    if (action.target !== undefined) {
-      const reader = { kube, namespace: attempt.task.run.plan.namespace, signal };
-      const target = await reach.targets.open(action.target, attempt.scope, reader);
-      if ('kind' in target) {
-        findings.push(problemFinding(target));
-        return;
-      }
-      const { hostname, port } = target.server;
-      const refused = attempt.policy.refuseCluster(hostname, Number(port) || 443);
-      if (refused !== undefined) {
-        findings.push({ level: 'problem', reason: 'PolicyRefused', message: refused });
-        return;
-      }
-      acting = { ...attempt, kube: target.kube, identity: target.identity };
+    const attempt = await connect(local, pass.targets);
+    if ('reason' in attempt) {
+      findings.push(problemFinding(attempt));
+      return;
     }
-    await tryHandler(acting, result, predicted, reach);
+    const predicted = pass.predicted.get(attempt.kube.server) ?? [];
+    pass.predicted.set(attempt.kube.server, predicted);
+    tried = {
+      attempt: { ...attempt, defined: listPredictedCrds(predicted) },
+      handler: HANDLERS[type]({ egress: pass.egress }),
+      earlier: [...predicted],
+    };
+    await tryHandler(tried, result, predicted, pass);
   } catch (error) {
-    findings.push(errorToFinding(error, attempt));
+    findings.push(errorToFinding(error, local));
   }
+  if (tried !== undefined && !findings.some(({ reason }) => reason === 'Forbidden'))
+    findings.push(...((await pass.checkFurther?.(tried)) ?? []));
 }
 
-/** Runs the kind of preflight that the action type declares. */
+/** Checks an action that workflow code executes itself. */
+async function checkWorkflowStep(attempt: Attempt): Promise<PreflightFinding> {
+  if (attempt.task.type === 'Terraform') return preflightWorkspace(attempt);
+  return attempt.task.type === 'Approval'
+    ? acceptedFinding('it waits for an answer, and changes nothing')
+    : untriedFinding('a nested plan has checks of its own');
+}
+
+/** Returns the attempt with the client for the action's cluster. */
+async function connect(attempt: Attempt, targets: TargetConnector): Promise<Attempt | Refusal> {
+  const { action, kube, signal } = attempt;
+  if (action.target === undefined) return attempt;
+  const target = await targets.open(action.target, attempt.scope, {
+    kube,
+    namespace: attempt.task.run.plan.namespace,
+    signal,
+  });
+  if ('kind' in target) return target;
+  const { hostname, port } = target.server;
+  const message = attempt.policy.refuseCluster(hostname, Number(port) || 443);
+  return message === undefined
+    ? { ...attempt, kube: target.kube, identity: target.identity }
+    : { reason: 'PolicyRefused', message };
+}
+
+/** Runs the kind of preflight that the action type has, and adds its writes to `predicted`. */
 async function tryHandler(
-  attempt: Attempt,
+  { attempt, handler }: TriedStep,
   result: ActionPreflight,
-  predicted: PredictedEffects,
-  { egress, listsUnknown = false }: Pick<PreflightOptions, 'egress' | 'listsUnknown'>,
+  predicted: PredictedWrite[],
+  { listsUnknown = false, servers }: Pass,
 ): Promise<void> {
   const { findings, type } = result;
-  const mode = findDescriptor(type)?.preflight ?? 'nothing';
-  if (type === 'Terraform') {
-    findings.push(await preflightWorkspace(attempt));
-    return;
-  }
-  if (mode === 'nothing' || isStepType(type)) {
-    findings.push(untriedFinding(`${type} changes nothing in a cluster`));
-    return;
-  }
-  const handler: Handler = HANDLERS[type]({ egress });
-  if (mode === 'inspect' && handler.inspect !== undefined) {
+  if (handler.inspect !== undefined) {
     findings.push(await handler.inspect(attempt, { listsUnknown }));
     return;
   }
-  if (handler.writes === undefined) throw new Error(`action type ${type} has no preflight implementation`);
-  // Objects on a target cluster are unrelated to those with the same names here.
-  const known = attempt.action.target === undefined ? predicted : createPredictedEffects();
-  const writes = await handler.writes({ ...attempt, defined: known.defined.map(({ object }) => object) });
+  if (handler.writes === undefined) {
+    findings.push(untriedFinding(`${type} changes nothing in a cluster`));
+    return;
+  }
+  const writes = await handler.writes(attempt);
   if (!writes.ok) {
     // The objects may be written by an earlier action, which has not run.
-    const mayAppear = writes.reason === 'NothingSelected' && known.written.length > 0;
-    findings.push({ ...problemFinding(writes), ...(mayAppear && { level: 'warning' }) });
+    const mayAppear =
+      writes.reason === 'NothingSelected' && predicted.some(({ operation }) => operation !== 'Delete');
+    findings.push(
+      mayAppear ? warningFinding('notChecked', writes.reason, writes.message) : problemFinding(writes),
+    );
     return;
   }
   result.writes.push(...writes.tasks.map(({ operation, object }) => ({ operation, object })));
   if (writes.warning !== undefined) {
     findings.push({ level: 'warning', reason: 'Warning', message: writes.warning });
   }
-  await dryRunActionWrites(writes.tasks, attempt, findings, known);
-  const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, predicted.servers);
+  await dryRunActionWrites(writes.tasks, attempt, findings, predicted);
+  const unchecked = await warnIfNoFieldValidation(writes.tasks, attempt, servers);
   if (unchecked !== undefined) findings.push(unchecked);
-}
-
-/** A condition that depends on values known only at run time does not skip the action. */
-function isSkipped({ action, scope, task }: Attempt): boolean {
-  if (action.when === undefined) return false;
-  const result = evaluateWhen(action.when, {
-    params: scope.params,
-    untyped: scope.untyped,
-    outputs: {},
-    phases: {},
-    ...(scope.mode !== undefined && { mode: scope.mode }),
-    runMode: task.run.runMode,
-    operation: scope.operation,
-  });
-  return 'value' in result && !result.value;
 }
 
 function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
@@ -349,15 +339,14 @@ function errorToFinding(error: unknown, attempt: Attempt): PreflightFinding {
         return { level: 'problem', reason: error.reason, message: error.message };
     }
   }
-  if (error instanceof KubeError) {
-    const { reason, message } = fromKubeError(error, { identity: attempt.identity, effect: 'None' });
-    return { level: 'problem', reason, message };
-  }
+  if (error instanceof KubeError)
+    return problemFinding(fromKubeError(error, { identity: attempt.identity, effect: 'None' }));
   if (attempt.signal.aborted) {
     return {
       level: 'problem',
       reason: 'Timeout',
       message: `no response within ${attempt.task.timeoutMs / 1000} s`,
+      isTransient: true,
     };
   }
   throw error;

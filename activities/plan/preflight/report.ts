@@ -3,12 +3,14 @@ import { isObject } from '../../../api/core/json.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import { cutText, printable } from '../../../api/core/text.js';
+import { isRoutineFinding } from '../../../api/plan/readiness/names.js';
 import { MAX_PREFLIGHT_FINDINGS } from '../../../api/plan/schema/preflight.js';
 import type { ActionFinding } from '../../../api/plan/schema/preflight.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
+import type { StepVerdict } from '../../core/finding.js';
 import type { ActionPreflight, PreflightFinding } from './preflight.js';
 
 const MAX_MESSAGE_CHARACTERS = 1000;
@@ -26,7 +28,10 @@ export function summarizePreflight(
   snapshot: Snapshot,
 ): Extract<PreflightOutcome, { kind: 'checked' }> {
   const atLevel = (level: PreflightFinding['level']) => actions.filter((action) => levelOf(action) === level);
-  const all = [...listFindings(actions, 'problem'), ...listFindings(actions, 'warning')];
+  const warnings = listFindings(actions, 'warning').sort(
+    (a, b) => Number(isRoutineFinding(a)) - Number(isRoutineFinding(b)),
+  );
+  const all = [...listFindings(actions, 'problem'), ...warnings];
   const redact = createPlanRedactor(actions, snapshot);
   // Redacted first, because a secret that is cut or reformatted would no longer be recognized.
   const clean = (message: string, characters: number): string =>
@@ -56,6 +61,17 @@ export function summarizePreflight(
     problemsAt,
   };
 }
+
+export function countVerdicts(actions: readonly ActionPreflight[]): Record<StepVerdict, number> {
+  const counts = { passed: 0, failed: 0, notChecked: 0 };
+  for (const { findings } of actions) {
+    const verdicts = findings.map(({ level, verdict = VERDICTS[level] }) => verdict);
+    counts[(['failed', 'notChecked'] as const).find((worst) => verdicts.includes(worst)) ?? 'passed'] += 1;
+  }
+  return counts;
+}
+
+const VERDICTS = { ok: 'passed', warning: 'passed', problem: 'failed', untried: 'notChecked' } as const;
 
 const listFindings = (actions: readonly ActionPreflight[], wanted: 'problem' | 'warning'): ActionFinding[] =>
   actions.flatMap(({ at, action, findings }) =>

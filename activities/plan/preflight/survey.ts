@@ -22,7 +22,7 @@ import type { SecretKey } from '../../core/secrets.js';
 import { mailPortOf } from '../actions/notify/notify.js';
 import { DEFAULT_KUBECONFIG_KEY } from '../attempt/target.js';
 import { readTargetKubeconfig } from '../attempt/target-kubeconfig.js';
-import { isStageConditionFalse } from './preflight.js';
+import { predictStageCondition } from './steps.js';
 
 export interface SurveyDeps {
   /** Has the identity of the plan's actions. */
@@ -64,7 +64,7 @@ async function surveyPlan(
     );
   const workflows: SurveyedPlan['workflows'] = [];
   for (const { index: stage, when, workflows: uses } of compiled.stages) {
-    const isSkipped = when !== undefined && isStageConditionFalse(when, snapshot);
+    const isSkipped = predictStageCondition(when, snapshot) === 'false';
     for (const [workflow, { actions }] of uses.entries()) {
       const steps: SurveyedStep[] = [];
       for (const action of topologicalOrder(actions)) {

@@ -17,7 +17,12 @@ export const toleratedCheckMs = ({ emergency }: Action): number =>
 
 export const tolerate = (finding: PreflightFinding): PreflightFinding =>
   finding.level === 'problem'
-    ? { ...finding, level: 'warning', message: `an Emergency run tolerates this: ${finding.message}` }
+    ? {
+        ...finding,
+        level: 'warning',
+        verdict: 'failed',
+        message: `an Emergency run tolerates this: ${finding.message}`,
+      }
     : finding;
 
 export function warnOfToleratedOutputs(

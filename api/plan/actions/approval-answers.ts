@@ -14,6 +14,8 @@ export interface ApprovalAnswer {
   id: string;
   /** Position of the action, `stage/workflow/action`, or {@link PROPOSAL_POSITION}. */
   at: string;
+  /** The round in which the action asked. Absent for a proposal, and in the records of earlier releases. */
+  round?: number;
   decision: 'Approve' | 'Reject';
   user: string;
   /** The user's groups, including at least those that the approval lists. */
@@ -92,6 +94,8 @@ export function findOpenProposal(status: DRPlanExecutionStatus | undefined): App
 
 export interface PendingApproval {
   at: string;
+  /** Increases whenever a retry asks again. */
+  round: number;
   stage: string;
   action: ActionStatus;
   state: ApprovalState;
@@ -104,26 +108,39 @@ export function pendingApprovals(stages: readonly StageStatus[]): PendingApprova
       (workflow.actionStatuses ?? []).flatMap((action, a): PendingApproval[] => {
         const state = action.outputs?.approval;
         if (action.type !== 'Approval' || state === undefined || isTerminalItem(action.phase)) return [];
-        return [{ at: `${s}/${w}/${a}`, stage: stage.name, action, state }];
+        // Until the action ends, its status has the round of the attempt before.
+        return [{ at: `${s}/${w}/${a}`, round: (action.round ?? -1) + 1, stage: stage.name, action, state }];
       }),
     ),
   );
 }
 
 /**
- * Parses the value of the `approve` or `reject` annotation: `POSITION comment`. The position is optional if only one
+ * Parses the value of the `approve` or `reject` annotation: `POSITION round=N comment`. The round is optional. The position is optional if only one
  * approval is pending; the value can then be `true`, empty or just a comment.
  */
-export function parseApprovalAnnotation(text: string): { at?: string; comment?: string } {
-  const match = /^(?:(\d+\/\d+\/\d+)(?:\s+|$)|true(?:\s+|$))?([^]*)$/.exec(text.trim());
-  const comment = (match?.[2] ?? '').trim().slice(0, MAX_COMMENT);
-  return { ...(match?.[1] !== undefined && { at: match[1] }), ...(comment !== '' && { comment }) };
+export function parseApprovalAnnotation(text: string): { at?: string; round?: number; comment?: string } {
+  const match = /^(?:(\d+\/\d+\/\d+)(?:\s+round=(\d+))?(?:\s+|$)|true(?:\s+|$))?([^]*)$/.exec(text.trim());
+  const comment = (match?.[3] ?? '').trim().slice(0, MAX_COMMENT);
+  return {
+    ...(match?.[1] !== undefined && { at: match[1] }),
+    ...(match?.[2] !== undefined && { round: Number(match[2]) }),
+    ...(comment !== '' && { comment }),
+  };
 }
+
+/** What precedes the comment in the annotation, so that the answer counts only for this question. */
+export const formatQuestion = ({ at, round }: Pick<PendingApproval, 'at' | 'round'>): string =>
+  `${at} round=${round}`;
+
+export const describeOtherRound = (given: number, current: number): string =>
+  `the answer is for round ${given}, but the question has been asked again in round ${current}; read it, then answer again`;
 
 /** Finds the pending approval that an answer refers to, or explains why there is none. */
 export function findPendingApproval(
   stages: readonly StageStatus[],
   at: string | undefined,
+  round?: number,
 ): PendingApproval | { problem: string } {
   const pending = pendingApprovals(stages);
   const listed = pending.map((one) => `${one.at} (${one.action.name})`).join(', ');
@@ -134,9 +151,10 @@ export function findPendingApproval(
       ? only
       : { problem: `several actions are waiting for approval: ${listed}; specify one of these positions` };
   }
-  return (
-    pending.find((one) => one.at === at) ?? {
-      problem: `the action at ${at} is not waiting for approval; pending: ${listed}`,
-    }
-  );
+  const found = pending.find((one) => one.at === at);
+  if (found === undefined)
+    return { problem: `the action at ${at} is not waiting for approval; pending: ${listed}` };
+  return round === undefined || round === found.round
+    ? found
+    : { problem: describeOtherRound(round, found.round) };
 }

@@ -39,7 +39,7 @@ const approvalActionSchema = z
 /** Approval action (not in bcs-drplan-controller). */
 export type ApprovalAction = z.infer<typeof approvalActionSchema>;
 
-const stateSchema = z.object({
+export const approvalStateSchema = z.object({
   message: z.string().describe('Message for approvers.'),
   approvers: z
     .object({
@@ -76,7 +76,7 @@ export const approval = {
   asksUser: true,
   deletion: 'first',
   outputs: {
-    approval: stateSchema.optional().describe('Approval: the request and the answers so far.'),
+    approval: approvalStateSchema.optional().describe('Approval: the request and the answers so far.'),
   },
   check: checkApproval,
   changesNothing: () => true,

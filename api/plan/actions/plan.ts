@@ -10,6 +10,7 @@ import { checkName, checkUnique } from '../validate/names.js';
 import { collectStrings, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 import type { StepInput } from './step-input.js';
+import { drillCoverageSchema } from '../schema/drill.js';
 
 const planActionSchema = z
   .object({
@@ -59,6 +60,10 @@ export const plan = {
       .extend({
         plan: z.string().describe('Name of the DRPlan.'),
         phase: z.string().describe('Last observed phase of the execution.'),
+        waitingFor: z.string().optional().describe('What the execution waits for, if it needs a user.'),
+        waitingSince: z.string().optional().describe('When that wait began.'),
+        coverage: drillCoverageSchema.optional(),
+        ranNothing: z.boolean().optional().describe('It succeeded, but its actions were left out.'),
       })
       .optional()
       .describe('Plan: the nested execution.'),

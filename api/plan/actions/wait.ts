@@ -98,7 +98,7 @@ export const wait = {
   field: 'wait',
   schema: waitActionSchema,
   title: 'What to wait for (type Wait).',
-  preflight: 'nothing',
+  preflight: 'inspect',
   traits: { isWait: true },
   targetable: true,
   // A wait without a condition declares outputs, which already count.

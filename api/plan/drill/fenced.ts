@@ -1,5 +1,13 @@
 /** What makes a run a fenced drill, and what such a drill does with each action (O3.3, O4.1, O4.2). */
-import type { Action, DrillCoverage, DrillMode, DrillSpec, Parameter, StageStatus } from '../types.js';
+import type {
+  Action,
+  DrillCoverage,
+  DrillMode,
+  DrillSpec,
+  DRPlanSpec,
+  Parameter,
+  StageStatus,
+} from '../types.js';
 
 export const DEFAULT_DRILL_TIMEOUT_MS = 4 * 3_600_000;
 export const MAX_HOLD_MS = 24 * 3_600_000;
@@ -36,12 +44,30 @@ export function withDrillParams(own: readonly Parameter[], drill: DrillSpec | un
   return [...kept, ...fromDrill.filter(({ name }) => !kept.some((param) => param.name === name))];
 }
 
-/** Counts what a drill has done with the actions that have ended. */
+/** A drill parameter that receives the items of a `forEach` replaces them all, so the workflow runs once. */
+export function withoutReplacedItems(spec: DRPlanSpec, drill: DrillSpec | undefined): DRPlanSpec {
+  if (drill?.params === undefined) return spec;
+  const names = new Set<string | undefined>(drill.params.map(({ name }) => name));
+  const stages = spec.stages.map((stage) => ({
+    ...stage,
+    workflows: stage.workflows.map((use) =>
+      names.has(use.forEach?.param) ? { ...use, forEach: undefined } : use,
+    ),
+  }));
+  return { ...spec, stages };
+}
+
+/** Counts what a drill has done with the actions that have ended. A nested drill counts as its own actions. */
 export function countDrillCoverage(stages: readonly StageStatus[]): DrillCoverage {
   const coverage = { ran: 0, dryRun: 0, skipped: 0 };
   const workflows = stages.flatMap(({ workflowExecutions = [] }) => workflowExecutions);
-  for (const { phase, reason, effect } of workflows.flatMap(({ actionStatuses = [] }) => actionStatuses)) {
-    if (phase === 'Succeeded' || phase === 'Failed' || effect !== undefined) coverage.ran += 1;
+  for (const { phase, reason, effect, outputs } of workflows.flatMap(
+    ({ actionStatuses = [] }) => actionStatuses,
+  )) {
+    const nested = outputs?.planExecutionRef?.coverage;
+    if (nested !== undefined)
+      for (const field of ['ran', 'dryRun', 'skipped'] as const) coverage[field] += nested[field];
+    else if (phase === 'Succeeded' || phase === 'Failed' || effect !== undefined) coverage.ran += 1;
     else if (reason === 'DryRun') coverage.dryRun += 1;
     else if (phase === 'Skipped') coverage.skipped += 1;
   }

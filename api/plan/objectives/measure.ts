@@ -8,6 +8,7 @@ import type { ObjectivesStatus } from '../schema/objectives.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { formatMeasured, isWithinTarget } from './measured.js';
 import { sumWaitingForPeople } from './waiting-for-people.js';
+import { findRecovery } from './recovery.js';
 
 type RtoStatus = NonNullable<ObjectivesStatus['rto']>;
 
@@ -15,7 +16,7 @@ type RtoStatus = NonNullable<ObjectivesStatus['rto']>;
 const AT_RISK_SHARE = 0.8;
 
 /**
- * Brings `status.objectives` up to date. Once the clock has stopped, nothing changes any more.
+ * Brings `status.objectives` up to date. Once the clock has stopped, only a rollback changes it.
  *
  * @param created the execution's creation time
  * @param now Unix milliseconds
@@ -26,16 +27,18 @@ export function measureObjectives(
   now: number,
 ): ObjectivesStatus | undefined {
   const { objectives, stageStatuses: stages = [] } = status;
-  if (objectives?.rto === undefined || objectives.rto.measured !== undefined) return objectives;
+  if (objectives?.rto === undefined) return objectives;
+  const recovery = findRecovery(status, objectives.rto.recoveredAfter);
+  const { measured: known, recoveredAt: _, waitingForPeople: __, ...unmeasured } = objectives.rto;
+  if (known !== undefined && recovery.kind !== 'rolledBack') return objectives;
   // A drill's preflight is not part of a real recovery.
   const start = status.drillCoverage === undefined ? Date.parse(created ?? '') : findFirstStart(stages);
-  const rto = { ...objectives.rto, ...(Number.isFinite(start) && startClock(objectives.rto, start)) };
-  const end = findRecoveryTime(stages, rto.recoveredAfter);
-  if (end === undefined || !Number.isFinite(start)) {
-    const state = isTerminalExecution(status.phase) ? 'Missed' : findRunningState(rto, now);
-    return { ...objectives, rto: { ...rto, state } };
+  const rto = { ...unmeasured, ...(Number.isFinite(start) && startClock(objectives.rto, start)) };
+  if (recovery.kind !== 'recovered' || !Number.isFinite(start)) {
+    const state = recovery.kind === 'nothingRan' ? 'NotMeasured' : findUnrecoveredState(status, rto, now);
+    return { ...(objectives.rpo && { rpo: objectives.rpo }), rto: { ...rto, state } };
   }
-  const window = { start, end: Math.max(start, end) };
+  const window = { start, end: Math.max(start, recovery.at) };
   const measured = formatMeasured(window.end - start);
   return {
     ...objectives,
@@ -49,21 +52,6 @@ export function measureObjectives(
     criticalPath: keepLongestSegments(findCriticalPath(stages, window)),
   };
 }
-
-/** Returns when the service had recovered, in Unix milliseconds, or undefined if it has not. */
-export function findRecoveryTime(
-  stages: readonly StageStatus[],
-  recoveredAfter: string | undefined,
-): number | undefined {
-  const needed = recoveredAfter === undefined ? stages : stages.filter(({ name }) => name === recoveredAfter);
-  if (needed.length === 0 || !needed.every(hasEndedWithoutFailure)) return undefined;
-  const end = Math.max(...needed.map(({ completionTime = '' }) => Date.parse(completionTime)));
-  return Number.isNaN(end) ? undefined : end;
-}
-
-/** A stage that is skipped because of a failure has no start time, unlike one whose condition is false. */
-const hasEndedWithoutFailure = ({ phase, reason, startTime }: StageStatus): boolean =>
-  phase === 'Succeeded' || (phase === 'Skipped' && startTime !== undefined && reason !== 'Cancelled');
 
 /** Infinity if no stage has started. */
 const findFirstStart = (stages: readonly StageStatus[]): number =>
@@ -86,6 +74,18 @@ export function findRtoThresholds({ startTime = '', deadline = '' }: RtoStatus):
 } {
   const [start, end] = [Date.parse(startTime), Date.parse(deadline)];
   return { atRisk: start + (end - start) * AT_RISK_SHARE, missed: end + 1 };
+}
+
+function findUnrecoveredState(
+  { phase, approval, startTime }: DRPlanExecutionStatus,
+  rto: RtoStatus,
+  now: number,
+): string {
+  if (!isTerminalExecution(phase)) return findRunningState(rto, now);
+  // A proposal that is rejected or withdrawn in time has missed nothing.
+  return approval !== undefined && startTime === undefined && rto.state !== 'Missed'
+    ? 'NotMeasured'
+    : 'Missed';
 }
 
 /** The state never goes back, even if the clocks of two replicas differ. */

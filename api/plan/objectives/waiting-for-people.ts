@@ -49,4 +49,5 @@ const listApprovals = ({ stageStatuses = [] }: DRPlanExecutionStatus): Interval[
     .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
     .flatMap(({ actionStatuses = [] }) => actionStatuses)
     .filter(({ type }) => type === 'Approval')
+    .flatMap((action) => [...(action.earlierAttempts ?? []), action])
     .map(({ startTime, completionTime }) => interval(startTime, completionTime));

@@ -14,6 +14,10 @@ export interface Nesting {
   at: string;
   /** The ancestor plans, outermost first. The length is the nesting depth. */
   plans: string[];
+  /** For a drill: the parent's clean-up reverts it. */
+  parentCleansUp?: true;
+  /** For a drill: the parameters that neither a user nor `drill.params` chose. */
+  productionParams?: string[];
 }
 
 /** Parses the annotation. Returns undefined if it is missing or malformed. */

@@ -10,3 +10,6 @@ export const CHECK_READINESS_ANNOTATION = `${GROUP}/check-readiness`;
 
 export const findRecoveryReady = ({ status }: Pick<DRPlan, 'status'>): Condition | undefined =>
   status?.conditions?.find(({ type }) => type === RECOVERY_READY);
+
+/** Taking over fields is what a failover is for, so that warning does not show in `RecoveryReady`. */
+export const isRoutineFinding = ({ reason }: { reason: string }): boolean => reason === 'TakesOver';

@@ -60,10 +60,25 @@ export const CONDITIONS: ReasonGroup = {
       'Check who created the object that the message names.',
     ],
     NotEvaluated: ['The readiness checks have not run yet.'],
-    NotRecovered: ['The run ended before the service had recovered.'],
+    LeftToParent: ['A nested drill keeps its changes until its parent cleans up.'],
+    NoEvidence: [
+      'The action succeeded, but that proves less than it seems to.',
+      'Check what its message names, and give the action a condition that tests it.',
+    ],
+    NothingRan: [
+      'The actions of the recovery were left out, so there is no recovery time.',
+      'Check why they were skipped. In a drill, set `drill: Run` on them.',
+    ],
+    CertificateExpired: ['A certificate that an action uses has expired.', 'Renew it in its Secret.'],
+    CertificateExpiring: ['A certificate that an action uses expires soon.', 'Renew it in its Secret.'],
+    NotRecovered: ['The run ended before the service had recovered, or was rolled back.'],
     ObjectiveUnreachable: [
       'The fixed waits of the plan are longer than its RTO.',
       'Shorten the waits, or raise `objectives.rto`.',
+    ],
+    PodSecurity: [
+      "A Job's pod violates the Pod Security level of its namespace.",
+      'Set the `securityContext` fields that the message names.',
     ],
     PodsDidNotEnd: ['The pods of a stopped Job may still be running.', 'Check their nodes.'],
     RequestsNotUndone: [
@@ -104,6 +119,10 @@ export const TRIGGERS: ReasonGroup = {
   intro:
     'The condition `Active=False` also uses DrillNotFenced, InvalidSpec, NotAdmitted, NotAuthorized, PlanNotFound and RestoredCopy.',
   reasons: {
+    AlarmNotProposed: [
+      'A firing alert waits for the open proposal or the cooldown, or was refused.',
+      "Read the trigger's Events. Answer the open proposal, or run the plan yourself.",
+    ],
     AlarmsDisabled: [
       'The bridge does not receive alarms.',
       'Start it with `--alarm-port`, `--alarm-cert` and `--alarm-key`.',

@@ -16,8 +16,8 @@ export const NOT_STARTED: ReasonGroup = {
     ],
     AlarmResolved: ['The alert stopped firing before the proposal was approved.'],
     DrillNotFenced: [
-      'A fenced drill is required, but the plan has no fence or a nested plan is not run as a drill.',
-      'Add `spec.drill` to the plan, and remove `runMode` from its Plan actions.',
+      'A fenced drill is required, but the plan has no fence, a nested plan is not run as a drill, or the reverted run was real.',
+      'Add `spec.drill` to the plan, and remove `runMode` from its Plan actions or the Revert.',
     ],
     DrillTargetNotAllowed: [
       'A target of the drill is not marked as safe for drills.',
@@ -146,6 +146,14 @@ export const REVERTS: ReasonGroup = {
       'Revert again with `overwriteActions`, or restore the object yourself.',
     ],
     NoEffect: ['The action changed nothing, so it needs no undo.'],
+    InUseByRealRun: [
+      'The revert of a drill would undo what a real run has in effect.',
+      'Revert the real run first, or leave those actions out with `--skip`.',
+    ],
+    MayHaveRun: [
+      'A restored or lost run may have taken this step after its last known status.',
+      'Check its target. To run its undo anyway, revert with `--undo-unknown`.',
+    ],
     NoRollback: [
       'The action defines no rollback, so its effect remains.',
       'Undo it yourself, and add a `rollback` to the action.',

@@ -9,11 +9,13 @@ import type { ReportedDrill, ReportedExecution, ReportedSegment, RunReport } fro
 import { REPORT_STORED } from './names.js';
 import { listEffectiveParameters, listRequestedParameters } from './parameters.js';
 import { redactReport } from './redact.js';
+import { withNestedReports, type NestedRun } from './nested.js';
 
 export interface ReportSource {
   execution: DRPlanExecution;
   /** What the run executed, or why that is unknown. */
   snapshot: Snapshot | { missing: string };
+  nested?: (NestedRun & Pick<ReportSource, 'snapshot'>)[] | undefined;
   /** Whether admission guards the annotations that name users. */
   trustsStamps: boolean;
   /** Absent for an unsigned report. */
@@ -23,6 +25,21 @@ export interface ReportSource {
 }
 
 export function buildRunReport(source: ReportSource, { withMessages = true } = {}): RunReport {
+  const own = { ...source, report: describeRun(source, withMessages) };
+  const nested = (source.nested ?? []).map((run) => ({
+    ...run,
+    report: describeRun({ ...source, ...run }, withMessages),
+  }));
+  const values = [own, ...nested].flatMap(({ execution: { spec, status }, report }) => [
+    ...[...listRequestedParameters(spec), ...report.parameters].map(
+      ({ name, value }) => [name, value] as const,
+    ),
+    ...(status?.interventions ?? []).flatMap(({ params = {} }) => Object.entries(params)),
+  ]);
+  return redactReport(withNestedReports(own.report, source.execution, nested), values);
+}
+
+function describeRun(source: ReportSource, withMessages: boolean): RunReport {
   const { execution, snapshot, trustsStamps } = source;
   // A report does not describe its own delivery.
   const conditions = execution.status?.conditions?.filter(({ type }) => type !== REPORT_STORED);
@@ -35,7 +52,7 @@ export function buildRunReport(source: ReportSource, { withMessages = true } = {
   const asOf = completionTime === undefined ? new Date(source.now).toISOString() : undefined;
   const requested = listRequestedParameters(execution.spec);
   const { findings: _, ...counts } = preflight ?? { findings: [] };
-  const report: RunReport = {
+  return {
     type: REPORT_DOCUMENT_TYPE,
     keyId: source.origin?.keyId,
     execution: describeExecution(source),
@@ -50,10 +67,6 @@ export function buildRunReport(source: ReportSource, { withMessages = true } = {
     audit,
     omitted: listOmissions(source, withMessages),
   };
-  return redactReport(report, [
-    ...requested.map(({ name, value }) => [name, value] as const),
-    ...(status.interventions ?? []).flatMap(({ params = {} }) => Object.entries(params)),
-  ]);
 }
 
 function describeExecution({ execution, trustsStamps, origin }: ReportSource): ReportedExecution {

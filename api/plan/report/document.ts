@@ -33,6 +33,8 @@ export interface RunReport {
   parameters: ReportedParameter[];
   steps: ViewStep[];
   audit: AuditEntry[];
+  /** The executions below this one. `problems` and `audit` include theirs. */
+  nested?: ReportedNestedRun[] | undefined;
   /** What the report lacks, and why. */
   omitted: string[];
 }
@@ -52,6 +54,18 @@ export interface ReportedExecution {
   reason?: string | undefined;
   creationTime?: string | undefined;
   snapshotDigest?: string | undefined;
+}
+
+export interface ReportedNestedRun {
+  execution: string;
+  plan: string;
+  operation: 'Execute' | 'Revert';
+  /** The position of the outermost Plan action that it belongs to. */
+  step: string;
+  /** False for an attempt that a user retried, and for a clean-up or rollback. */
+  isLatest: boolean;
+  phase: string;
+  steps: ViewStep[];
 }
 
 /** An action on the critical path or, without `step`, a gap between two. */

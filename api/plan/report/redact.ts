@@ -1,7 +1,7 @@
 /** Removes secrets and response bodies from a report (O7.2). */
 import { listQuotedForms } from '../../core/pod-status.js';
-import { createSecretRedactor, REDACTED } from '../../core/redact.js';
-import { SECRET_NAME } from '../template/secret-names.js';
+import { createSecretRedactor, findUrlPasswords, REDACTED, redactUrlPasswords } from '../../core/redact.js';
+import { REDACTED_NAME } from '../template/secret-names.js';
 import type { RunReport } from './document.js';
 
 /**
@@ -14,24 +14,26 @@ const QUOTED_BODY = /( returned \d{3}) \("(?:[^"\\]|\\.?)*(?:"\)?)?/g;
  * Redacts the parameters whose names suggest a secret, and their values in all free text. Names, phases and times are
  * left alone, because a short value such as `shop` would otherwise damage them.
  *
- * @param values parameters to consider besides those in the report
+ * @param values the parameters of the run, its requests and its nested runs
  */
 export function redactReport(report: RunReport, values: readonly (readonly [string, unknown])[]): RunReport {
   const secrets = createSecretRedactor();
-  for (const [name, value] of [
-    ...report.parameters.map((one) => [one.name, one.value] as const),
-    ...values,
-  ]) {
+  for (const [name, value] of values) {
     const text = typeof value === 'string' || typeof value === 'number' ? String(value) : '';
-    if (SECRET_NAME.test(name) && text !== 'true' && text !== 'false')
+    if (REDACTED_NAME.test(name) && text !== 'true' && text !== 'false')
       for (const form of [text, ...listQuotedForms(text)]) secrets.add(form);
+    for (const password of findUrlPasswords(text)) secrets.add(password);
   }
   const clean = <T>(value: T): T =>
-    typeof value === 'string' ? (secrets.redact(value.replace(QUOTED_BODY, '$1')) as T) : value;
+    typeof value === 'string'
+      ? (redactUrlPasswords(secrets.redact(value.replace(QUOTED_BODY, '$1'))) as T)
+      : value;
   const cleanMessage = <T extends { message?: string | undefined }>(item: T): T => ({
     ...item,
     message: clean(item.message),
   });
+  const cleanSteps = (steps: RunReport['steps']): RunReport['steps'] =>
+    steps.map((step) => cleanMessage({ ...step, name: step.name.replace(ITEM, clean) }));
   const { execution, result, objectives, drill } = report;
   return {
     ...report,
@@ -41,13 +43,14 @@ export function redactReport(report: RunReport, values: readonly (readonly [stri
     drill: drill && { ...drill, cleanUp: drill.cleanUp && cleanMessage(drill.cleanUp) },
     parameters: report.parameters.map((one) => ({
       ...one,
-      value: SECRET_NAME.test(one.name) ? REDACTED : clean(one.value),
+      value: REDACTED_NAME.test(one.name) ? REDACTED : clean(one.value),
     })),
     // The name of a workflow, and so the subject of its problem, includes the item of its forEach.
     problems: report.problems.map((problem) =>
       cleanMessage({ ...problem, subject: problem.subject.replace(ITEM, clean) }),
     ),
-    steps: report.steps.map((step) => cleanMessage({ ...step, name: step.name.replace(ITEM, clean) })),
+    steps: cleanSteps(report.steps),
+    nested: report.nested?.map((run) => ({ ...run, steps: cleanSteps(run.steps) })),
     audit: report.audit.map((entry) =>
       cleanMessage({
         ...entry,

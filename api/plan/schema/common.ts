@@ -88,9 +88,11 @@ export const parameterSchema = z
               .max(1024)
               .describe('kubectl JSONPath of the value, such as {.spec.replicas}.'),
             select: z
-              .enum(['Last', 'First', 'Single', 'Any'])
+              .enum(['Last', 'First', 'Single', 'Any', 'All'])
               .optional()
-              .describe('Which match to use: Last created (default), First, Single (fails on several), Any.'),
+              .describe(
+                'Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array.',
+              ),
           })
           .optional()
           .describe('A field of an object.'),

@@ -82,4 +82,8 @@ export const drillStatusFields = {
 export const drillRecordFields = {
   cleanedUp: z.boolean().optional().describe('Whether the drill undid its changes.'),
   coverage: drillCoverageSchema.optional(),
+  ranNothing: z
+    .boolean()
+    .optional()
+    .describe('Set if the drill left out every action that changes something.'),
 };

@@ -12,6 +12,7 @@ import { preflightReportSchema } from './preflight.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { drillStatusFields } from './drill.js';
 import { paramOverrideSchema, steeringStatusFields } from './steering.js';
+import { approvalStateSchema } from '../actions/approval.js';
 
 const actionListField = (description: string) =>
   z
@@ -91,6 +92,10 @@ export const executionSpecSchema = z
       .boolean()
       .optional()
       .describe('Revert: undo the execution even if it is not the newest unreverted one.'),
+    undoUnknown: z
+      .boolean()
+      .optional()
+      .describe('Revert: also undo the actions that a restored or lost run may have taken.'),
     skipActions: actionListField('actions that are not undone'),
     overwriteActions: actionListField(
       'actions whose prior values are restored even if they have changed since',
@@ -201,6 +206,17 @@ export const clusterActionStatusSchema = z
  */
 export type ClusterActionStatus = z.infer<typeof clusterActionStatusSchema>;
 
+const earlierAttemptSchema = z
+  .object({
+    number: z.int().describe('Counts from 1.'),
+    ...itemTimes,
+    reason: attemptState.reason,
+    message: attemptState.message,
+    effect: clusterActionStatusSchema.shape.effect,
+    answers: approvalStateSchema.shape.answers.optional().describe('Approval: the answers.'),
+  })
+  .describe('A failed attempt.');
+
 export const actionStatusSchema = z
   .object({
     name: z.string().describe('Name of the action.'),
@@ -216,6 +232,12 @@ export const actionStatusSchema = z
       .int()
       .optional()
       .describe("How many of the workflow's paramOverrides applied to the action."),
+    unobserved: z.boolean().optional().describe('It may have run after the last known status.'),
+    earlierAttempts: z
+      .array(earlierAttemptSchema)
+      .max(250)
+      .optional()
+      .describe("The attempts before users' retries."),
     unreachable: unreachableSchema.optional(),
     outputs: actionOutputsSchema.optional(),
     clusterStatuses: z
@@ -343,6 +365,11 @@ export const executionStatusSchema = z
       .max(2000)
       .optional()
       .describe('Actions that reverts have undone so far, as stage/workflow/action positions.'),
+    unfinishedHooks: z
+      .array(z.string())
+      .max(2000)
+      .optional()
+      .describe('Rollback hooks that the next revert resumes, as positions.'),
     unreverted: z
       .array(z.string())
       .max(256)

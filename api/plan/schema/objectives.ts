@@ -58,7 +58,7 @@ export const objectivesStatusSchema = z
           .string()
           .optional()
           .describe('Part of that time spent in pauses, waiting failures and approvals.'),
-        state: z.string().describe('OnTrack, AtRisk, Met or Missed.'),
+        state: z.string().describe('OnTrack, AtRisk, Met, Missed, or NotMeasured if no recovery ran.'),
       })
       .optional()
       .describe('Recovery time against the objective.'),

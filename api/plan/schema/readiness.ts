@@ -33,7 +33,9 @@ export const readinessCheckSchema = z
   .object({
     name: z
       .string()
-      .describe('PlanValid, ActionsAccepted, SurvivesOutage, DrillRecent, DrillWithinRTO or DataWithinRPO.'),
+      .describe(
+        'PlanValid, ActionsAccepted, SurvivesOutage, NestedPlansReady, NewestDrill, DrillRecent, DrillWithinRTO or DataWithinRPO.',
+      ),
     status: z.enum(['True', 'False', 'Unknown']).describe('True, False or Unknown.'),
     required: z.boolean().describe('Whether RecoveryReady is False when this check is.'),
     message: z.string().describe('Human-readable details.'),
@@ -41,10 +43,20 @@ export const readinessCheckSchema = z
   .describe('Result of one check.');
 export type ReadinessCheck = z.infer<typeof readinessCheckSchema>;
 
+const stepCountsSchema = z
+  .object({
+    passed: z.int().min(0).describe('Steps that passed their checks.'),
+    failed: z.int().min(0).describe('Steps that failed a check, also one that only warns.'),
+    notChecked: z.int().min(0).describe('Steps that only a run can check in full.'),
+  })
+  .describe('The steps of the plan by the result of their checks.');
+export type StepCounts = z.infer<typeof stepCountsSchema>;
+
 export const readinessStatusSchema = z
   .object({
     evaluatedAt: time('When the checks last ran.'),
     checks: z.array(readinessCheckSchema).max(20).optional().describe('The configured checks.'),
+    steps: stepCountsSchema.optional(),
     findings: z
       .array(actionFindingSchema)
       .max(MAX_READINESS_FINDINGS)

@@ -53,7 +53,8 @@ export const steeringStatusFields = {
   waitingFor: z
     .string()
     .optional()
-    .describe('What the run waits for: Proposal, Failure, Approval, Pause or Hold.'),
+    .describe('What the run waits for: Proposal, Failure, Approval, Pause, Hold or Nested.'),
+  changeableParams: steeringSchema.shape.changeableParams,
   interventions: z
     .array(interventionSchema)
     .max(MAX_INTERVENTIONS)

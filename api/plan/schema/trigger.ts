@@ -81,11 +81,26 @@ const firingSchema = z
     execution: z.string().optional().describe('Name of the execution, once it exists.'),
     message: z.string().optional().describe('Why the firing was missed.'),
     alertGroup: z.string().optional().describe("Hash of the alert's groupKey."),
+    alertSubject: z.string().optional().describe("Hash of the alert's parameters."),
     alertStartTime: time('When the alert began to fire.'),
     decisionTime: time('When the proposal was approved or rejected. The cooldown counts from here.'),
   })
   .describe('The newest firing.');
 export type TriggerFiring = z.infer<typeof firingSchema>;
+
+export const MAX_FIRING_ALERTS = 3000;
+
+const firingAlertSchema = z
+  .object({
+    id: z.string().describe('Hash of its labels.'),
+    group: z.string().describe('Hash of its groupKey.'),
+    subject: z.string().describe('Hash of its parameters.'),
+    since: z.string().describe('When it began to fire.'),
+    proposal: z.string().optional().describe('Key of its proposal. Absent while it waits for one.'),
+    labels: z.string().optional().describe('Its labels, for the first 20 alerts that wait.'),
+  })
+  .describe('A firing alert.');
+export type FiringAlert = z.infer<typeof firingAlertSchema>;
 
 /** How many keys `status.proposedAlerts` keeps. */
 export const MAX_PROPOSED_ALERTS = 50;
@@ -99,6 +114,11 @@ export const triggerStatusSchema = z
       .max(MAX_PROPOSED_ALERTS)
       .optional()
       .describe('Keys of the alerts that were proposed most recently. They are not proposed again.'),
+    firingAlerts: z
+      .array(firingAlertSchema)
+      .max(MAX_FIRING_ALERTS)
+      .optional()
+      .describe('The matching alerts that were last reported as firing.'),
     conditions: conditionsSchema.optional(),
     observedGeneration: z.int().optional().describe('Generation of the spec that was read.'),
   })

@@ -26,7 +26,7 @@ import { planKeptValues } from './kept-values.js';
 import type { ValuePlan } from './kept-values.js';
 import { listWrittenReferences, parameterLevelsOf, referencePathAt, workflowKey } from './references.js';
 import type { Snapshot, SnapshotReference, WorkflowSnapshot } from './snapshot-types.js';
-import { drillSpecOf, withDrillParams } from '../drill/fenced.js';
+import { drillSpecOf, withDrillParams, withoutReplacedItems } from '../drill/fenced.js';
 
 /** Content of one ControllerRevision's `data`. */
 export type SnapshotPart =
@@ -76,7 +76,7 @@ export function takeSnapshot(input: {
       namespace: planNamespace,
       uid: plan.metadata.uid ?? '',
       generation: plan.metadata.generation ?? 0,
-      spec: plan.spec,
+      spec: withoutReplacedItems(plan.spec, drillSpecOf({ plan, runMode })),
     },
     workflows,
     params: [

@@ -34,12 +34,21 @@ export const isWaitingAfterFailure = ({ phase, actionStatuses = [] }: WorkflowEx
 export const listFailedActions = ({ actionStatuses = [] }: WorkflowExecutionStatus): ActionStatus[] =>
   actionStatuses.filter(({ phase }) => phase === 'Failed');
 
+/** Whether a failed action was only stopped by the failure of another. */
+export const wasInterrupted = ({ reason }: ActionStatus): boolean => reason === 'FailFast';
+
 /** The round of a workflow's failure. It increases with every retry that fails again. */
-export const failureRoundOf = (failed: readonly ActionStatus[]): number =>
+const failureRoundOf = (failed: readonly ActionStatus[]): number =>
   Math.max(0, ...failed.map(({ round = 0 }) => round));
 
 /** Skip reasons of actions that a retry of their workflow runs after all. */
-const BLOCKED_BY_FAILURE: ReadonlySet<string | undefined> = new Set(['FailFast', 'DependencyFailed']);
+export const BLOCKED_BY_FAILURE: ReadonlySet<string | undefined> = new Set(['FailFast', 'DependencyFailed']);
+
+interface TargetRules {
+  requireAuthorization?: boolean | undefined;
+  /** Whether a skip lets interrupted actions run again, which is false only in older histories. */
+  repeatsInterrupted?: () => boolean;
+}
 
 type TargetedRequest = Pick<SteerRequest, 'verb' | 'at' | 'round' | 'params' | 'force'>;
 
@@ -51,7 +60,7 @@ type TargetedRequest = Pick<SteerRequest, 'verb' | 'at' | 'round' | 'params' | '
 export function findSteerTarget(
   stage: StageStatus | undefined,
   request: TargetedRequest,
-  rules: { requireAuthorization?: boolean | undefined } = {},
+  rules: TargetRules = {},
 ): SteerTarget | Refusal {
   const { at, verb } = request;
   const position = parsePosition(at);
@@ -64,7 +73,7 @@ export function findSteerTarget(
     const failed = listFailedActions(workflow);
     return (
       checkRound(request, action === undefined ? failed : [action]) ??
-      checkAnswer(request, failed, rules.requireAuthorization === true) ?? { kind: 'failure', workflow }
+      checkAnswer(request, failed, rules) ?? { kind: 'failure', workflow }
     );
   }
   if (action === undefined || position?.action === undefined)
@@ -108,10 +117,13 @@ function checkRound({ round, at }: TargetedRequest, failed: readonly ActionStatu
 function checkAnswer(
   { verb, params, force }: TargetedRequest,
   failed: readonly ActionStatus[],
-  requireAuthorization: boolean,
+  { requireAuthorization = false, repeatsInterrupted = () => true }: TargetRules,
 ): Refusal | undefined {
-  const approval = failed.find(({ type }) => type === 'Approval');
-  if (verb === 'skip' && requireAuthorization && approval !== undefined) {
+  const guarded = verb === 'skip' && requireAuthorization ? failed : [];
+  const approval = guarded.find(
+    (one) => one.type === 'Approval' && !(wasInterrupted(one) && repeatsInterrupted()),
+  );
+  if (approval !== undefined) {
     return approvalNotSkippable(
       `approval "${approval.name}" has failed, and the plan sets steering.requireAuthorization; retry it or abort`,
     );
@@ -132,13 +144,22 @@ export interface WaitingWorkflow {
   at: string;
   stage: string;
   failed: ActionStatus[];
+  /** The first action that failed on its own. A request for it cannot answer a later failure of the workflow. */
+  cause: { at: string; round: number; action: ActionStatus };
 }
 
 export const listWaitingWorkflows = (stages: readonly StageStatus[]): WaitingWorkflow[] =>
   stages.flatMap(({ name, workflowExecutions = [] }, stage) =>
-    workflowExecutions.flatMap((workflow, index) =>
-      isWaitingAfterFailure(workflow)
-        ? [{ at: `${stage}/${index}`, stage: name, failed: listFailedActions(workflow) }]
-        : [],
-    ),
+    workflowExecutions.flatMap((workflow, index) => {
+      const failed = isWaitingAfterFailure(workflow) ? listFailedActions(workflow) : [];
+      const action = failed.find((one) => !wasInterrupted(one)) ?? failed[0];
+      if (action === undefined) return [];
+      const at = `${stage}/${index}`;
+      const cause = {
+        at: `${at}/${workflow.actionStatuses?.indexOf(action)}`,
+        round: action.round ?? 0,
+        action,
+      };
+      return [{ at, stage: name, failed, cause }];
+    }),
   );

@@ -1,5 +1,6 @@
 /** Determines the items over which a workflow reference is repeated (S8.17). */
-import { error, formatFieldValue } from '../../core/fields.js';
+import { STRING_OR_NUMBER } from '../../core/cel-json.js';
+import { error, formatFieldValue, warning } from '../../core/fields.js';
 import type { Problem } from '../../core/problem.js';
 import type { Scalar, WorkflowReference } from '../types.js';
 import { mergeParameters } from './parameters.js';
@@ -63,6 +64,21 @@ export function listCopyLevels({ forEach }: WorkflowReference, levels: Parameter
   return (items.length > 0 ? items : [{ name }]).map((item) => ({ ...levels, item }));
 }
 
+/** Warns if the items come from a selector of which only the newest match is read. */
+export function warnAboutSingleMatch(
+  { itemsFrom }: ForEach,
+  levels: ParameterLevels,
+  path: string,
+): Problem[] {
+  const source = [levels.plan, levels.stage, levels.execution]
+    .flatMap((level) => level ?? [])
+    .findLast(({ name, value, valueFrom }) => name === itemsFrom && (value ?? valueFrom) !== undefined);
+  const ref = source?.valueFrom?.manifestRef;
+  if (ref === undefined || Boolean(ref.name) || ref.select !== undefined) return [];
+  const message = `reads parameter "${itemsFrom}" from only the newest ${ref.kind} that matches; set select: All in its manifestRef for one item per match, or select: Last`;
+  return [warning(`${path}.itemsFrom`, 'SingleMatch', message)];
+}
+
 /** @returns the items, or why the text is not a list */
 function parseItems(value: string): unknown[] | string {
   const text = value.trim();
@@ -74,13 +90,17 @@ function parseItems(value: string): unknown[] | string {
       : items;
   }
   try {
-    const parsed = JSON.parse(text) as unknown;
+    const parsed = JSON.parse(text.replace(STRING_OR_NUMBER, quoteInexactNumber)) as unknown;
     if (Array.isArray(parsed)) return parsed as unknown[];
   } catch {
     // Reported below.
   }
   return 'is not a JSON array; use one such as ["a", "b"], or a list such as a,b';
 }
+
+/** A version such as 1.10, or a long ID, keeps its digits. */
+const quoteInexactNumber = (token: string): string =>
+  token.startsWith('"') || String(Number(token)) === token ? token : `"${token}"`;
 
 function findItemsProblem(items: readonly unknown[]): string | undefined {
   const seen = new Set<string>();

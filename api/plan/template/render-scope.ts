@@ -44,6 +44,8 @@ export interface RenderScope {
   outputs: Readonly<Record<string, object>>;
   /** A truncated response body renders as its excerpt instead of failing. Only for text that people read. */
   allowsExcerpts?: true;
+  /** Every output renders as this text. Only for checks before a run. */
+  outputStandIn?: string;
 }
 
 /** A string split at its placeholders. `texts` has one more element than `placeholders`. */
@@ -80,7 +82,7 @@ export function resolvePlaceholder(template: Template, placeholder: Placeholder,
       value = getOwn(scope.params, reference.name);
       break;
     case 'output':
-      value = readOutput(reference, placeholder.text, scope);
+      value = scope.outputStandIn ?? readOutput(reference, placeholder.text, scope);
       break;
     case 'builtIn':
       value = scope[reference.name];

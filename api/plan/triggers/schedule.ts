@@ -11,10 +11,30 @@ const DEFAULT_CATCH_UP = '10m';
 const MIN_CATCH_UP_MS = 60_000;
 const MAX_CATCH_UP_MS = 24 * 3_600_000;
 
-/** Excludes the dates, nicknames and seconds that croner would also accept. */
+/** Excludes the dates and seconds that croner would also accept. */
 const FIVE_FIELDS = /^\s*(?:[\w*,/#?-]+\s+){4}[\w*,/#?-]+\s*$/;
 /** Excludes offsets such as `+01:00`, which only some versions of Node.js accept. */
 const ZONE_NAME = /^[A-Za-z][\w/+-]*$/;
+
+const MACROS = new Map([
+  ['@yearly', '0 0 1 1 *'],
+  ['@annually', '0 0 1 1 *'],
+  ['@monthly', '0 0 1 * *'],
+  ['@weekly', '0 0 * * 0'],
+  ['@daily', '0 0 * * *'],
+  ['@midnight', '0 0 * * *'],
+  ['@hourly', '0 * * * *'],
+]);
+const FIELD_ENDS = [59, 23, 31, 12, 6];
+
+/** Expands two forms of a CronJob's schedule: a macro, and a step with only a start, such as `5/15`. */
+const toPlainFields = (cron: string): string =>
+  MACROS.get(cron.trim()) ??
+  cron
+    .trim()
+    .split(/\s+/)
+    .map((field, index) => field.replace(/(?<=^|,)\w+(?=\/)/g, `$&-${FIELD_ENDS[index]}`))
+    .join(' ');
 
 /** How late a firing may be. Zero if the value is not a duration. */
 export const catchUpMs = ({ catchUp = DEFAULT_CATCH_UP }: TriggerSchedule): number =>
@@ -26,7 +46,9 @@ export const catchUpMs = ({ catchUp = DEFAULT_CATCH_UP }: TriggerSchedule): numb
  * @throws Error if {@link checkSchedule} reports an error
  */
 export function findNextOccurrence({ cron, timeZone }: TriggerSchedule, after: number): number | undefined {
-  return new Cron(cron, { timezone: timeZone, mode: '5-part' }).nextRun(new Date(after))?.getTime();
+  return new Cron(toPlainFields(cron), { timezone: timeZone, mode: '5-part' })
+    .nextRun(new Date(after))
+    ?.getTime();
 }
 
 export const isOccurrence = (schedule: TriggerSchedule, time: number): boolean =>
@@ -71,7 +93,7 @@ export function checkSchedule(schedule: TriggerSchedule, now: number): Problem[]
 function describeCronProblem(cron: string, now: number): string | undefined {
   const form = 'must have five fields (minute, hour, day of month, month, day of week), such as "0 3 * * 0"';
   if (/TZ=/.test(cron)) return `${form}; set the zone in spec.schedule.timeZone`;
-  if (!FIVE_FIELDS.test(cron)) return form;
+  if (!FIVE_FIELDS.test(toPlainFields(cron))) return form;
   try {
     const next = findNextOccurrence({ cron, timeZone: 'UTC' }, now);
     return next === undefined ? 'never occurs; must name a day that its months have' : undefined;

@@ -23,7 +23,7 @@ describe('a schedule', () => {
     [{ cron: '0 3 31 2 *' }, 'spec.schedule.cron: is "0 3 31 2 *"; never occurs'],
     [{ cron: '0 3 * *' }, 'spec.schedule.cron: is "0 3 * *"; must have five fields'],
     [{ cron: '0 0 3 * * 0' }, 'spec.schedule.cron: is "0 0 3 * * 0"; must have five fields'],
-    [{ cron: '@daily' }, 'spec.schedule.cron: is "@daily"; must have five fields'],
+    [{ cron: '@reboot' }, 'spec.schedule.cron: is "@reboot"; must have five fields'],
     [{ cron: '61 3 * * *' }, 'spec.schedule.cron: is "61 3 * * *"; must have five fields'],
     [{ cron: '*/0 3 * * *' }, 'spec.schedule.cron: is "*/0 3 * * *"; must have five fields'],
     [{ cron: '1 Jan 2099 10:00 GMT' }, 'must have five fields'],
@@ -63,6 +63,8 @@ describe('a schedule', () => {
       ).toISOString();
     };
     expect(following('* * * * *', '2027-06-01T10:05:30Z')).toBe('2027-06-01T10:05:00.000Z');
+    expect(following('@daily', '2027-06-01T10:05:30Z')).toBe('2027-06-02T00:00:00.000Z');
+    expect(following('7/15 * * * *', '2027-06-01T10:05:30Z')).toBe('2027-06-01T10:07:00.000Z');
     expect(following('0 * * * *', '2027-06-01T10:05:30Z')).toBe('2027-06-01T10:00:00.000Z');
     expect(following('0 * * * *', '2027-06-01T10:15:30Z')).toBe('2027-06-01T11:00:00.000Z');
   });

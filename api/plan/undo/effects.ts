@@ -1,24 +1,48 @@
-import type { ActionStatus, StageStatus } from '../types.js';
-import { positionOf } from './undo.js';
+import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
+import { isUnobserved, positionOf } from './undo.js';
 
-/** Whether any action has an effect that has not been undone yet. */
-export function hasEffects(
-  stages: readonly StageStatus[] | undefined,
+/** Whether a revert has anything to do: an effect that has not been undone, or a rollback hook that has not finished. */
+export const hasEffects = ({
+  stageStatuses,
+  undone,
+  unfinishedHooks = [],
+}: DRPlanExecutionStatus = {}): boolean =>
+  unfinishedHooks.length > 0 || listEffectPositions(stageStatuses, undone).length > 0;
+
+/** The actions that may have an effect which has not been undone. */
+export function listEffectPositions(
+  stages: readonly StageStatus[] = [],
   undone: readonly string[] = [],
-): boolean {
+  isWanted: (action: ActionStatus) => boolean = mayHaveEffect,
+): string[] {
   const gone = new Set(undone);
-  return (stages ?? []).some((stage, s) =>
-    stage.workflowExecutions?.some((workflow, w) =>
-      workflow.actionStatuses?.some(
-        (action, a) => mayHaveEffect(action) && !gone.has(positionOf({ stage: s, workflow: w, action: a })),
+  return stages
+    .flatMap(({ workflowExecutions = [] }, stage) =>
+      workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
+        actionStatuses.flatMap((own, action) =>
+          isWanted(own) ? positionOf({ stage, workflow, action }) : [],
+        ),
       ),
-    ),
-  );
+    )
+    .filter((position) => !gone.has(position));
 }
 
+/** The actions that may have run after the last known status, and that no revert has undone (S5.62). */
+export const listUnobservedPositions = ({ stageStatuses, undone }: DRPlanExecutionStatus = {}): string[] =>
+  listEffectPositions(stageStatuses, undone, (action) => isUnobserved(action) && !isPassive(action));
+
+/** Whether the action's type changes nothing. */
+export const isPassive = ({ type }: Pick<ActionStatus, 'type'>): boolean =>
+  type === 'Wait' || type === 'Approval' || type === 'Notify';
+
 /** A skipped action can also have an effect, because a user can skip an action that failed. */
-const mayHaveEffect = ({ phase, effect }: ActionStatus): boolean =>
-  phase === 'Succeeded' ||
-  effect === 'Done' ||
-  effect === 'Unknown' ||
-  (phase === 'Failed' && effect !== 'None');
+function mayHaveEffect(action: ActionStatus): boolean {
+  const { phase, effect } = action;
+  return (
+    phase === 'Succeeded' ||
+    effect === 'Done' ||
+    effect === 'Unknown' ||
+    (phase === 'Failed' && effect !== 'None') ||
+    isUnobserved(action)
+  );
+}

@@ -4,7 +4,7 @@ import type { Problem } from '../../core/problem.js';
 import { findSimilarNames } from '../../core/similar-names.js';
 import { findDescriptor } from '../actions/table.js';
 import { workflowLabel } from '../progress.js';
-import type { DRPlanExecutionSpec, StageStatus } from '../types.js';
+import type { ActionStatus, DRPlanExecutionSpec, StageStatus } from '../types.js';
 import { positionOf } from './undo.js';
 import type { RevertChoices } from './undo.js';
 
@@ -15,16 +15,18 @@ export interface PlacedAction {
   type: string | undefined;
   /** The names of its stage, workflow and action. */
   path: string;
+  status: ActionStatus;
 }
 
 export const listPlacedActions = (stages: readonly StageStatus[]): PlacedAction[] =>
   stages.flatMap(({ name: stageName, workflowExecutions = [] }, stage) =>
     workflowExecutions.flatMap((use, workflow) =>
-      (use.actionStatuses ?? []).map(({ name, type }, action) => ({
+      (use.actionStatuses ?? []).map((status, action) => ({
         position: positionOf({ stage, workflow, action }),
-        name,
-        type,
-        path: `${stageName}/${workflowLabel(use)}/${name}`,
+        name: status.name,
+        type: status.type,
+        status,
+        path: `${stageName}/${workflowLabel(use)}/${status.name}`,
       })),
     ),
   );
@@ -94,7 +96,7 @@ export function findPlacedAction(
   return `which is not an action of ${owner}; use a name or a position: ${formatActions(listed)}`;
 }
 
-function formatActions(actions: readonly PlacedAction[]): string {
+export function formatActions(actions: readonly PlacedAction[]): string {
   const shown = actions.slice(0, MAX_LISTED).map(({ position, path }) => `${position} (${path})`);
   return `${shown.join(', ')}${actions.length > MAX_LISTED ? ` and ${actions.length - MAX_LISTED} more` : ''}`;
 }

@@ -26,10 +26,20 @@ export interface UndoRequest {
   undone: readonly string[];
   /** Positions whose undo the user has asked to leave out. */
   skip?: readonly string[] | undefined;
+  /** Positions of the rollback hooks that an earlier undo left unfinished. */
+  unfinishedHooks?: readonly string[] | undefined;
+  /** Whether to undo the actions that may have run unobserved. */
+  undoUnknown?: boolean | undefined;
 }
 
-/** The positions that a revert does not undo, although they have an effect. */
+/** Earlier releases recorded such an action of a restored run only by its reason. */
+export const isUnobserved = ({ unobserved, phase, reason }: ActionStatus): boolean =>
+  unobserved ?? (phase === 'Skipped' && reason === 'RestoredCopy');
+
+/** How a revert differs from undoing every recorded effect. */
 interface Exempt {
+  unfinishedHooks: ReadonlySet<string>;
+  undoUnknown: boolean;
   undone: ReadonlySet<string>;
   skip: ReadonlySet<string>;
 }
@@ -39,15 +49,18 @@ interface Exempt {
  * whose effect is unknown are included (S5.46). Stages with nothing to undo are omitted.
  */
 export function planUndo(request: UndoRequest): UndoStageInput[] {
+  const sequence = topologicalOrder(request.stages);
   return request.statuses
     .map((status, index) => ({ index, status, stage: request.stages[index] }))
     .filter((entry) => entry.status.phase !== 'Pending')
-    .sort((a, b) => newestFirst(a.status, b.status) || b.index - a.index)
+    .sort((a, b) => newestFirst(a.status, b.status) || sequence.indexOf(b.index) - sequence.indexOf(a.index))
     .flatMap(({ index, status, stage }) => {
       if (stage === undefined) return [];
       const plan = planStage(index, stage, status, {
         undone: new Set(request.undone),
         skip: new Set(request.skip),
+        unfinishedHooks: new Set(request.unfinishedHooks),
+        undoUnknown: request.undoUnknown === true,
       });
       return plan.steps.length > 0 || leavesEffects(plan.status) ? [plan] : [];
     });
@@ -56,14 +69,17 @@ export function planUndo(request: UndoRequest): UndoStageInput[] {
 const leavesEffects = (status: StageStatus): boolean =>
   (status.workflowExecutions ?? []).some((workflow) =>
     (workflow.actionStatuses ?? []).some(
-      ({ reason }) => reason === 'NoRollback' || reason === 'SkippedByUser',
+      ({ reason }) => reason === 'NoRollback' || reason === 'SkippedByUser' || reason === 'MayHaveRun',
     ),
   );
 
 /** An item without a completion order was interrupted at the end of the run, so it is undone first. */
-function newestFirst(a: { order?: number }, b: { order?: number }): number {
-  return (b.order ?? Number.MAX_SAFE_INTEGER) - (a.order ?? Number.MAX_SAFE_INTEGER);
-}
+const INTERRUPTED_ORDER = 2 ** 31;
+/** Above the number of actions in a workflow. */
+const WORKFLOW_ORDER_SPAN = 2 ** 16;
+
+const newestFirst = (a: { order?: number }, b: { order?: number }): number =>
+  (b.order ?? INTERRUPTED_ORDER) - (a.order ?? INTERRUPTED_ORDER);
 
 function planStage(index: number, stage: StageInput, status: StageStatus, exempt: Exempt): UndoStageInput {
   const parts = (status.workflowExecutions ?? []).map((done, workflow) =>
@@ -77,7 +93,7 @@ function planStage(index: number, stage: StageInput, status: StageStatus, exempt
     );
   const steps = withHooks(
     ranked.map(({ step }) => step),
-    parts.map(({ hooks }) => hooks),
+    parts,
   );
   return {
     index,
@@ -100,6 +116,8 @@ interface WorkflowUndo {
   steps: { order?: number; step: UndoStep }[];
   /** Rollback hooks, in run order. */
   hooks: UndoStep[];
+  /** Only hooks are left, at which an earlier undo stopped. */
+  isResumed: boolean;
 }
 
 function planWorkflow(
@@ -111,27 +129,42 @@ function planWorkflow(
   }: { input: WorkflowInput | undefined; done: WorkflowExecutionStatus; exempt: Exempt },
 ): WorkflowUndo {
   const steps: WorkflowUndo['steps'] = [];
+  const sequence = done.some(isUnobserved) ? topologicalOrder(input?.actions ?? []) : [];
   const actionStatuses = done.map((forward, a): ActionStatus => {
-    const { name, type, order } = forward;
+    const { name, type } = forward;
+    // If an unobserved action ran, it did so after all others.
+    const order = isUnobserved(forward)
+      ? INTERRUPTED_ORDER + (place.workflow + 1) * WORKFLOW_ORDER_SPAN + sequence.indexOf(a)
+      : forward.order;
     const initial = { name, ...(type !== undefined && { type }) };
     const action = input?.actions[a];
     const at = { ...place, action: a };
     const skip =
-      skipReason(action, forward, exempt.undone.has(positionOf(at))) ??
-      (exempt.skip.has(positionOf(at)) ? SKIPPED_BY_USER : undefined);
+      skipReason(action, forward, {
+        isUndone: exempt.undone.has(positionOf(at)),
+        undoUnknown: exempt.undoUnknown,
+      }) ?? (exempt.skip.has(positionOf(at)) ? SKIPPED_BY_USER : undefined);
     if (skip !== undefined || action === undefined) return { ...initial, phase: 'Skipped', ...skip };
     const { outputs } = buildUndoViews(action, done, a);
     const step = { at, input: forUndo(action), forward: buildUndoRecord(forward), outputs };
     steps.push({ ...(order !== undefined && { order }), step });
     return { ...initial, phase: 'Pending' };
   });
-  const hooks =
-    input !== undefined && actionStatuses.some(needsUndo) ? hookSteps(place, input.actions, done) : [];
-  for (const {
-    at,
-    input: { name, type, hookType = '' },
-  } of hooks) {
-    actionStatuses[at.action] = { name, type, hookType, phase: 'Pending' };
+  const isResumed = !actionStatuses.some(needsUndo);
+  const hooks: UndoStep[] = [];
+  for (const hook of hookSteps(place, input?.actions ?? [], done)) {
+    const {
+      at,
+      input: { name, type, hookType = '' },
+    } = hook;
+    if (isResumed && !exempt.unfinishedHooks.has(positionOf(at))) continue;
+    const isSkipped = exempt.skip.has(positionOf(at));
+    actionStatuses[at.action] = {
+      name,
+      type,
+      ...(isSkipped ? { phase: 'Skipped', ...SKIPPED_BY_USER } : { hookType, phase: 'Pending' }),
+    };
+    if (!isSkipped) hooks.push(hook);
   }
   const isPending = actionStatuses.some((action) => action.phase === 'Pending');
   return {
@@ -145,6 +178,7 @@ function planWorkflow(
     },
     steps,
     hooks,
+    isResumed,
   };
 }
 
@@ -157,18 +191,17 @@ const SKIPPED_BY_USER = {
 function skipReason(
   action: ActionInput | undefined,
   forward: ActionStatus,
-  isUndone: boolean,
+  { isUndone, undoUnknown }: { isUndone: boolean; undoUnknown: boolean },
 ): { reason: string; message: string } | undefined {
   const hasRollback = action?.rollback !== undefined;
   if (action?.harmless === true && !hasRollback) {
     return { reason: 'NothingToUndo', message: 'the action changed nothing' };
   }
   if (isUndone) return { reason: 'AlreadyUndone', message: 'an earlier revert has undone this action' };
+  if (action !== undefined && isUnobserved(forward)) return skipUnobserved(action, undoUnknown);
   const wasAttempted = forward.effect !== undefined && forward.effect !== 'None';
   // A failed action that a user skipped may still have taken effect.
-  if (forward.phase === 'Pending' || (forward.phase === 'Skipped' && !wasAttempted)) {
-    return { reason: 'NotExecuted', message: 'the action was not executed' };
-  }
+  if (forward.phase === 'Pending' || (forward.phase === 'Skipped' && !wasAttempted)) return NOT_EXECUTED;
   if (forward.phase === 'Failed' && forward.effect === 'None') {
     return { reason: 'NoEffect', message: 'the action failed before it had an effect' };
   }
@@ -177,6 +210,23 @@ function skipReason(
   return {
     reason: 'NoRollback',
     message: `${noInverse} without a rollback cannot be undone; add a rollback to the action`,
+  };
+}
+
+const NOT_EXECUTED = { reason: 'NotExecuted', message: 'the action was not executed' };
+
+function skipUnobserved(
+  { type, skip, rollback }: ActionInput,
+  undoUnknown: boolean,
+): ReturnType<typeof skipReason> {
+  if (skip !== undefined) return NOT_EXECUTED;
+  // Only these types can find their own effect without any record.
+  const canUndo = rollback !== undefined || type === 'KubernetesResource' || type === 'Job';
+  if (canUndo && undoUnknown) return undefined;
+  const remedy = canUndo ? 'to undo it, revert with --undo-unknown' : 'check its target, and undo it by hand';
+  return {
+    reason: 'MayHaveRun',
+    message: `not undone: it may have run after the last known status; ${remedy}`,
   };
 }
 
@@ -222,7 +272,7 @@ function rollbackHooks(actions: readonly ActionInput[], forward: readonly Action
   return topologicalOrder(actions).filter((index) => {
     const action = actions[index];
     const status = forward[index];
-    const neverRan = status?.phase === 'Skipped' && status.effect === undefined;
+    const neverRan = status?.phase === 'Skipped' && (status.effect === undefined || isUnobserved(status));
     return action !== undefined && isRollbackHook(action) && action.notInDrill !== true && neverRan;
   });
 }
@@ -230,9 +280,10 @@ function rollbackHooks(actions: readonly ActionInput[], forward: readonly Action
 /**
  * Inserts each workflow's hooks directly before its first step and after its last step.
  *
- * @param hooks the hooks, by workflow index
+ * @param parts by workflow index
  */
-function withHooks(steps: readonly UndoStep[], hooks: readonly (readonly UndoStep[])[]): UndoStep[] {
+function withHooks(steps: readonly UndoStep[], parts: readonly WorkflowUndo[]): UndoStep[] {
+  const hooks = parts.map((part) => part.hooks);
   if (hooks.every((own) => own.length === 0)) return [...steps];
   const left = new Map<number, number>();
   for (const { at } of steps) left.set(at.workflow, (left.get(at.workflow) ?? 0) + 1);
@@ -252,7 +303,11 @@ function withHooks(steps: readonly UndoStep[], hooks: readonly (readonly UndoSte
   // In a workflow without steps, no action can be undone automatically and only the hooks run. The last workflow goes
   // first.
   const hookOnly = [...hooks.keys()].filter((workflow) => !begun.has(workflow)).reverse();
-  return [...all, ...hookOnly.flatMap((workflow) => [...of(workflow, 'pre'), ...of(workflow, 'post')])];
+  const hooksOf = (isResumed: boolean): UndoStep[] =>
+    hookOnly
+      .filter((workflow) => parts[workflow]?.isResumed === isResumed)
+      .flatMap((workflow) => [...of(workflow, 'pre'), ...of(workflow, 'post')]);
+  return [...hooksOf(true), ...all, ...hooksOf(false)];
 }
 
 /** Skip reasons which mean that an item needs no undo or has already been undone. */
@@ -261,11 +316,18 @@ const SETTLED = new Set(['AlreadyUndone', 'NotExecuted', 'NoEffect', 'NothingToU
 const isUndone = (action: ActionStatus): boolean =>
   action.phase === 'Succeeded' || (action.phase === 'Skipped' && SETTLED.has(action.reason ?? ''));
 
-function positions(index: number, status: StageStatus, wanted: (action: ActionStatus) => boolean): string[] {
+function positions(
+  index: number,
+  status: StageStatus,
+  wanted: (action: ActionStatus) => boolean,
+  ofHooks = false,
+): string[] {
   return (status.workflowExecutions ?? []).flatMap((item, workflow) =>
     (item.actionStatuses ?? []).flatMap((own, action) =>
-      // Hooks of this Revert are excluded: they undo no recorded action, and they run again in the next Revert.
-      own.hookType === undefined && wanted(own) ? [positionOf({ stage: index, workflow, action })] : [],
+      // The hooks of a Revert undo no recorded action, so they are counted apart.
+      (own.hookType !== undefined) === ofHooks && wanted(own)
+        ? [positionOf({ stage: index, workflow, action })]
+        : [],
     ),
   );
 }
@@ -282,10 +344,23 @@ export const listUnrevertedPositions = (index: number, status: StageStatus): str
 export const listIrreversiblePositions = (index: number, status: StageStatus): string[] =>
   positions(index, status, ({ reason }) => reason === 'NoRollback');
 
+const STOPPED = new Set(['UndoStopped', 'Cancelled', 'Interrupted', 'MayHaveRun']);
+
+/** Lists the rollback hooks that an undo planned and did not finish, if there are any. */
+export function reportUnfinishedHooks(stages: readonly Pick<UndoStageInput, 'index' | 'status'>[]): {
+  unfinishedHooks?: string[];
+} {
+  const isUnfinished = ({ phase, reason = '' }: ActionStatus): boolean =>
+    phase === 'Skipped' ? STOPPED.has(reason) : phase !== 'Succeeded';
+  const unfinishedHooks = stages.flatMap(({ index, status }) => positions(index, status, isUnfinished, true));
+  return unfinishedHooks.length === 0 ? {} : { unfinishedHooks };
+}
+
 /** What a revert has undone and what it has not, as the bridge records it. */
 export const buildRevertReport = (
   stages: readonly StageStatus[],
-): { undone: string[]; unreverted: string[] } => ({
+): { undone: string[]; unreverted: string[]; unfinishedHooks?: string[] } => ({
+  ...reportUnfinishedHooks(stages.map((status, index) => ({ index, status }))),
   undone: stages.flatMap((stage, index) => listUndonePositions(index, stage)),
   unreverted: stages.flatMap((stage, index) => listUnrevertedPositions(index, stage)),
 });

@@ -10,6 +10,8 @@ import { collectActionReferences } from '../template/references.js';
 import { hasValueFrom } from '../template/value-from.js';
 import type { Action, DrillFence, DrillSpec } from '../types.js';
 import { checkReferable, isLabel } from './names.js';
+import { findOverlaps } from '../drill/overlap.js';
+import type { Snapshot } from '../snapshot/snapshot-types.js';
 
 const PATH = 'spec.drill';
 
@@ -100,4 +102,18 @@ function warnAboutMissingOutputs(drill: DrillSpec, key: string, actions: readonl
     const message = `runs action "${action.name}" of workflow ${key}, which reads the outputs of "${source}", but not "${source}" itself; give both the same drill field`;
     return [warning(PATH, 'UndefinedOutput', message)];
   });
+}
+
+/** Warns if a drill and a real run write the same objects. */
+export function warnAboutOverlap(
+  snapshotOf: (runMode: 'Drill' | 'Planned' | 'Emergency') => Snapshot,
+): Problem[] {
+  const drill = { name: 'drill', snapshot: snapshotOf('Drill') };
+  const [first] = (['Planned', 'Emergency'] as const)
+    .flatMap((runMode) => findOverlaps(drill, { name: 'real', snapshot: snapshotOf(runMode) }))
+    // The parameters of such an action come from its execution.
+    .filter(({ subject }) => !subject.startsWith('*'));
+  if (first === undefined) return [];
+  const message = `lets action "${first.action}" change ${first.subject}, as a real run does; a drill skips it or leaves it behind while a real run is in effect; separate them with drill.params`;
+  return [warning(PATH, 'DrillOverlap', message)];
 }

@@ -137,7 +137,8 @@ function checkRevert(spec: DRPlanExecutionSpec): Problem[] {
 function checkExecute(spec: DRPlanExecutionSpec): Problem[] {
   const problems: Problem[] = [];
   if ((spec.revertExecutionRef ?? '') !== '') problems.push(ignored('spec.revertExecutionRef', 'Revert'));
-  if (spec.force !== undefined) problems.push(ignored('spec.force', 'Revert'));
+  for (const field of ['force', 'undoUnknown'] as const)
+    if (spec[field] !== undefined) problems.push(ignored(`spec.${field}`, 'Revert'));
   for (const field of ['skipActions', 'overwriteActions'] as const) {
     // A warning would let the user believe that the run leaves these actions out.
     if (spec[field] !== undefined)

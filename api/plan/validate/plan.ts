@@ -44,10 +44,11 @@ import { validateSpecLeniently } from './lenient-spec.js';
 import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkRenderedNames } from './rendered-names.js';
 import { checkComparisons, validateWorkflow } from './workflow.js';
-import { listCopyLevels, resolveForEachItems } from '../template/for-each.js';
+import { listCopyLevels, resolveForEachItems, warnAboutSingleMatch } from '../template/for-each.js';
 import { planKeptValues } from '../snapshot/kept-values.js';
-import { checkDrill } from './drill.js';
+import { checkDrill, warnAboutOverlap } from './drill.js';
 import { checkChangeableParams } from './steering.js';
+import { takeSnapshot } from '../snapshot/snapshot.js';
 
 export type WorkflowLookup = (namespace: string, name: string) => DRWorkflow | undefined;
 
@@ -186,7 +187,23 @@ class PlanCheck {
         ...warnAboutUnknownParameters(changeable, this.#known, 'spec.steering.changeableParams'),
       );
     }
+    if (this.#spec.drill !== undefined && errorsOf(this.#problems).length === 0) this.#checkDrillOverlap();
     return dedupeProblems(this.#problems);
+  }
+
+  #checkDrillOverlap(): void {
+    const plan = { metadata: { name: this.#name, namespace: this.#namespace }, spec: this.#spec };
+    const spec = { planRef: this.#name, operationType: 'Execute' } as const;
+    this.#problems.push(
+      ...warnAboutOverlap(
+        (runMode) =>
+          takeSnapshot({
+            plan,
+            execution: { metadata: plan.metadata, spec: { ...spec, runMode } },
+            lookup: this.#lookup,
+          }).snapshot,
+      ),
+    );
   }
 
   #checkStage(stage: Stage, path: string): void {
@@ -258,6 +275,7 @@ class PlanCheck {
     if (found.kind === 'invalid') this.#problems.push(found.problem);
     // An execution may still provide the value.
     if (found.kind === 'missing') this.#problems.push({ ...found.problem, severity: 'warning' });
+    this.#problems.push(...warnAboutSingleMatch(forEach, levels, path));
     const { param } = forEach;
     const isRead = mentions?.some(({ params, dynamic }) => params.has(param) || dynamic.has('params'));
     if (isRead !== false) return;

@@ -5,7 +5,7 @@ import type { AuditEntry } from '../../core/view-model.js';
 import { oldestFirst, type ViewerOptions } from '../../core/view-parts.js';
 import type { ApprovalState } from '../actions/approval-answers.js';
 import { UNCHANGED_MESSAGES } from '../steering/request.js';
-import { SECRET_NAME } from '../template/secret-names.js';
+import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Intervention, StageStatus } from '../types.js';
 
 export function listAuditEntries(execution: DRPlanExecution, options: ViewerOptions = {}): AuditEntry[] {
@@ -26,7 +26,7 @@ function fromIntervention(intervention: Intervention): AuditEntry {
   const { time, verb, user, verified, at, reason, params, result, refusal, message } = intervention;
   // Such a parameter cannot be changed, but a refused request still records its value.
   const shown = Object.entries(params ?? {}).map(
-    ([name, value]) => [name, SECRET_NAME.test(name) ? REDACTED : value] as const,
+    ([name, value]) => [name, REDACTED_NAME.test(name) ? REDACTED : value] as const,
   );
   return {
     time,
@@ -43,7 +43,7 @@ function fromIntervention(intervention: Intervention): AuditEntry {
 }
 
 const listAnswers = (
-  state: Pick<ApprovalState, 'answers'> | undefined,
+  state: Partial<Pick<ApprovalState, 'answers'>> | undefined,
   step: string | undefined,
 ): AuditEntry[] =>
   (state?.answers ?? []).map(({ time, decision, user, verified, comment }) => ({
@@ -59,8 +59,10 @@ const listAnswers = (
 const listActionAnswers = (stages: readonly StageStatus[]): AuditEntry[] =>
   stages.flatMap(({ workflowExecutions = [] }, stage) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
-      actionStatuses.flatMap(({ outputs }, action) =>
-        listAnswers(outputs?.approval, `${stage}/${workflow}/${action}`),
+      actionStatuses.flatMap(({ earlierAttempts = [], outputs }, action) =>
+        [...earlierAttempts, outputs?.approval].flatMap((state) =>
+          listAnswers(state, `${stage}/${workflow}/${action}`),
+        ),
       ),
     ),
   );

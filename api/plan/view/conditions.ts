@@ -18,7 +18,7 @@ const GOOD_WHEN_TRUE = new Set([
 /** Conditions whose False status only repeats the phase. */
 const IMPLIED_BY_PHASE = new Set(['Succeeded', 'Finished', 'Ready']);
 /** Reasons that report a problem although the status does not. */
-const WARNING_REASONS = new Set(['StoreFailing', 'RequestsNotUndone', 'Stale']);
+const WARNING_REASONS = new Set(['StoreFailing', 'RequestsNotUndone', 'Stale', 'NothingRan']);
 
 /**
  * Returns the conditions that need the user's attention, such as Progressing=False (no worker) or FullyReverted=False.
@@ -29,7 +29,7 @@ export function findConditionsNeedingAttention(
   ended: boolean,
 ): Condition[] {
   return conditions.filter(({ type, status, reason }) => {
-    if (IMPLIED_BY_PHASE.has(type)) return false;
+    if (IMPLIED_BY_PHASE.has(type) || reason === 'LeftToParent') return false;
     if (type === 'Progressing' && ended) return false;
     return GOOD_WHEN_TRUE.has(type) ? status === 'False' || WARNING_REASONS.has(reason) : status === 'True';
   });

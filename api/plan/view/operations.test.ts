@@ -53,9 +53,9 @@ describe('the operations of an execution', () => {
     const inputs = { reason: ' {"at": "9/9"} ', params: { endpoint: 'db-2' } };
     expect(parseSteerArguments('retry', annotationValueOf(view, 'retry-with-params', inputs))).toEqual({
       ok: true,
-      args: { at: '1/0', round: 0, reason: '{"at": "9/9"}', params: { endpoint: 'db-2' } },
+      args: { at: '1/0/1', round: 0, reason: '{"at": "9/9"}', params: { endpoint: 'db-2' } },
     });
-    expect(annotationValueOf(view, 'retry', { params: inputs.params })).toBe('{"at":"1/0","round":0}');
+    expect(annotationValueOf(view, 'retry', { params: inputs.params })).toBe('{"at":"1/0/1","round":0}');
     expect(
       parseSteerArguments('retry', annotationValueOf(view, 'retry-with-params', { reason: 'x' })).ok,
     ).toBe(false);
@@ -79,6 +79,7 @@ describe('the operations of an execution', () => {
       parseApprovalAnnotation(annotationValueOf(asking, 'approve', { comment: '1/1/1 is fine' })),
     ).toEqual({
       at: '0/0/0',
+      round: 0,
       comment: '1/1/1 is fine',
     });
   });

@@ -23,6 +23,7 @@ import {
   listWaitSkips,
 } from './steering.js';
 import type { RunWait } from './waits.js';
+import { formatQuestion, pendingApprovals, type PendingApproval } from '../actions/approval-answers.js';
 
 /**
  * Lists what a user can do with a run. The answers to its waits come first, in the order of the waits. Each ID is also the
@@ -38,10 +39,13 @@ export function listRunOperations(
   // The deletion has cancelled the run, and admission accepts no further request.
   if (metadata.deletionTimestamp !== undefined) return [];
   const failures = new Map(listWaitingWorkflows(status.stageStatuses ?? []).map((one) => [one.at, one]));
+  const questions = new Map(pendingApprovals(status.stageStatuses ?? []).map((one) => [one.at, one]));
   const answers = waits.flatMap(({ kind, step }) => {
     if (kind === 'Pause') return [buildSteerOperation(execution, 'resume')];
     if (kind === 'Hold') return [buildSteerOperation(execution, 'clean-up')];
-    if (kind !== 'Failure') return [answer(execution, 'approve', step), answer(execution, 'reject', step)];
+    if (kind === 'Nested') return [];
+    if (kind !== 'Failure')
+      return (['approve', 'reject'] as const).map((id) => answer(execution, id, questions.get(step ?? '')));
     const failure = failures.get(step ?? '');
     return failure === undefined ? [] : listFailureAnswers(execution, failure);
   });
@@ -70,21 +74,21 @@ const ANSWERS = {
   },
 } as const;
 
-/** @param position absent for a proposal */
+/** @param question absent for a proposal */
 const answer = (
   execution: DRPlanExecution,
   id: keyof typeof ANSWERS,
-  position: string | undefined,
+  question: PendingApproval | undefined,
 ): ViewOperation => ({
   id,
   label: ANSWERS[id].label,
-  description: ANSWERS[id][position === undefined ? 'proposal' : 'action'],
-  step: position,
+  description: `“${(question?.state ?? execution.status?.approval)?.message}” ${ANSWERS[id][question === undefined ? 'proposal' : 'action']}`,
+  step: question?.at,
   permissions: listRequestPermissions(execution, 'approve'),
   inputs: [optionalText('comment')],
   isDangerous: true,
   ...toAnnotationWrites(ANNOTATIONS[id], (inputs) =>
-    `${position ?? 'true'} ${readTextInput(inputs, 'comment') ?? ''}`.trim(),
+    `${question === undefined ? 'true' : formatQuestion(question)} ${readTextInput(inputs, 'comment') ?? ''}`.trim(),
   ),
 });
 
@@ -114,7 +118,7 @@ function listRevert(execution: DRPlanExecution): ViewOperation[] {
   // A fenced drill can be reverted only if it has leftovers (O4.8).
   const hasChanges = isFencedDrill(execution)
     ? findViewedCondition(status, 'CleanedUp')?.status === 'False'
-    : hasEffects(status.stageStatuses, status.undone);
+    : hasEffects(status);
   if (spec.operationType !== 'Execute' || status.revertedBy !== undefined || !hasChanges) return [];
   return [
     {

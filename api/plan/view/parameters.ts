@@ -2,13 +2,13 @@
 import { REDACTED } from '../../core/redact.js';
 import type { ViewTable } from '../../core/view-model.js';
 import { toTables } from '../../core/view-parts.js';
-import { SECRET_NAME } from '../template/secret-names.js';
+import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Parameter } from '../types.js';
 
 const TABLE = { id: 'parameters', title: 'Parameters' };
 
 function showValue(name: string, value: unknown): string {
-  if (SECRET_NAME.test(name)) return REDACTED;
+  if (REDACTED_NAME.test(name)) return REDACTED;
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 

@@ -37,8 +37,10 @@ export function listRunProblems(
   ]);
 }
 
-const stepProblem = ({ id, level, name, tone, reason, message = '', end }: ViewStep): ViewProblem => ({
-  subject: `${level.charAt(0).toUpperCase()}${level.slice(1)} "${name}" ${tone === 'failure' ? 'failed' : 'was skipped'}`,
+const OUTCOMES: Record<string, string> = { Failed: 'failed', Succeeded: 'has a warning' };
+
+const stepProblem = ({ id, level, name, phase, tone, reason, message = '', end }: ViewStep): ViewProblem => ({
+  subject: `${level.charAt(0).toUpperCase()}${level.slice(1)} "${name}" ${reason === 'MayHaveRun' ? 'may have run' : (OUTCOMES[phase] ?? 'was skipped')}`,
   step: id,
   tone: tone === 'failure' ? 'failure' : 'warning',
   reason,

@@ -12,7 +12,7 @@ import {
 import { DR_KIND_NAMES } from '../kind-names.js';
 import type { PlanVerb } from '../plan-verbs.js';
 import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';
-import { failureRoundOf, type WaitingWorkflow } from '../steering/targets.js';
+import type { WaitingWorkflow } from '../steering/targets.js';
 import { SECRET_NAME } from '../template/secret-names.js';
 import type { ActionStatus, DRPlanExecution } from '../types.js';
 
@@ -26,7 +26,8 @@ const TEXTS: Record<SteerVerb, Pick<ViewOperation, 'label' | 'description' | 'is
   retry: { label: 'Retry', description: 'The failed actions run again.', isDangerous: false },
   skip: {
     label: 'Skip',
-    description: 'The run continues without the failed actions, and what they changed is not undone.',
+    description:
+      'The run continues without the failed actions, and what they changed is not undone. Actions that they interrupted run again.',
     isDangerous: true,
   },
   abort: {
@@ -40,6 +41,9 @@ const TEXTS: Record<SteerVerb, Pick<ViewOperation, 'label' | 'description' | 'is
     isDangerous: false,
   },
 };
+
+export const PARAMS_SCOPE =
+  'The new values apply only to this workflow. Other workflows and later stages keep the old ones.';
 
 export const isFencedDrill = ({ status }: DRPlanExecution): boolean => status?.drillCoverage !== undefined;
 
@@ -77,13 +81,13 @@ export const buildSteerOperation = (
 
 export function listFailureAnswers(execution: DRPlanExecution, waiting: WaitingWorkflow): ViewOperation[] {
   // The round keeps a late request from answering a newer failure (O1.5).
-  const target = { at: waiting.at, round: failureRoundOf(waiting.failed) };
+  const target = { at: waiting.cause.at, round: waiting.cause.round };
   return [
     buildSteerOperation(execution, 'retry', target),
     buildRetryWithParams(execution, waiting, target),
     buildSteerOperation(execution, 'skip', target),
     buildSteerOperation(execution, 'abort', target),
-  ];
+  ].map((operation) => ({ ...operation, step: waiting.at }));
 }
 
 /** It is an operation of its own, because it needs another verb than a plain retry, and a reason. */
@@ -107,8 +111,7 @@ function buildRetryWithParams(
   return {
     id: 'retry-with-params',
     label: 'Retry with other parameters',
-    description:
-      'The failed actions run again with new values. The plan lists the parameters that may change in steering.changeableParams.',
+    description: `The failed actions run again with new values. ${PARAMS_SCOPE}`,
     step: target.at,
     permissions: listSteerPermissions(execution, 'override'),
     inputs: [
@@ -130,8 +133,9 @@ const readParamChanges = (inputs: ViewInputs): SteerArguments => ({
   ...(readListInput(inputs, 'acknowledgements').includes('force') && { force: true }),
 });
 
-/** The list of changeable parameters is in the run's snapshot, which users cannot read. */
+/** The status of a run that an earlier release started does not list its changeable parameters. */
 function suggestParams({ spec, status }: DRPlanExecution): string[] {
+  if (status?.changeableParams !== undefined) return status.changeableParams;
   const changed = (status?.interventions ?? []).flatMap(({ params = {}, result }) =>
     result === 'Applied' ? Object.keys(params) : [],
   );

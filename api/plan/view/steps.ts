@@ -19,6 +19,7 @@ const NOTABLE_SKIPS: ReadonlySet<string | undefined> = new Set([
   'SkippedByUser',
   'ToleratedInEmergency',
   'NotDelivered',
+  'MayHaveRun',
 ]);
 
 type Item = Pick<
@@ -31,7 +32,10 @@ function toStep(item: Item, place: Pick<ViewStep, 'id' | 'parent' | 'level' | 'n
   return {
     ...place,
     phase,
-    tone: phase === 'Skipped' && NOTABLE_SKIPS.has(reason) ? 'warning' : toneOfPhase(phase),
+    tone:
+      (phase === 'Skipped' && NOTABLE_SKIPS.has(reason)) || reason === 'NoEvidence'
+        ? 'warning'
+        : toneOfPhase(phase),
     start: item.startTime,
     end: item.completionTime,
     retries: item.retryCount ?? 0,
@@ -108,6 +112,7 @@ function listWorkflowSteps(
         ...(isAsking && { tone: 'waiting' }),
         ...(undone.has(id) && { effect: 'Undone' }),
       },
+      ...listAttemptSteps(action, id),
       ...(action.clusterStatuses ?? []).map((one) =>
         toStep(one, { id: `${id}@${one.cluster}`, parent: id, level: 'cluster', name: one.cluster }),
       ),
@@ -118,3 +123,13 @@ function listWorkflowSteps(
     ...actions,
   ];
 }
+
+/** A failure that a user has retried is a warning, however the action ended. */
+const listAttemptSteps = ({ name, earlierAttempts = [] }: ActionStatus, parent: string): ViewStep[] =>
+  earlierAttempts.map((attempt) => ({
+    ...toStep(
+      { ...attempt, phase: 'Failed' },
+      { id: `${parent}#${attempt.number}`, parent, level: 'attempt', name: `${name} #${attempt.number}` },
+    ),
+    tone: attempt.reason === 'FailFast' ? 'idle' : 'warning',
+  }));

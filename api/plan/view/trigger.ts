@@ -8,7 +8,20 @@ import { toParameterTables } from './parameters.js';
 export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
   const active = status.conditions?.find(({ type }) => type === 'Active');
   const { nextTime, lastFiring } = status;
-  const problems: ViewProblem[] = [];
+  const waiting = (status.firingAlerts ?? []).filter(({ proposal }) => proposal === undefined);
+  const problems = waiting.flatMap(({ labels, since }): ViewProblem[] =>
+    labels === undefined
+      ? []
+      : [
+          {
+            subject: 'An alert waits for a proposal',
+            tone: 'warning',
+            reason: 'AlarmNotProposed',
+            message: labels,
+            since,
+          },
+        ],
+  );
   if (lastFiring?.result === 'Missed') {
     const { message = '', time: since } = lastFiring;
     problems.push({
@@ -38,6 +51,7 @@ export function buildTriggerView({ spec, status = {} }: DRTrigger): ViewModel {
         .map(([name, value]) => `${name}=${value}`)
         .join(', '),
       Approvers: spec.approval && formatApprovers(spec.approval.approvers),
+      'Waiting alerts': waiting.length === 0 ? undefined : String(waiting.length),
       'Next firing': nextTime,
       'Last firing': lastFiring?.time,
     }),

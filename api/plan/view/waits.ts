@@ -2,11 +2,11 @@ import { isTerminalExecution } from '../../core/phase.js';
 import type { ViewWait } from '../../core/view-model.js';
 import { formatApprovers, pendingApprovals, type ApprovalState } from '../actions/approval-answers.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
-import { findActivePause } from '../steering/waiting.js';
+import { findActivePause, listNestedWaits } from '../steering/waiting.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 
 /** `kind` has the values of `status.waitingFor`. */
-export type RunWait = ViewWait & { kind: 'Proposal' | 'Failure' | 'Approval' | 'Pause' | 'Hold' };
+export type RunWait = ViewWait & { kind: 'Proposal' | 'Failure' | 'Approval' | 'Pause' | 'Hold' | 'Nested' };
 
 /** Lists everything that a run waits for. `status.waitingFor` names only the first. */
 export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
@@ -42,7 +42,7 @@ export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
       message: 'the drill keeps its result for inspection before it cleans up',
       until: holdUntil,
     });
-  return waits;
+  return [...waits, ...listNestedWaits(stageStatuses).map((wait): RunWait => ({ kind: 'Nested', ...wait }))];
 }
 
 function listProposalWait(

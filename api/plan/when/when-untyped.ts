@@ -107,7 +107,7 @@ function operate(op: string, a: unknown, b: unknown, apply: Apply): unknown {
   if (op === '[]') return apply(op, a, Array.isArray(a) ? valueOf(b) : textOf(b));
   if (op === '+' && Array.isArray(a) && Array.isArray(b)) return [...(a as unknown[]), ...(b as unknown[])];
   if (op === '+' && a instanceof Untyped && b instanceof Untyped) {
-    const isSum = typeof a.value !== 'boolean' && typeof a.value === typeof b.value;
+    const isSum = typeof a.value !== 'boolean' && typeof b.value !== 'boolean';
     return isSum ? new Untyped(a.text + b.text, apply(op, a.value, b.value)) : a.text + b.text;
   }
   return apply(op, formLike(a, b), formLike(b, a));

@@ -9,6 +9,31 @@ import { EXIT } from '../core/exit-codes.js';
 import { printValue, withoutManagedFields } from '../core/output.js';
 import type { OutputFormat } from '../core/output-format.js';
 import { watchExecution } from './watch-execution.js';
+import { printable } from '../../../api/core/text.js';
+import { confirmAction, type ConfirmationPrompt } from '../core/confirm.js';
+
+type WantedExecution = { namespace: string; name: string; spec: DRPlanExecutionSpec };
+
+/** Asks for confirmation and creates an execution. A dry run gets admission's warnings before the question. */
+export async function confirmAndCreateExecution(
+  { terminal }: CommandContext,
+  kube: KubeClient,
+  { wanted, prompt, yes }: { wanted: WantedExecution; prompt: ConfirmationPrompt; yes: boolean },
+): Promise<DRPlanExecution> {
+  const warnings = [...(prompt.warnings ?? [])];
+  if (!yes && terminal.interactive)
+    await createExecution(kube, wanted, {
+      dryRun: true,
+      onWarning: (text) => warnings.push(printable(text)),
+    });
+  await confirmAction(terminal, { ...prompt, warnings }, yes);
+  return createExecution(kube, wanted, {
+    onWarning(text) {
+      if (!warnings.includes(printable(text)))
+        terminal.note(`  ${terminal.noteStyle.warn(`warning: ${printable(text)}`)}`);
+    },
+  });
+}
 
 /**
  * Creates an execution.
@@ -17,10 +42,11 @@ import { watchExecution } from './watch-execution.js';
  */
 export async function createExecution(
   kube: KubeClient,
-  wanted: { namespace: string; name: string; spec: DRPlanExecutionSpec },
+  wanted: WantedExecution,
+  options: Parameters<typeof submitExecution>[2] = {},
 ): Promise<DRPlanExecution> {
   try {
-    return await submitExecution(kube, wanted);
+    return await submitExecution(kube, wanted, options);
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     throw new CliError(`execution "${wanted.name}" already exists in namespace ${wanted.namespace}`, {

@@ -21,10 +21,8 @@ export async function performOperation(user: UserContext, exchange: Exchange): P
   const path = `${(await user.kinds.locate(user.api, request.object)).collection}/${name}`;
   const object = await user.api.json<KubeObject>({ method: 'GET', path });
   const write = await resolveWrite(user, object, request);
-  const warning = await findWriteWarning(user, object, write);
-  if (warning !== undefined && warning !== request.acceptedWarning)
-    throw new HttpError(409, 'WarningNotAccepted', warning);
-  if (write.kind === 'object') return createObject(user, write, request);
+  if (write.kind === 'object')
+    return createObject(user, write, request, await findWriteWarning(user, object, write));
   const body = { metadata: { uid, annotations: write.annotations } };
   await sendOnce(user, { method: 'PATCH', path, contentType: 'application/merge-patch+json', body });
   return {};
@@ -77,7 +75,8 @@ async function resolveWrite(
 async function createObject(
   user: UserContext,
   { object, namePrefix }: Extract<ViewWrite, { kind: 'object' }>,
-  { object: { namespace }, nameSuffix }: OperationRequest,
+  { object: { namespace }, nameSuffix, acceptedWarning }: OperationRequest,
+  ownWarning: string | undefined,
 ): Promise<OperationResult> {
   const kind = (await user.kinds.list(user.api)).find(
     (each) => each.kind === object.kind && `${each.group}/${each.version}` === object.apiVersion,
@@ -87,12 +86,17 @@ async function createObject(
   const created = { group: kind.group, plural: kind.plural, namespace, name: `${prefix}-${nameSuffix}` };
   const { collection: path } = await user.kinds.locate(user.api, created);
   const { metadata } = object as { metadata?: object };
+  const request: RawRequest = {
+    method: 'POST',
+    path,
+    body: { ...object, metadata: { ...metadata, name: created.name, namespace } },
+  };
   try {
-    await sendOnce(user, {
-      method: 'POST',
-      path,
-      body: { ...object, metadata: { ...metadata, name: created.name, namespace } },
-    });
+    const warnings = ownWarning === undefined ? [] : [ownWarning];
+    await user.api.json({ ...request, query: { dryRun: 'All' }, onWarning: (text) => warnings.push(text) });
+    if (warnings.length > 0 && warnings.join('\n') !== acceptedWarning)
+      throw new HttpError(409, 'WarningNotAccepted', warnings.join('\n'));
+    await sendOnce(user, request);
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
     throw new HttpError(

@@ -1,4 +1,4 @@
-/** Reads the body of Alertmanager's webhook, version 4. These are pure functions. */
+/** Reads the body of Alertmanager's webhook, version 4, and of Grafana's, version 1. These are pure functions. */
 import { z } from 'zod';
 import { childPath, error, formatFieldValue, readField } from '../../../api/core/fields.js';
 import type { Parsed } from '../../../api/core/fields.js';
@@ -17,7 +17,7 @@ const alertSchema = z.object({
 
 /** Only the fields that are read. In particular, an alert's annotations are never used. */
 const alertGroupSchema = z.object({
-  version: z.literal('4'),
+  version: z.enum(['4', '1']),
   groupKey: z.string().min(1),
   status: z.enum(['firing', 'resolved']),
   truncatedAlerts: z.int().min(0).optional(),
@@ -30,6 +30,14 @@ export interface MatchingAlert extends z.infer<typeof alertSchema> {
   /** Its position in the body, for messages. */
   index: number;
   startMs: number;
+  /** A hash of its labels, which identify an alert. */
+  id: string;
+}
+
+export interface UsableAlert extends MatchingAlert {
+  params: Parameter[];
+  /** A hash of the parameters. Alerts with the same one share a proposal. */
+  subject: string;
 }
 
 const KEY_DIGITS = 12;
@@ -38,10 +46,15 @@ const MAX_QUOTED_LABELS = 300;
 
 export function parseAlertGroup(body: string): Parsed<AlertGroup> {
   const value = parseJson(body);
-  if (isObject(value) && value.version === '4') return readField(alertGroupSchema, value, 'body');
+  if (isObject(value) && (value.version === '4' || value.version === '1'))
+    return readField(alertGroupSchema, value, 'body');
   // The other fields of another version mean nothing here, so their problems are not listed.
   const problem = isObject(value)
-    ? error('body.version', 'InvalidField', `is ${formatFieldValue(value.version)}; must be "4"`)
+    ? error(
+        'body.version',
+        'InvalidField',
+        `is ${formatFieldValue(value.version)}; must be "4" (Alertmanager) or "1" (Grafana)`,
+      )
     : error(
         'body',
         'InvalidField',
@@ -54,30 +67,63 @@ export function parseAlertGroup(body: string): Parsed<AlertGroup> {
 export function listMatchingAlerts({ alerts }: AlertGroup, { matchLabels }: TriggerAlarm): MatchingAlert[] {
   const wanted = Object.entries(matchLabels);
   return alerts
-    .map((alert, index) => ({ ...alert, index, startMs: Date.parse(alert.startsAt) }))
+    .map((alert, index) => ({
+      ...alert,
+      index,
+      id: hashPairs(Object.entries(alert.labels)),
+      startMs: Date.parse(alert.startsAt),
+    }))
     .filter(({ labels }) => wanted.every(([name, value]) => labels[name] === value))
     .sort((a, b) => a.startMs - b.startMs);
 }
 
-export const alertGroupKey = ({ groupKey }: AlertGroup): string => sha256(groupKey).slice(0, KEY_DIGITS);
+export const shortHash = (text: string): string => sha256(text).slice(0, KEY_DIGITS);
 
-/** Identifies an alert across repeated notifications, and across the replicas of Alertmanager. */
-export const alertKey = ({ groupKey }: AlertGroup, { startMs }: MatchingAlert): string =>
-  sha256(`${startMs} ${groupKey}`).slice(0, KEY_DIGITS);
+const hashPairs = (pairs: readonly (readonly unknown[])[]): string =>
+  shortHash(
+    pairs
+      .map((pair) => JSON.stringify(pair))
+      .sort()
+      .join(),
+  );
+
+export const alertGroupKey = ({ groupKey }: AlertGroup): string => shortHash(groupKey);
+
+/** The key under which release 0.2.0 proposed an alert. */
+export const releasedAlertKey = ({ groupKey }: AlertGroup, { startMs }: MatchingAlert): string =>
+  shortHash(`${startMs} ${groupKey}`);
+
+export function describeLabels({ labels }: MatchingAlert): string {
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
+  return cutText(printable(pairs.join(', ')), MAX_QUOTED_LABELS, '…');
+}
 
 /** Describes an alert for the approvers. */
-export function describeAlert({ labels, startsAt }: MatchingAlert): string {
-  const text = Object.entries(labels)
-    .map(([name, value]) => `${name}=${value}`)
-    .join(', ');
-  return `alert {${cutText(printable(text), MAX_QUOTED_LABELS, '…')}}, firing since ${startsAt}`;
+export const describeAlert = (alert: MatchingAlert): string =>
+  `alert {${describeLabels(alert)}}, firing since ${alert.startsAt}`;
+
+/** Derives the parameters of each firing alert. An alert with a problem does not affect the others. */
+export function readUsableAlerts(
+  matching: readonly MatchingAlert[],
+  alarm: TriggerAlarm,
+): { usable: UsableAlert[]; problems: Problem[] } {
+  const usable: UsableAlert[] = [];
+  const problems: Problem[] = [];
+  for (const alert of matching.filter(({ status }) => status === 'firing')) {
+    const copied = copyAlertParameters(alert, alarm);
+    if (copied.ok)
+      usable.push({
+        ...alert,
+        params: copied.value,
+        subject: hashPairs(copied.value.map(({ name, value }) => [name, value])),
+      });
+    else problems.push(...copied.problems);
+  }
+  return { usable, problems };
 }
 
 /** Copies an alert's labels into the parameters that the trigger lists in `paramsFrom`. */
-export function copyAlertParameters(
-  alert: MatchingAlert,
-  { paramsFrom = [] }: TriggerAlarm,
-): Parsed<Parameter[]> {
+function copyAlertParameters(alert: MatchingAlert, { paramsFrom = [] }: TriggerAlarm): Parsed<Parameter[]> {
   const problems: Problem[] = [];
   const params = paramsFrom.map(({ name, label }) => {
     const value = Object.hasOwn(alert.labels, label) ? alert.labels[label] : undefined;

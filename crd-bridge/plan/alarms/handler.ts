@@ -10,14 +10,19 @@ import { requestUrl } from '../../../runtime/request-url.js';
 import type { TriggerDeps } from '../triggers/deps.js';
 import { parseAlertGroup } from './alerts.js';
 import { createRateLimit } from './rate-limit.js';
-import { receiveAlarm } from './receive.js';
+import { receiveAlarm, reportRefusal } from './receive.js';
 import type { AlarmReply } from './reply.js';
 
-const MAX_BODY_KIB = 256;
+/** Enough for 1,000 alerts, which Grafana also repeats in a rendered message. */
+const MAX_BODY_KIB = 8192;
 const MAX_REQUESTS_PER_SECOND = 20;
 /** Both names go into requests to the API server, so they may only have the characters of object names. */
 const ROUTE = /^\/alarms\/v1\/([a-z0-9][a-z0-9-]{0,62})\/([a-z0-9][a-z0-9.-]{0,252})$/;
 const USAGE = 'use POST /alarms/v1/NAMESPACE/TRIGGER';
+
+/** The refusals of a whole delivery from an authenticated sender. Each leaves one Event per interval. */
+const REPORTED = new Set(['Forbidden', 'TooLarge', 'InvalidBody']);
+const EVENT_INTERVAL_MS = 600_000;
 
 /** Handles one request. Never rejects. */
 export type AlarmHandler = (request: IncomingMessage) => Promise<AlarmReply>;
@@ -50,6 +55,9 @@ export function createAlarmHandler(
         (await checkSender(deps, request, target)) ??
         refuseIfUnavailable(whyUnavailable()) ??
         (await handleBody(deps, request, target));
+      const trigger = deps.triggers.get(namespace, name);
+      if (trigger !== undefined && REPORTED.has(reply.reason))
+        reportRefusal(deps, trigger, reply, String(Math.floor(deps.kube.now() / EVENT_INTERVAL_MS)));
       deps.log.info({ ...fields, status: reply.status, reason: reply.reason }, 'received an alarm');
       return reply;
     } catch (error) {

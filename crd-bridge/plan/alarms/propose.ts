@@ -10,8 +10,7 @@
 import { formatDuration, parseDuration } from '../../../api/core/duration.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { MAX_PROPOSED_ALERTS } from '../../../api/plan/schema/trigger.js';
-import type { DRTrigger, TriggerFiring } from '../../../api/plan/schema/trigger.js';
-import type { FiringDetails } from '../../../api/plan/triggers/execution-spec.js';
+import type { DRTrigger, DRTriggerStatus, TriggerFiring } from '../../../api/plan/schema/trigger.js';
 import { refOf } from '../../core/object-ref.js';
 import type { ActiveTrigger } from '../triggers/activation.js';
 import type { TriggerDeps } from '../triggers/deps.js';
@@ -23,43 +22,111 @@ import {
 import { formatTime } from '../triggers/fire-schedule.js';
 import { recordFiringEvent } from '../triggers/firing-events.js';
 import type { AlarmReply } from './reply.js';
+import { alertGroupKey, describeAlert, shortHash, type AlertGroup, type UsableAlert } from './alerts.js';
+import { withProposal } from './firing.js';
 
 const DEFAULT_COOLDOWN = '1h';
 /** A claim without an execution that is older than this was left by a crash. */
 const CLAIM_MS = 60_000;
 
-/** An alert that is to be proposed. */
-export interface AlertToPropose extends FiringDetails {
-  key: string;
-  alertGroup: string;
-  alertStartTime: string;
-}
-
-/** @returns `conflict` if the trigger changed in the meantime, so that the alert must be evaluated again */
-export async function proposeAlert(
+/**
+ * Proposes the oldest alert that has had no proposal.
+ *
+ * @returns the alerts that still wait, or `conflict` if the trigger has changed and the delivery must be read again
+ */
+export async function proposeOldestAlert(
   deps: TriggerDeps,
   trigger: DRTrigger,
   active: ActiveTrigger,
-  alert: AlertToPropose,
-): Promise<AlarmReply | 'conflict'> {
-  const { key, alertGroup, alertStartTime } = alert;
-  const last = trigger.status?.lastFiring;
-  const isRetry = last?.key === key && last.result === 'Creating';
-  const obstacle = isRetry ? undefined : await findObstacle(deps, trigger, key);
-  if (obstacle !== undefined) return obstacle;
-  const claim = { key, time: new Date(deps.kube.now()).toISOString(), alertGroup, alertStartTime };
-  // A retry renews the claim, so that no other alert takes over while it creates the execution.
-  const claimed = await deps.writer.status(deps.triggers, refOf(trigger), ({ metadata, status }) =>
-    metadata.resourceVersion === trigger.metadata.resourceVersion
-      ? { ...status, lastFiring: { ...claim, result: 'Creating' } }
-      : undefined,
+  { group, waiting }: { group: AlertGroup; waiting: UsableAlert[] },
+): Promise<{ reply: AlarmReply; waiting: UsableAlert[] } | 'conflict'> {
+  const { lastFiring: last, firingAlerts = [] } = trigger.status ?? {};
+  const claimed = waiting.find(({ subject }) => last?.result === 'Creating' && subject === last.alertSubject);
+  const alert = claimed ?? waiting[0];
+  if (alert === undefined) throw new Error('no alert to propose');
+  const { key, isProposed } =
+    claimed && last ? { key: last.key, isProposed: false } : await findKey(deps, trigger, alert);
+  const others = waiting.filter(({ subject }) => subject !== alert.subject);
+  if (isProposed) {
+    const updated = await updateTriggerStatus(deps, trigger, {
+      firingAlerts: withProposal(firingAlerts, alert.subject, key),
+    });
+    if (updated === 'conflict') return updated;
+    return others.length === 0
+      ? { reply: duplicateReply(trigger, key), waiting: [] }
+      : proposeOldestAlert(deps, updated, active, { group, waiting: others });
+  }
+  const obstacle = claimed === undefined ? await findObstacle(deps, trigger) : undefined;
+  if (obstacle !== undefined) return { reply: obstacle, waiting };
+  const reply = await createProposal(deps, trigger, active, { key, group, alert });
+  return reply === 'conflict' ? reply : { reply, waiting: others };
+}
+
+/** An alert that fires again after its proposal was withdrawn gets the next key of a chain. */
+async function findKey(
+  deps: TriggerDeps,
+  trigger: DRTrigger,
+  { id, startMs }: UsableAlert,
+): Promise<{ key: string; isProposed: boolean }> {
+  for (let key = shortHash(`${startMs} ${id}`); ; key = shortHash(key)) {
+    const found = await findTriggeredExecution(deps, trigger, key);
+    if (found?.status?.reason === 'AlarmResolved') continue;
+    // The list covers proposals that retention has deleted, and the lookup those that the list does not have.
+    return { key, isProposed: found !== undefined || trigger.status?.proposedAlerts?.includes(key) === true };
+  }
+}
+
+export function duplicateReply(trigger: DRTrigger, key: string): AlarmReply {
+  const execution = triggeredExecutionName(trigger, key);
+  return {
+    status: 200,
+    reason: 'Duplicate',
+    message: `this alert was proposed as "${execution}"`,
+    execution,
+  };
+}
+
+/** Writes fields of the status, unless the trigger has changed since it was read. */
+export async function updateTriggerStatus(
+  { writer, triggers }: TriggerDeps,
+  trigger: DRTrigger,
+  fields: DRTriggerStatus,
+): Promise<DRTrigger | 'conflict'> {
+  const isSame = ({ metadata }: DRTrigger): boolean =>
+    metadata.resourceVersion === trigger.metadata.resourceVersion;
+  const result = await writer.status(triggers, refOf(trigger), (current) =>
+    isSame(current) ? { ...current.status, ...fields } : undefined,
   );
-  const isClaimed =
-    claimed.kind === 'written' ||
-    (claimed.kind === 'unchanged' &&
-      claimed.object.metadata.resourceVersion === trigger.metadata.resourceVersion);
-  if (!isClaimed) return 'conflict';
-  const refusal = await createTriggeredExecution(deps, trigger, active, alert);
+  return result.kind === 'written' || (result.kind === 'unchanged' && isSame(result.object))
+    ? result.object
+    : 'conflict';
+}
+
+async function createProposal(
+  deps: TriggerDeps,
+  trigger: DRTrigger,
+  active: ActiveTrigger,
+  { key, group, alert }: { key: string; group: AlertGroup; alert: UsableAlert },
+): Promise<AlarmReply | 'conflict'> {
+  const claim = {
+    key,
+    time: new Date(deps.kube.now()).toISOString(),
+    alertGroup: alertGroupKey(group),
+    alertSubject: alert.subject,
+    alertStartTime: new Date(alert.startMs).toISOString(),
+  };
+  // A retry renews the claim, so that no other alert takes over while it creates the execution.
+  if (
+    (await updateTriggerStatus(deps, trigger, { lastFiring: { ...claim, result: 'Creating' } })) ===
+    'conflict'
+  )
+    return 'conflict';
+  const reason = `proposed by trigger "${trigger.metadata.name}" for ${describeAlert(alert)}`;
+  const refusal = await createTriggeredExecution(deps, trigger, active, {
+    key,
+    params: alert.params,
+    reason,
+  });
   if (refusal !== undefined) {
     await recordResult(deps, trigger, { ...claim, result: 'Missed', message: refusal.message });
     return { status: 503, ...refusal };
@@ -71,30 +138,23 @@ export async function proposeAlert(
 
 async function recordResult(deps: TriggerDeps, trigger: DRTrigger, firing: TriggerFiring): Promise<void> {
   await deps.writer.status(deps.triggers, refOf(trigger), ({ status }) => {
-    const { lastFiring, proposedAlerts = [] } = status ?? {};
+    const { lastFiring, proposedAlerts = [], firingAlerts = [] } = status ?? {};
     if (lastFiring?.key !== firing.key || lastFiring.result !== 'Creating') return undefined;
     const keys = [firing.key, ...proposedAlerts].slice(0, MAX_PROPOSED_ALERTS);
-    return { ...status, lastFiring: firing, ...(firing.result === 'Created' && { proposedAlerts: keys }) };
+    return {
+      ...status,
+      lastFiring: firing,
+      ...(firing.result === 'Created' && {
+        proposedAlerts: keys,
+        firingAlerts: withProposal(firingAlerts, firing.alertSubject, firing.key),
+      }),
+    };
   });
   recordFiringEvent(deps.events, trigger, firing);
 }
 
-async function findObstacle(
-  deps: TriggerDeps,
-  trigger: DRTrigger,
-  key: string,
-): Promise<AlarmReply | undefined> {
-  const { lastFiring: last, proposedAlerts = [] } = trigger.status ?? {};
-  // The list covers proposals that retention has deleted, and the lookup those that the list does not have.
-  if (proposedAlerts.includes(key) || (await findTriggeredExecution(deps, trigger, key)) !== undefined) {
-    const execution = triggeredExecutionName(trigger, key);
-    return {
-      status: 200,
-      reason: 'Duplicate',
-      message: `this alert was proposed as "${execution}"`,
-      execution,
-    };
-  }
+async function findObstacle(deps: TriggerDeps, trigger: DRTrigger): Promise<AlarmReply | undefined> {
+  const last = trigger.status?.lastFiring;
   if (last === undefined) return undefined;
   const now = deps.kube.now();
   const previous = await findTriggeredExecution(deps, trigger, last.key);

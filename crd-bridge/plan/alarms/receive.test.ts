@@ -38,6 +38,8 @@ const send = (test: TriggerTestWorld, alerts: Alert[], group: Partial<AlertGroup
     { version: '4', groupKey: 'sites', status: 'firing', alerts, ...group },
   );
 
+const sendOther = (test: TriggerTestWorld) => send(test, [alert(7, { site: 'b' })], { groupKey: 'other' });
+
 function setStatus(test: TriggerTestWorld, status: object): void {
   test.world.put({ ...test.execution(test.created.at(-1)!), status });
 }
@@ -45,7 +47,12 @@ function setStatus(test: TriggerTestWorld, status: object): void {
 describe('a firing alert', () => {
   it('is proposed once, with the labels of the oldest match as parameters [O8.3]', async () => {
     const test = createWorld();
-    const alerts = [alert(9, { site: 'b' }), alert(1, { alertname: 'Other' }), resolved(2), alert(5)];
+    const alerts = [
+      alert(9, { site: 'a', node: 'n' }),
+      alert(1, { alertname: 'Other' }),
+      alert(2, { site: 'c' }, 'resolved'),
+      alert(5),
+    ];
     const { status, execution } = await send(test, alerts);
     expect([status, test.created]).toEqual([202, [execution]]);
     expect(test.execution(execution!).spec).toMatchObject({
@@ -56,8 +63,8 @@ describe('a firing alert', () => {
     });
     expect(await send(test, alerts)).toMatchObject({ status: 200, reason: 'Duplicate', execution });
     test.world.remove('DRPlanExecution', execution!);
-    expect(await send(test, [alert(20)])).toMatchObject({ status: 202 });
     expect(await send(test, alerts)).toMatchObject({ status: 200, reason: 'Duplicate' });
+    expect(await send(test, [alert(20)])).toMatchObject({ status: 202 });
   });
 
   it('yields one proposal if several arrive at once [O8.3]', async () => {
@@ -65,7 +72,7 @@ describe('a firing alert', () => {
     const replies = await Promise.all([1, 2, 3, 4].map((minute) => send(test, [alert(minute)])));
     expect(replies.filter(({ status }) => status === 202)).toHaveLength(1);
     expect(test.created).toHaveLength(1);
-    expect(await send(test, [alert(5)])).toMatchObject({ status: 200, reason: 'ProposalOpen' });
+    expect(await sendOther(test)).toMatchObject({ status: 200, reason: 'ProposalOpen' });
   });
 
   it('waits for the cooldown after a decision, even if the proposal was deleted [O8.3]', async () => {
@@ -126,13 +133,48 @@ describe('a firing alert', () => {
   });
 });
 
+describe('the alerts of a group', () => {
+  const b = alert(9, { site: 'b' });
+  const proposals = (test: TriggerTestWorld) =>
+    test.created
+      .map((name) => test.execution(name))
+      .map(({ spec, status }) => `${spec.params?.[0]?.value} ${status?.reason ?? 'open'}`);
+
+  it.each<[string, Alert[][], string[]]>([
+    ['one that returns', [[alert(1)], [resolved(1)], [alert(1)]], ['a AlarmResolved', 'a open']],
+    ['one that follows a recovered site', [[alert(1)], [resolved(1), b]], ['a AlarmResolved', 'b open']],
+    ['one that is silenced', [[b], [alert(1)]], ['b AlarmResolved', 'a open']],
+    ['one behind an unusable alert', [[alert(1, {}), b]], ['b open']],
+    [
+      'one of two with the same parameters',
+      [[alert(1)], [resolved(1), alert(2, { site: 'a', node: 'n' })]],
+      ['a open'],
+    ],
+    ['1,000', [Array.from({ length: 1000 }, (_, n) => alert(1, { site: 'a', node: `n${n}` }))], ['a open']],
+  ])('are handled one by one: %s [O8.3]', async (_, deliveries, expected) => {
+    const test = createWorld();
+    for (const alerts of deliveries) await send(test, alerts);
+    expect(proposals(test)).toEqual(expected);
+  });
+
+  it('wait visibly behind a rejected one, until its cooldown ends [O8.3]', async () => {
+    const test = createWorld();
+    await send(test, [alert(1), b]);
+    expect(test.events.at(-1)?.message).toContain('waiting: alert {alertname=SiteDown, site=b}');
+    setStatus(test, { phase: 'Failed', reason: 'Rejected', approval: { decisionTime: NOW } });
+    test.setTime('2027-01-03T13:00:00Z');
+    await send(test, [alert(1), b]);
+    expect(proposals(test)).toEqual(['a Rejected', 'b open']);
+  });
+});
+
 describe('a crash', () => {
   it('between recording the alarm and creating its proposal is repaired by the retry [O11.3]', async () => {
     const test = createWorld();
     test.failNextCreate();
     await expect(send(test, [alert(1)])).rejects.toThrow('connection refused');
     expect([test.created, test.trigger().status?.lastFiring?.result]).toEqual([[], 'Creating']);
-    expect(await send(test, [alert(2)])).toMatchObject({ status: 503, reason: 'Busy' });
+    expect(await sendOther(test)).toMatchObject({ status: 503, reason: 'Busy' });
     const { status, execution } = await send(test, [alert(1)]);
     expect([status, test.created]).toEqual([202, [execution]]);
     expect(test.trigger().status?.lastFiring).toMatchObject({ result: 'Created', execution });
@@ -143,16 +185,18 @@ describe('a crash', () => {
     test.failNextCreate();
     await expect(send(test, [alert(1)])).rejects.toThrow('connection refused');
     test.setTime('2027-01-03T12:01:00Z');
-    expect(await send(test, [alert(2)])).toMatchObject({ status: 202 });
+    expect(await sendOther(test)).toMatchObject({ status: 202 });
   });
 
   it('after the creation leads to no second proposal [O11.3]', async () => {
     const test = createWorld();
+    // The first two writes record the alert and claim its proposal.
+    test.world.once('patch', 'DRTrigger', () => undefined);
     test.world.once('patch', 'DRTrigger', () => undefined);
     test.world.once('patch', 'DRTrigger', () => Promise.reject(unreachableError()));
     await expect(send(test, [alert(1)])).rejects.toThrow('connection refused');
     test.setTime('2027-01-03T12:05:00Z');
-    expect(await send(test, [alert(2)])).toMatchObject({ reason: 'ProposalOpen' });
+    expect(await sendOther(test)).toMatchObject({ reason: 'ProposalOpen' });
     const { execution } = await send(test, [alert(1)]);
     expect([test.created, test.trigger().status?.lastFiring?.result]).toEqual([[execution], 'Created']);
   });
@@ -169,7 +213,7 @@ describe('a group without a firing match', () => {
   });
 
   it.each<[string, Alert[], Partial<AlertGroup>, object]>([
-    ['another group', [resolved(5)], { groupKey: 'other' }, {}],
+    ['another alert', [alert(5, { site: 'b' }, 'resolved')], { groupKey: 'other' }, {}],
     ['an earlier incident', [resolved(1)], {}, {}],
     ['a truncated group', [resolved(5)], { truncatedAlerts: 3 }, {}],
     ['a group with another firing match', [resolved(5), alert(6)], {}, {}],

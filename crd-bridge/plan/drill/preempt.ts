@@ -1,31 +1,72 @@
+import { findOverlaps, type ComparedRun } from '../../../api/plan/drill/overlap.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import { findHistoryEntry } from '../lock/history.js';
-import type { DrDeps } from '../types.js';
+import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import type { CachedExecution, DrDeps } from '../types.js';
+import { readComparedRun } from './real-runs.js';
 
-/** Delay before checking that a drill has reported the cancel, or that a drill which was still starting now runs. */
+/** Delay before checking that a drill has reported the cancel, or that a run which was still starting now runs. */
 const RECHECK_MS = { accepted: 5000, notRunning: 500 };
 
+type Deps = Pick<DrDeps, 'caches' | 'cluster' | 'runs' | 'snapshots'>;
+
 /**
- * Cancels a fenced drill while a real run holds the plan (O4.6). It reads only the two locks, so the next reconcile
- * repeats it after a crash.
+ * Cancels a fenced drill while a real run holds the plan, and names the actions that its clean-up must leave (O4.6).
+ * The real run's start calls it first. It depends only on stored state, so the next reconcile repeats it after a crash.
  *
+ * @param starting the real run, if its status does not name its snapshot yet
  * @returns the requeue delay in milliseconds, or undefined for no requeue
  */
 export async function preemptDrill(
-  { caches, cluster, runs }: Pick<DrDeps, 'caches' | 'cluster' | 'runs'>,
+  deps: Deps,
   { metadata: { namespace = 'default' }, status }: DRPlan,
+  starting?: ComparedRun,
 ): Promise<number | undefined> {
-  const { currentExecution: real, currentDrill: drill, drillHistory } = status ?? {};
-  if (real === undefined || drill?.uid === undefined) return undefined;
-  const { name, uid } = drill;
+  const { caches, cluster, runs } = deps;
+  const realName = starting?.name ?? status?.currentExecution?.name;
+  const { name = '', uid } = status?.currentDrill ?? {};
+  if (realName === undefined || uid === undefined) return undefined;
+  const [drill, holder] = [
+    caches.executions.get(namespace, name),
+    caches.executions.get(namespace, realName),
+  ];
+  if (drill?.status?.snapshotRef === undefined || (starting ?? holder?.status?.snapshotRef) === undefined)
+    return RECHECK_MS.notRunning;
+  const leave = await listPositionsToLeave(
+    deps,
+    drill,
+    starting ?? (holder && (await readComparedRun(deps, holder))),
+  );
   // A revert of leftovers only cleans up, as a cancelled drill would.
-  if (findHistoryEntry(drillHistory, uid)?.operationType === 'Revert') return undefined;
-  if (caches.executions.get(namespace, name)?.status?.cancelRequest !== undefined) return undefined;
+  const isCleaningUp = drill.spec.operationType === 'Revert' || drill.status.cancelRequest !== undefined;
+  if (isCleaningUp && leave.length === 0) return undefined;
   const sent = await runs.signalCancel(runWorkflowId({ cluster, namespace, name, uid }), {
     via: 'Preemption',
-    reason: `execution "${real.name}" of the same plan has started`,
-    requestedBy: `DRPlanExecution ${namespace}/${real.name}`,
+    reason: `execution "${realName}" of the same plan has started`,
+    requestedBy: `DRPlanExecution ${namespace}/${realName}`,
+    ...(leave.length > 0 && { leave }),
   });
-  return RECHECK_MS[sent];
+  return isCleaningUp && sent === 'accepted' ? undefined : RECHECK_MS[sent];
 }
+
+async function listPositionsToLeave(
+  deps: Deps,
+  drill: CachedExecution,
+  real: ComparedRun | undefined,
+): Promise<string[]> {
+  const own = await readComparedRun(deps, drill);
+  const actions = listPlacedActions(drill.status?.stageStatuses ?? []);
+  const shared = own && real && new Set(findOverlaps(own, real).map(({ position }) => position));
+  const isRevert = drill.spec.operationType === 'Revert';
+  return actions
+    .filter(
+      ({ position, status }) => shared?.has(position) !== false && !(isRevert && status.phase === 'Skipped'),
+    )
+    .map(({ position }) => position);
+}
+
+/** The UIDs of the drills whose objects may still exist. */
+export const listUncleanedDrills = ({ status }: DRPlan): string[] =>
+  (status?.drillHistory ?? []).flatMap(({ uid, cleanedUp }) =>
+    uid !== undefined && (cleanedUp === false || uid === status?.currentDrill?.uid) ? [uid] : [],
+  );

@@ -1,9 +1,11 @@
 /** The result of a fenced drill in the status of its execution (O4.7, O4.8). */
 import { countDrillCoverage } from '../../../api/plan/drill/fenced.js';
-import type { DrillRecord, DRPlanExecutionStatus } from '../../../api/plan/types.js';
+import type { DrillRecord, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
-import type { CleanUpResult } from '../../../workflows/plan/contract-updates.js';
+import type { CleanUpResult, FinishUpdate } from '../../../workflows/plan/contract-updates.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
+import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
+import { listIrreversiblePositions, listUnrevertedPositions } from '../../../api/plan/undo/undo.js';
 
 const CLEANED_UP = 'CleanedUp';
 
@@ -25,10 +27,10 @@ export function withDrillResult(
   reported: CleanUpResult | undefined,
 ): DRPlanExecutionStatus {
   if (!isFencedDrill(status)) return status;
-  const { stageStatuses = [], undone, observedGeneration, completionTime = '' } = status;
+  const { stageStatuses = [], observedGeneration, completionTime = '' } = status;
   const result: CleanUpResult =
     reported ??
-    (hasEffects(stageStatuses, undone)
+    (hasEffects(status)
       ? {
           reason: 'DrillLeftovers',
           message: 'the run ended before its clean-up; revert this execution to clean up',
@@ -36,7 +38,10 @@ export function withDrillResult(
       : { reason: 'Undone', message: 'the drill changed nothing' });
   const condition = {
     type: CLEANED_UP,
-    status: result.reason === 'DrillLeftovers' ? ('False' as const) : ('True' as const),
+    status:
+      result.reason === 'DrillLeftovers' || result.reason === 'LeftToParent'
+        ? ('False' as const)
+        : ('True' as const),
     ...result,
     ...(observedGeneration !== undefined && { observedGeneration }),
   };
@@ -47,10 +52,43 @@ export function withDrillResult(
   };
 }
 
+export const cleanUpReasonOf = (status: DRPlanExecutionStatus | undefined): string | undefined =>
+  findCondition(status?.conditions, CLEANED_UP)?.reason;
+
+/** Whether an undo has left nothing but requests without a rollback. */
+export const hasLeftOnlyRequests = (undo: readonly StageStatus[] = []): boolean =>
+  undo.every(
+    (stage, index) =>
+      listIrreversiblePositions(index, stage).length === listUnrevertedPositions(index, stage).length,
+  );
+
+/** Records the result of the revert with which a parent has cleaned up a nested drill. */
+export function withParentCleanUp(
+  conditions: DRPlanExecutionStatus['conditions'],
+  {
+    phase,
+    message,
+    unreverted = [],
+    completionTime,
+  }: Pick<FinishUpdate, 'phase' | 'message' | 'unreverted' | 'completionTime'>,
+  undo: readonly StageStatus[],
+): DRPlanExecutionStatus['conditions'] {
+  if (cleanUpReasonOf({ conditions }) !== 'LeftToParent') return conditions;
+  const result =
+    phase === 'Succeeded' && hasLeftOnlyRequests(undo)
+      ? ({ status: 'True', reason: unreverted.length === 0 ? 'Undone' : 'RequestsNotUndone' } as const)
+      : ({ status: 'False', reason: 'DrillLeftovers' } as const);
+  return setCondition(conditions, { type: CLEANED_UP, ...result, message }, completionTime);
+}
+
 /** The fields that a finished drill adds to its row in the plan's history. Empty for other executions. */
 export const drillRecordOf = (
   status: DRPlanExecutionStatus | undefined,
-): Pick<DrillRecord, 'cleanedUp' | 'coverage'> =>
+): Pick<DrillRecord, 'cleanedUp' | 'coverage' | 'ranNothing'> =>
   status?.drillCoverage === undefined
     ? {}
-    : { cleanedUp: !hasDrillLeftovers(status), coverage: status.drillCoverage };
+    : {
+        cleanedUp: !hasDrillLeftovers(status),
+        coverage: status.drillCoverage,
+        ...(status.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),
+      };

@@ -52,6 +52,8 @@ export function findBlockingHolder(
   execution: ExecutionIdentity,
 ): ObjectReference | undefined {
   if (holdsPlanLock(status, execution)) return undefined;
+  // Like a drill's own clean-up, the revert of one can run beside a real run.
+  if (execution.isFenced === true && execution.operation === 'Revert') return status?.currentDrill;
   return status?.currentExecution ?? (execution.isFenced === true ? status?.currentDrill : undefined);
 }
 
@@ -114,7 +116,10 @@ export function displaceHolder(
 }
 
 /** How an execution ended. */
-export interface ExecutionEnd extends Pick<DrillRecord, 'cleanedUp' | 'coverage' | 'measured'> {
+export interface ExecutionEnd extends Pick<
+  DrillRecord,
+  'cleanedUp' | 'coverage' | 'ranNothing' | 'measured'
+> {
   phase: 'Succeeded' | 'Failed' | 'Cancelled';
   startTime?: string;
   completionTime: string;
@@ -192,12 +197,14 @@ function recordDrillEnd(
   end: ExecutionEnd,
 ): DRPlanStatus {
   const next = updateDrillLock(status, (view) => recordEndOnPlan(view, execution, end));
-  const { phase, cleanedUp, coverage } = end;
+  const { phase, cleanedUp, coverage, ranNothing } = end;
   const reverted =
     phase === 'Succeeded' ? findHistoryEntry(next.drillHistory, execution.uid)?.revertOf : undefined;
   const drillHistory = (next.drillHistory ?? []).map((row) => {
     if (reverted !== undefined && row.uid === reverted) return { ...row, cleanedUp: true };
-    return row.uid === execution.uid && coverage !== undefined ? { cleanedUp, coverage, ...row } : row;
+    return row.uid === execution.uid && coverage !== undefined
+      ? { cleanedUp, coverage, ...(ranNothing && { ranNothing }), ...row }
+      : row;
   });
   return { ...next, drillHistory };
 }

@@ -56,7 +56,11 @@ export async function pollNestedExecute(
   const created = await objects.create(task, {
     name,
     key,
-    spec: { ...spec, ...(rerun !== undefined && { rerun }) },
+    ...(await objects.adaptToDrill({
+      task,
+      action,
+      spec: { ...spec, ...(rerun !== undefined && { rerun }) },
+    })),
   });
   return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
 }

@@ -8,7 +8,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { labelValue, positionLabel, runWorkflowId } from '../../../api/plan/naming.js';
 import type { Nesting } from '../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
@@ -26,16 +26,16 @@ import { authorizeNestedExecution } from './permission.js';
 import type { NestedPermission, NestedPermissionDeps } from './permission.js';
 import { listSuperseded } from '../preemption/family.js';
 import { checkPreempted } from '../start/checks.js';
+import { adaptToDrill, type NestedSpec } from './drill.js';
 
 export type NestedDeps = Pick<DrDeps, 'writer' | 'runs' | 'log' | 'cluster' | 'sealer' | 'tracing'> &
   NestedPermissionDeps & { verifier: CallerVerifier; actionRuns: ActionRuns };
 
 /** A request to create a nested execution. */
-export interface NestedRequest {
+export interface NestedRequest extends NestedSpec {
   name: string;
   /** From `idempotencyKey`. An execution with this name belongs to the action only if it carries this key. */
   key: string;
-  spec: DRPlanExecutionSpec;
 }
 
 /**
@@ -45,6 +45,7 @@ export interface NestedObjects {
   find(run: Pick<RunIdentity, 'namespace'>, name: string): Promise<CachedExecution | undefined>;
   /** Creates the execution, owned by the parent execution, or returns the reason why it cannot be created. */
   create(task: ActionTask, request: NestedRequest): Promise<CachedExecution | Refusal>;
+  adaptToDrill(request: Parameters<typeof adaptToDrill>[1]): Promise<NestedSpec>;
   /** Requests cancellation. Idempotent. With `force`, a rollback in progress is aborted too. */
   cancel(run: RunIdentity, execution: CachedExecution, options: { force: boolean }): Promise<void>;
   /** Whether the run of a deleted execution is still open. With `stop`, also signals the run to cancel. */
@@ -74,6 +75,7 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
 
   return {
     find,
+    adaptToDrill: (request) => adaptToDrill(deps, request),
     async create(task, request) {
       const { run } = task;
       const parent = await find(run, run.name);
@@ -193,7 +195,7 @@ export function buildNesting({ run, at }: Pick<ActionTask, 'run' | 'at'>): Nesti
 
 function buildNestedExecution(
   task: ActionTask,
-  { name, key, spec }: NestedRequest,
+  { name, key, spec, nesting }: NestedRequest,
   { stamps }: NestedPermission,
   traceContext: TraceContext | undefined,
 ): KubeObject {
@@ -211,7 +213,7 @@ function buildNestedExecution(
       },
       annotations: {
         [ANNOTATIONS.key]: key,
-        [ANNOTATIONS.nestedIn]: JSON.stringify(buildNesting(task)),
+        [ANNOTATIONS.nestedIn]: JSON.stringify({ ...buildNesting(task), ...nesting }),
         ...stamps,
         ...(traceContext !== undefined && { [ANNOTATIONS.traceparent]: traceContext.traceparent }),
         // Nested executions inherit the parent's requester.

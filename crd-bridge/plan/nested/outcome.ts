@@ -5,6 +5,8 @@ import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract-bridge.js';
 import { findCondition } from '../../core/conditions.js';
+import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
+import { listRunWaits } from '../../../api/plan/view/waits.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 
@@ -27,6 +29,7 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
   const progress = status?.summary?.progress;
   const progressing = findCondition(status?.conditions, 'Progressing');
   const unreachable = status?.unreachable?.[0];
+  const [wait] = listRunWaits(execution);
   const parts = [
     `${formatNestedExecution(execution)} is ${status?.phase ?? 'Pending'}${progress === undefined ? '' : ` (${progress} actions)`}`,
     unreachable === undefined ? '' : describeUnreachable(unreachable),
@@ -36,10 +39,15 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
     pendingApprovals(status?.stageStatuses ?? []).length > 0
       ? `it is waiting for approval: drover approve ${metadata.name}`
       : '',
+    // The parent reports a change only if this message differs.
+    wait === undefined ? '' : `it has needed a user since ${wait.since}`,
   ];
   return {
     kind: 'waiting',
-    ref: nestedExecutionRef(execution),
+    ref: {
+      ...nestedExecutionRef(execution),
+      ...(wait && { waitingFor: wait.kind, waitingSince: wait.since }),
+    },
     message: parts.filter((part) => part !== '').join('; '),
     ...(unreachable !== undefined && { unreachable }),
   };
@@ -48,7 +56,12 @@ export function nestedWaitingState(execution: DRPlanExecution): NestedState {
 /** Builds the action outcome for a finished Execute. */
 export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome {
   const { status, metadata } = execution;
-  const outputs = { planExecutionRef: nestedExecutionRef(execution) };
+  const planExecutionRef = {
+    ...nestedExecutionRef(execution),
+    ...(status?.drillCoverage && { coverage: status.drillCoverage }),
+    ...(status?.phase === 'Succeeded' && !hasDoneWork(status.stageStatuses ?? []) && { ranNothing: true }),
+  };
+  const outputs = { planExecutionRef };
   if (status?.phase === 'Succeeded') {
     return { phase: 'Succeeded', message: `${formatNestedExecution(execution)} succeeded`, outputs };
   }
@@ -64,7 +77,7 @@ export function nestedExecuteOutcome(execution: DRPlanExecution): NestedOutcome 
     reason: cancelled ? 'PlanCancelled' : neverRan ? (status?.reason ?? 'PlanFailed') : 'PlanFailed',
     message: `${formatNestedExecution(execution)} ${cancelled ? `was cancelled${by === undefined ? '' : ` by ${by}`}` : 'failed'}: ${why}; ${describeCommandHint(metadata)}`,
     outputs,
-    effect: hasEffects(status?.stageStatuses, status?.undone) ? 'Done' : 'None',
+    effect: hasEffects(status) ? 'Done' : 'None',
   };
 }
 

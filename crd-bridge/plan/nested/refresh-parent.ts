@@ -7,6 +7,7 @@ import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/con
 import { findCondition } from '../../core/conditions.js';
 import { executionLogFields } from '../log-fields.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { listRunWaits } from '../../../api/plan/view/waits.js';
 
 /** On startup, only executions that ended within this period trigger a refresh signal. */
 const RECENT_MS = 3_600_000;
@@ -62,11 +63,13 @@ function isRelevantChange(change: Change<CachedExecution>): boolean {
 }
 
 /** The fields of a nested execution that the waiting action displays, excluding progress. */
-function stateFingerprint({ status, metadata }: CachedExecution): string {
+function stateFingerprint(execution: CachedExecution): string {
+  const { status, metadata } = execution;
   const progressing = findCondition(status?.conditions, 'Progressing');
   return JSON.stringify([
     metadata.uid,
     status?.phase,
+    status?.waitingFor && listRunWaits(execution)[0]?.since,
     progressing?.status === 'False' && progressing.reason !== 'Unreachable' ? progressing.reason : '',
   ]);
 }

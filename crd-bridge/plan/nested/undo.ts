@@ -1,4 +1,4 @@
-import { hasEffects } from '../../../api/plan/undo/effects.js';
+import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -15,7 +15,7 @@ import {
   nestedExecutionRef,
   nestedWaitingState,
 } from './outcome.js';
-import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
+import { cleanUpReasonOf, hasDrillLeftovers, hasLeftOnlyRequests, isFencedDrill } from '../drill/result.js';
 
 /** The progress or result of undoing one nested execution. */
 type UndoResult =
@@ -26,6 +26,8 @@ type UndoResult =
   | { kind: 'already'; message: string }
   | { kind: 'undone'; message: string; revert: DRPlanExecution }
   | { kind: 'partly'; message: string }
+  /** A drill has undone all but its requests without a rollback. */
+  | { kind: 'irreversible'; message: string }
   | { kind: 'gone'; message: string };
 
 /**
@@ -59,7 +61,10 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
     // Earlier rounds that failed may never have created an execution.
     const recorded = forward?.outputs?.planExecutionRef?.name === name;
     const lost = round === lastRound(request) && forward?.effect === 'Done' && forward.outputs === undefined;
-    if (!recorded && !lost) return { kind: 'nothing' };
+    // The action was running at the time of a backup that lacks its execution.
+    const unobserved =
+      round === lastRound(request) && run.target?.origin !== undefined && forward?.effect === undefined;
+    if (!recorded && !lost && !unobserved) return { kind: 'nothing' };
     const message = `execution "${name}" no longer exists, so its changes cannot be undone automatically`;
     return { kind: 'gone', message };
   }
@@ -69,12 +74,8 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
   }
   const own = await findRevert(objects, request, round);
   if (own.revert === undefined) {
-    if (nested.status?.revertedBy !== undefined) {
-      const by = nested.status.revertedBy.name;
-      return { kind: 'already', message: `${formatNestedExecution(nested)} was reverted by "${by}"` };
-    }
-    if (isFencedDrill(nested.status) && !hasDrillLeftovers(nested.status)) return { kind: 'nothing' };
-    if (!hasEffects(nested.status?.stageStatuses, nested.status?.undone)) return { kind: 'nothing' };
+    const settled = findEarlierUndo(nested, request);
+    if (settled !== undefined) return settled;
     if (stop) {
       return {
         kind: 'state',
@@ -94,6 +95,24 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
     return { kind: 'state', state: nestedWaitingState(own.revert) };
   }
   return evaluateRevert(nested, own.revert);
+}
+
+/** Returns the result for an execution that needs no revert. */
+function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoResult | undefined {
+  const { status } = nested;
+  if (task.run.target?.undoUnknown === true && listUnobservedPositions(status).length > 0) return undefined;
+  const subject = formatNestedExecution(nested);
+  if (cleanUpReasonOf(status) === 'RequestsNotUndone')
+    return { kind: 'irreversible', message: `${subject} sent requests without a rollback` };
+  if (status?.revertedBy !== undefined) {
+    const full = findCondition(status.conditions, 'FullyReverted');
+    return full?.status === 'False'
+      ? { kind: 'partly', message: `${subject} was partially reverted: ${full.message}` }
+      : { kind: 'already', message: `${subject} was reverted by "${status.revertedBy.name}"` };
+  }
+  return (isFencedDrill(status) && !hasDrillLeftovers(status)) || !hasEffects(status)
+    ? { kind: 'nothing' }
+    : undefined;
 }
 
 async function findRevert(
@@ -116,7 +135,12 @@ function buildRevertSpec(nested: DRPlanExecution, { task }: NestedTask): DRPlanE
     planRef: nested.spec.planRef,
     operationType: 'Revert',
     revertExecutionRef: nested.metadata.name,
-    runMode: task.run.runMode as NonNullable<DRPlanExecutionSpec['runMode']>,
+    // An unfenced drill may have started a real run.
+    runMode:
+      task.run.runMode === 'Drill'
+        ? nested.spec.runMode
+        : (task.run.runMode as DRPlanExecutionSpec['runMode']),
+    undoUnknown: task.run.target?.undoUnknown,
   };
 }
 
@@ -127,7 +151,10 @@ function evaluateRevert(nested: DRPlanExecution, revert: DRPlanExecution): UndoR
     const full = findCondition(revert.status?.conditions, 'FullyReverted');
     return full?.status === 'False'
       ? {
-          kind: 'partly',
+          kind:
+            isFencedDrill(nested.status) && hasLeftOnlyRequests(revert.status?.stageStatuses)
+              ? 'irreversible'
+              : 'partly',
           message: `${formatNestedExecution(nested)} was partially reverted: ${full.message}`,
         }
       : {
@@ -159,6 +186,8 @@ function combineUndoResults(results: readonly Exclude<UndoResult, { kind: 'state
   if (gone.length > 0) return skipped('ExecutionGone', gone.join('; '));
   const partly = messages('partly');
   if (partly.length > 0) return skipped('NotFullyReverted', partly.join('; '));
+  const irreversible = messages('irreversible');
+  if (irreversible.length > 0) return skipped('NoRollback', irreversible.join('; '));
   const last = results.find((end) => end.kind === 'undone');
   if (last !== undefined) {
     return {

@@ -73,7 +73,7 @@ describe('the events of a run [O8.6]', () => {
     expect(occurrencesOf(RUNNING, waiting(failed(0)))).toEqual([
       {
         event: 'RunWaiting',
-        key: 'failure/0/0/0',
+        key: 'failure/0/0/0/0',
         summary:
           'Planned run ns/e of plan p waits for a retry, skip or abort: action "a" failed with Timeout',
       },
@@ -104,7 +104,13 @@ describe('the events of a run [O8.6]', () => {
     expect(eventsOf({ ...RUNNING, ...rto('OnTrack') }, rto('AtRisk'))).toEqual(['ObjectiveAtRisk']);
     expect(eventsOf({ ...RUNNING, ...rto('AtRisk') }, rto('Missed'))).toEqual(['ObjectiveMissed']);
     const conditions = [
-      { type: 'CleanedUp', status: 'False' as const, reason: '', message: '', lastTransitionTime: '' },
+      {
+        type: 'CleanedUp',
+        status: 'False' as const,
+        reason: 'DrillLeftovers',
+        message: '',
+        lastTransitionTime: '',
+      },
     ];
     expect(eventsOf(RUNNING, { phase: 'Failed', conditions })).toEqual(['DrillLeftovers', 'RunFailed']);
   });

@@ -6,19 +6,15 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import { cutText, printable } from '../../../api/core/text.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import type { NotificationEvent } from '../../../api/plan/schema/notifications.js';
-import {
-  failureRoundOf,
-  isWaitingAfterFailure,
-  listFailedActions,
-} from '../../../api/plan/steering/targets.js';
-import { findActivePause } from '../../../api/plan/steering/waiting.js';
+import { listWaitingWorkflows, listFailedActions } from '../../../api/plan/steering/targets.js';
+import { findActivePause, listNestedWaits } from '../../../api/plan/steering/waiting.js';
 import type {
   DRPlan,
   DRPlanExecution,
   DRPlanExecutionStatus,
   DRPlanStatus,
 } from '../../../api/plan/types.js';
-import { hasDrillLeftovers } from '../drill/result.js';
+import { cleanUpReasonOf } from '../drill/result.js';
 import { listObjectiveEvents } from '../objectives/events.js';
 import { findReadinessEvent } from '../readiness/projection.js';
 import { ABANDONED_REASON } from '../start/checks.js';
@@ -63,7 +59,7 @@ export function listRunOccurrences(execution: DRPlanExecution, after: DRPlanExec
   if (wait !== undefined) add('RunWaiting', wait.key, ` ${wait.text}`);
   for (const { reason, key = '', message } of listObjectiveEvents(before, after))
     add(reason === 'ObjectiveAtRisk' ? reason : 'ObjectiveMissed', key, `: ${message}`);
-  if (hasDrillLeftovers(after))
+  if (cleanUpReasonOf(after) === 'DrillLeftovers')
     add('DrillLeftovers', '', ` has not cleaned up; run "drover revert ${metadata.name}"`);
   if (after.phase === 'Succeeded') add('RunSucceeded', '', ` has succeeded${describeRecovery(after)}`);
   if (after.phase === 'Cancelled') add('RunCancelled', '', ` was cancelled (${after.reason})`);
@@ -79,13 +75,10 @@ function describeRecovery({ objectives }: DRPlanExecutionStatus): string {
   return measured === undefined ? '' : `; it recovered in ${measured} (RTO ${target})`;
 }
 
-const listWorkflows = ({ stageStatuses = [] }: DRPlanExecutionStatus) =>
-  stageStatuses.flatMap(({ workflowExecutions = [] }, s) =>
-    workflowExecutions.map((workflow, w) => ({ workflow, at: `${s}/${w}` })),
-  );
-
 function describeFailure(status: DRPlanExecutionStatus): string {
-  const [first] = listWorkflows(status).flatMap(({ workflow }) => listFailedActions(workflow));
+  const [first] = (status.stageStatuses ?? [])
+    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
+    .flatMap(listFailedActions);
   return first === undefined ? '' : `: action "${first.name}" failed with ${first.reason}`;
 }
 
@@ -106,13 +99,15 @@ function listWaits({ spec }: DRPlanExecution, status: DRPlanExecutionStatus): Wa
     case 'Proposal':
       return [{ key: 'proposal', text: `is proposed and waits for approval${withReason(spec.reason)}` }];
     case 'Failure':
-      return listWorkflows(status)
-        .filter(({ workflow }) => isWaitingAfterFailure(workflow))
-        .map(({ workflow, at }) => {
-          const failed = listFailedActions(workflow);
-          const text = `waits for a retry, skip or abort: action "${failed[0]?.name}" failed with ${failed[0]?.reason}`;
-          return { key: `failure/${at}/${failureRoundOf(failed)}`, text };
-        });
+      return listWaitingWorkflows(status.stageStatuses ?? []).map(({ cause: { at, round, action } }) => ({
+        key: `failure/${at}/${round}`,
+        text: `waits for a retry, skip or abort: action "${action.name}" failed with ${action.reason}`,
+      }));
+    case 'Nested':
+      return listNestedWaits(status.stageStatuses ?? []).map(({ step, since, message }) => ({
+        key: `nested/${step}/${since}`,
+        text: `waits: ${message}`,
+      }));
     case 'Approval':
       return pendingApprovals(status.stageStatuses ?? []).map(({ at, action }) => ({
         key: `approval/${at}/${action.startTime}`,

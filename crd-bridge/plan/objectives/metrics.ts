@@ -7,6 +7,7 @@ import { createHistogram } from '../../../runtime/histogram.js';
 import { createCallbackGauge } from '../../core/callback-gauge.js';
 import { findCondition } from '../../core/conditions.js';
 import { OBJECTIVE_MET } from './projection.js';
+import { isTerminalExecution } from '../../../api/core/phase.js';
 
 export interface ObjectiveMetrics {
   /** Records what a status write has decided. */
@@ -46,7 +47,7 @@ export function createObjectiveMetrics(
     for (const mode of RUN_MODES) for (const state of RUNNING_STATES) yield [{ run_mode: mode, state }, 0];
     for (const { spec, status } of listLive()) {
       const rto = status?.objectives?.rto;
-      if (rto !== undefined && rto.measured === undefined)
+      if (rto !== undefined && rto.measured === undefined && RUNNING_STATES.includes(rto.state))
         yield [{ run_mode: spec.runMode ?? 'Planned', state: rto.state }, 1];
     }
   });
@@ -62,5 +63,8 @@ export function createObjectiveMetrics(
   };
 }
 
+/** A run counts once it has ended, because a rollback can still take its recovery back. */
 const resultOf = (status: DRPlanExecutionStatus | undefined): string | undefined =>
-  RESULTS.find((result) => result === findCondition(status?.conditions, OBJECTIVE_MET)?.reason);
+  !isTerminalExecution(status?.phase) || status?.objectives?.rto?.state === 'NotMeasured'
+    ? undefined
+    : RESULTS.find((result) => result === findCondition(status?.conditions, OBJECTIVE_MET)?.reason);

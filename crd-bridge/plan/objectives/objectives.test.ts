@@ -74,12 +74,13 @@ describe('the clock [O6.1]', () => {
   });
 
   it('counts a stage whose condition was false as ended, but not one that a failure skipped', () => {
-    const ended = (more: Partial<StageStatus>): string =>
+    const ended = (more: Partial<StageStatus>, before = [stage('z', 0, 8)]): string =>
       project({
         phase: 'Failed',
-        stageStatuses: [{ name: 'a', phase: 'Skipped', completionTime: at(9), ...more }],
+        stageStatuses: [...before, { name: 'a', phase: 'Skipped', completionTime: at(9), ...more }],
       }).verdict;
     expect(ended({ reason: 'WhenFalse', startTime: at(8) })).toBe('True ObjectivesMet');
+    expect(ended({ reason: 'WhenFalse', startTime: at(8) }, [])).toBe('Unknown NothingRan');
     expect(ended({ reason: 'DependencyFailed' })).toBe('False NotRecovered');
     expect(ended({ reason: 'Cancelled', startTime: at(8) })).toBe('False NotRecovered');
   });

@@ -1,12 +1,13 @@
 /** Adds the objectives and the condition `ObjectiveMet` to an execution's status (O6.2). */
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { findRecoveryTime, measureObjectives } from '../../../api/plan/objectives/measure.js';
+import { measureObjectives } from '../../../api/plan/objectives/measure.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
 import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import { applyFinish } from '../status/projection.js';
+import { findRecovery } from '../../../api/plan/objectives/recovery.js';
 
 export const OBJECTIVE_MET = 'ObjectiveMet';
 
@@ -31,11 +32,21 @@ export function projectObjectives(
 }
 
 function decideVerdict({ rto, rpo }: ObjectivesStatus, status: DRPlanExecutionStatus): Verdict {
-  const hasRecovered =
-    rto === undefined
-      ? findRecoveryTime(status.stageStatuses ?? [], undefined) !== undefined
-      : rto.measured !== undefined;
-  if (!hasRecovered) {
+  const { kind } =
+    rto?.measured === undefined ? findRecovery(status, rto?.recoveredAfter) : { kind: 'recovered' };
+  if (kind === 'rolledBack')
+    return {
+      status: 'False',
+      reason: 'NotRecovered',
+      message: 'the recovery was rolled back after a later failure',
+    };
+  if (kind === 'nothingRan')
+    return {
+      status: 'Unknown',
+      reason: 'NothingRan',
+      message: 'the actions of the recovery did not run, so it has no recovery time',
+    };
+  if (kind === 'incomplete' || (rto !== undefined && rto.measured === undefined)) {
     const goal = rto?.recoveredAfter === undefined ? 'every stage' : `stage "${rto.recoveredAfter}"`;
     return isTerminalExecution(status.phase)
       ? { status: 'False', reason: 'NotRecovered', message: `the run ended before ${goal} had succeeded` }

@@ -8,7 +8,7 @@ import { mergeStageParameters } from '../../../api/plan/snapshot/snapshot.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { renderString } from '../../../api/plan/template/render.js';
 import type { ManifestRef } from '../../../api/plan/template/value-from.js';
-import { lookUpValue } from '../start/look-up-value.js';
+import { lookUpEveryValue, lookUpValue, type FoundValue } from '../start/look-up-value.js';
 import type { ResolveContext } from '../start/resolve-values.js';
 
 export type RpoStatus = NonNullable<ObjectivesStatus['rpo']>;
@@ -39,8 +39,12 @@ export async function readReplicationLag(
     timer = setTimeout(reject, LOOKUP_MS, new Error(`${FIELD}: no response within ${LOOKUP_MS / 1000}s`));
   });
   try {
-    const measured = formatMeasured(await Promise.race([lookUpLagMs(ref, snapshot, context), late]));
-    return { target, measured, state: isWithinTarget(measured, target) ? 'Met' : 'Missed' };
+    const found = await Promise.race([lookUpTimes(ref, snapshot, context), late]);
+    return compareLags(
+      found.map((one) => toLagMs(one, context.kube.now())),
+      target,
+      ref,
+    );
   } catch (error) {
     const message = printable(errorMessage(error)).replace(ADVICE_FOR_PARAMETERS, '');
     return { target, state: 'Unknown', message: cutText(message, 1000, '…') };
@@ -49,7 +53,20 @@ export async function readReplicationLag(
   }
 }
 
-async function lookUpLagMs(ref: ManifestRef, snapshot: Snapshot, context: ResolveContext): Promise<number> {
+/** Without `select`, several matches may be the parts of one service or its successive backups, so they must agree. */
+function compareLags(lags: readonly number[], target: string, { select }: ManifestRef): RpoStatus {
+  const [best, measured] = [formatMeasured(Math.min(...lags)), formatMeasured(Math.max(...lags))];
+  if (isWithinTarget(measured, target)) return { target, measured, state: 'Met' };
+  if (select === 'All' || !isWithinTarget(best, target)) return { target, measured, state: 'Missed' };
+  const message = `${FIELD}: its ${lags.length} matches are between ${best} and ${measured} old; set select to All for the worst, or to Last for the newest object`;
+  return { target, state: 'Unknown', message };
+}
+
+async function lookUpTimes(
+  ref: ManifestRef,
+  snapshot: Snapshot,
+  context: ResolveContext,
+): Promise<FoundValue[]> {
   const scope = {
     params: mergeStageParameters(snapshot).values,
     planName: snapshot.plan.name,
@@ -64,8 +81,13 @@ async function lookUpLagMs(ref: ManifestRef, snapshot: Snapshot, context: Resolv
     name: render(ref.name),
     labelSelector: render(ref.labelSelector),
   };
-  const { value, source } = await lookUpValue(rendered, context, FIELD);
-  const lagMs = context.kube.now() - (RFC_3339.test(String(value)) ? Date.parse(String(value)) : NaN);
+  return (ref.select ?? 'All') === 'All'
+    ? lookUpEveryValue(rendered, context, FIELD)
+    : [await lookUpValue(rendered, context, FIELD)];
+}
+
+function toLagMs({ value, source }: FoundValue, now: number): number {
+  const lagMs = now - (RFC_3339.test(String(value)) ? Date.parse(String(value)) : NaN);
   if (lagMs >= -MAX_SKEW_MS) return Math.max(0, lagMs);
   throw new Error(
     `${FIELD}: ${source.from} is ${formatFieldValue(value)}; must be a time in the past, such as 2026-03-01T02:00:00Z`,

@@ -21,19 +21,27 @@ export async function readObjectiveTargets(
   kube: KubeClient,
   { execution: { metadata, spec }, snapshot, account, isResumed }: StartingRun,
 ): Promise<ObjectivesStatus | undefined> {
-  const { objectives } = snapshot.plan.spec;
-  if (objectives === undefined || spec.operationType !== 'Execute' || spec.runMode === 'Preview')
-    return undefined;
-  const { rto, recoveredAfter, rpo } = objectives;
+  const targets = findTimeTarget(spec, snapshot);
+  if (targets === undefined) return undefined;
+  const rpo = snapshot.plan.spec.objectives?.rpo;
   const context = buildAccountContext(kube, snapshot, { account, executionName: metadata.name });
   const lag =
     isResumed && rpo !== undefined
       ? { target: rpo, state: 'Unknown', message: 'the bridge was interrupted while it started the run' }
       : await readReplicationLag(snapshot, context);
-  return {
-    ...(rto !== undefined && {
-      rto: { target: rto, ...(recoveredAfter !== undefined && { recoveredAfter }), state: 'OnTrack' },
-    }),
-    ...(lag !== undefined && { rpo: lag }),
-  };
+  return { ...targets, ...(lag !== undefined && { rpo: lag }) };
+}
+
+/** @returns undefined if the run has no objectives at all */
+export function findTimeTarget(
+  spec: DRPlanExecution['spec'],
+  { plan }: Snapshot,
+): ObjectivesStatus | undefined {
+  const { objectives } = plan.spec;
+  if (objectives === undefined || spec.operationType !== 'Execute' || spec.runMode === 'Preview')
+    return undefined;
+  const { rto: target, recoveredAfter } = objectives;
+  return target === undefined
+    ? {}
+    : { rto: { target, ...(recoveredAfter !== undefined && { recoveredAfter }), state: 'OnTrack' } };
 }

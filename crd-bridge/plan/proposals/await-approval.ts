@@ -21,6 +21,8 @@ import {
   openProposal,
   withProposal,
 } from './status.js';
+import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
+import { findTimeTarget } from '../objectives/targets.js';
 
 type ProposalDeps = Pick<
   DrDeps,
@@ -81,7 +83,14 @@ async function open(
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
   const state = openProposal(execution, approval, digestOf(deps, snapshot));
   if ((await claimExecution(deps, execution)) === undefined) return { kind: 'refused' };
-  const written = await writeProposal(deps, execution, (current) => current.status?.approval ?? state);
+  // Except in a fenced drill, the clock runs while the proposal waits.
+  const { rto } = (drillSpecOf(snapshot) === undefined && findTimeTarget(execution.spec, snapshot)) || {};
+  const written = await writeProposal(
+    deps,
+    execution,
+    (current) => current.status?.approval ?? state,
+    rto && { objectives: { rto } },
+  );
   if (written !== undefined) {
     deps.events.record(execution, {
       type: 'Normal',
@@ -131,13 +140,14 @@ async function writeProposal(
   { writer, caches, kube }: ProposalDeps,
   execution: CachedExecution,
   next: (current: CachedExecution) => ProposalStatus,
+  initial: CachedExecution['status'] = {},
 ): Promise<ProposalStatus | undefined> {
   const now = new Date(kube.now()).toISOString();
   const result = await writer.status(caches.executions, refOf(execution), (current) => {
     if (!isUndecidedProposal(current)) return undefined;
     const state = next(current);
     const wait = { ...describeProposal(state), generation: current.metadata.generation };
-    return withProposal(waitingStatus(current.status, wait, now), state, now);
+    return withProposal(waitingStatus({ ...initial, ...current.status }, wait, now), state, now);
   });
   return result.kind === 'written' ? result.object.status?.approval : undefined;
 }

@@ -4,17 +4,23 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { cutText } from '../../../api/core/text.js';
 import { isWithinTarget } from '../../../api/plan/objectives/measured.js';
 import type { DrillRecord } from '../../../api/plan/schema/plan.js';
-import type { ReadinessCheck } from '../../../api/plan/schema/readiness.js';
+import type { ReadinessCheck, StepCounts } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
 import { describeReplicationLag } from '../objectives/projection.js';
+import type { NestedReadiness } from './nested.js';
 import type { RpoStatus } from '../objectives/replication-lag.js';
 
 /** What an evaluation has found out. */
 export type ReadinessFacts =
   /** A run would not start. */
   | { kind: 'invalid'; refusal: Refusal }
-  | { kind: 'tried'; outcome: PreflightOutcome; rpo: RpoStatus | undefined };
+  | {
+      kind: 'tried';
+      outcome: PreflightOutcome;
+      rpo: RpoStatus | undefined;
+      nested?: readonly NestedReadiness[];
+    };
 
 type Result = [status: ReadinessCheck['status'], message: string];
 
@@ -31,6 +37,8 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
     ['PlanValid', true, checkPlanValid(facts)],
     ['ActionsAccepted', true, facts.kind === 'tried' ? checkActions(facts.outcome) : NOT_CHECKED],
     ['SurvivesOutage', true, assumeDown !== undefined && checkOutage(facts)],
+    ['NestedPlansReady', false, facts.kind === 'tried' && checkNestedPlans(facts.nested ?? [])],
+    ['NewestDrill', false, checkNewestDrill(findNewestDrill(plan))],
     ['DrillRecent', false, maxDrillAge !== undefined && checkDrillAge(lastDrill, maxDrillAge, now)],
     ['DrillWithinRTO', false, rto !== undefined && drill !== undefined && checkDrillTime(lastDrill, rto)],
     ['DataWithinRPO', false, rpo !== undefined && checkLag(facts)],
@@ -42,10 +50,51 @@ export function buildReadinessChecks(plan: DRPlan, facts: ReadinessFacts, now: n
   );
 }
 
-export const findLastSuccessfulDrill = ({ status }: DRPlan): DrillRecord | undefined =>
-  status?.drillHistory?.find(
-    ({ operationType, phase }) => operationType === 'Execute' && phase === 'Succeeded',
+/** A cancelled drill says nothing about the plan. */
+const listDecidedDrills = ({ status }: DRPlan): DrillRecord[] =>
+  (status?.drillHistory ?? []).filter(
+    ({ operationType, phase }) =>
+      operationType === 'Execute' && (phase === 'Succeeded' || phase === 'Failed'),
   );
+
+export const findNewestDrill = (plan: DRPlan): DrillRecord | undefined => listDecidedDrills(plan)[0];
+
+/** The rows of older releases have only the coverage. */
+const hasRunNothing = ({ ranNothing, coverage }: DrillRecord): boolean =>
+  ranNothing === true || coverage?.ran === 0;
+
+const findLastSuccessfulDrill = (plan: DRPlan): DrillRecord | undefined =>
+  listDecidedDrills(plan).find((drill) => drill.phase === 'Succeeded' && !hasRunNothing(drill));
+
+function checkNewestDrill(drill: DrillRecord | undefined): Result | false {
+  if (drill?.phase === 'Failed')
+    return ['False', `the newest drill, "${drill.name}", failed; fix the cause and run another`];
+  return (
+    drill !== undefined &&
+    hasRunNothing(drill) && [
+      'Unknown',
+      `the newest drill, "${drill.name}", ran no action that changes something`,
+    ]
+  );
+}
+
+function checkNestedPlans(plans: readonly NestedReadiness[]): Result | false {
+  if (plans.length === 0) return false;
+  const open = plans.filter(({ status }) => status !== 'True');
+  const status =
+    open.length === 0 ? 'True' : open.some((plan) => plan.status === 'False') ? 'False' : 'Unknown';
+  return [
+    status,
+    (open.length === 0 ? plans : open).map(({ name, message }) => `plan "${name}": ${message}`).join('; '),
+  ];
+}
+
+export const describeStepCounts = ({ passed, failed, notChecked }: StepCounts): string =>
+  `${passed} ${passed === 1 ? 'step' : 'steps'} passed, ${failed} failed, ${notChecked} not checked`;
+
+/** A worker of an older release does not count the steps. */
+export const countSteps = ({ steps, report }: Extract<PreflightOutcome, { kind: 'checked' }>): StepCounts =>
+  steps ?? { passed: report.accepted, failed: report.problems, notChecked: report.untried + report.warnings };
 
 const checkPlanValid = (facts: ReadinessFacts): Result =>
   facts.kind === 'invalid'
@@ -54,10 +103,9 @@ const checkPlanValid = (facts: ReadinessFacts): Result =>
 
 function checkActions(outcome: PreflightOutcome): Result {
   if (outcome.kind === 'failed') return ['False', `${outcome.reason}: ${outcome.message}`];
-  const { actions, problems, warnings, untried, findings: [first] = [] } = outcome.report;
+  const { actions, problems, findings: [first] = [] } = outcome.report;
   const total = `${actions} ${actions === 1 ? 'action' : 'actions'}`;
-  if (problems === 0 || first === undefined)
-    return ['True', `no problem in ${total}; ${warnings} with a warning, ${untried} not tried`];
+  if (problems === 0 || first === undefined) return ['True', describeStepCounts(countSteps(outcome))];
   const cause = `"${first.action}" (${first.at}) with ${first.reason}: ${first.message}`;
   return ['False', `${problems} of ${total} would fail${problems === 1 ? ':' : ', first'} ${cause}`];
 }
@@ -70,7 +118,8 @@ function checkOutage(facts: ReadinessFacts): Result {
 }
 
 function checkDrillAge(drill: DrillRecord | undefined, maxAge: string, now: number): Result {
-  if (drill === undefined) return ['False', 'no fenced drill in status.drillHistory has succeeded; run one'];
+  if (drill === undefined)
+    return ['False', 'no fenced drill in status.drillHistory has run actions and succeeded; run one'];
   const ageMs = now - Date.parse(drill.completionTime ?? '');
   const fact = `drill "${drill.name}" succeeded ${formatDuration(ageMs)} before this check (maxDrillAge ${maxAge})`;
   return ageMs <= (parseDuration(maxAge) ?? 0) ? ['True', fact] : ['False', `${fact}; run another`];

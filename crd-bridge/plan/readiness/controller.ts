@@ -1,3 +1,4 @@
+import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRPolicy } from '../../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import type { Cacheable, Change, Informer } from '../../../kube/informer.js';
@@ -40,6 +41,9 @@ export function createReadinessController(
       watches: [
         { connect: (queue) => void (enqueue = (key) => queue.add(key)) },
         enqueueOn(caches.plans, ({ object }) => (usesReadiness(object) ? [keyOf(object)] : [])),
+        enqueueOn(caches.plans, (change) =>
+          changesReadiness(change) ? listPlans().filter(mayNest(change.object)).map(keyOf) : [],
+        ),
         enqueueOn(caches.workflows, (change) =>
           changesSpec(change) ? listPlans().filter(usesWorkflow(change.object)).map(keyOf) : [],
         ),
@@ -52,6 +56,18 @@ export function createReadinessController(
 
 const changesSpec = (change: Change<DRWorkflow> | Change<DRPolicy>): boolean =>
   change.kind !== 'set' || change.previous?.metadata.generation !== change.object.metadata.generation;
+
+const changesReadiness = (change: Change<DRPlan>): boolean =>
+  change.kind !== 'set' ||
+  change.previous?.status?.phase !== change.object.status?.phase ||
+  (change.previous && findRecoveryReady(change.previous)?.reason) !==
+    findRecoveryReady(change.object)?.reason;
+
+const mayNest =
+  ({ metadata }: Cacheable) =>
+  (plan: DRPlan): boolean =>
+    plan.metadata.namespace === metadata.namespace &&
+    plan.status?.readiness?.checks?.some(({ name }) => name === 'NestedPlansReady') === true;
 
 const usesWorkflow =
   ({ metadata }: Cacheable) =>

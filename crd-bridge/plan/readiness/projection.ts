@@ -1,5 +1,5 @@
 /** Projects readiness results onto a plan's status (O5.3). The functions are pure. */
-import { findRecoveryReady, RECOVERY_READY } from '../../../api/plan/readiness/names.js';
+import { findRecoveryReady, isRoutineFinding, RECOVERY_READY } from '../../../api/plan/readiness/names.js';
 import { MAX_READINESS_FINDINGS } from '../../../api/plan/schema/readiness.js';
 import type { ReadinessCheck, ReadinessStatus } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
@@ -7,7 +7,7 @@ import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import type { EventNote } from '../../core/events.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
-import { buildReadinessChecks } from './checks.js';
+import { buildReadinessChecks, countSteps, describeStepCounts } from './checks.js';
 import type { ReadinessFacts } from './checks.js';
 import { findStaleTime, readRequest } from './schedule.js';
 
@@ -19,12 +19,13 @@ export function buildReadinessStatus(
   { facts, inputDigest }: { facts: ReadinessFacts; inputDigest: string },
   now: number,
 ): ReadinessStatus {
-  const report =
-    facts.kind === 'tried' && facts.outcome.kind === 'checked' ? facts.outcome.report : undefined;
+  const outcome = facts.kind === 'tried' && facts.outcome.kind === 'checked' ? facts.outcome : undefined;
+  const report = outcome?.report;
   const request = readRequest(plan);
   return {
     evaluatedAt: new Date(now).toISOString(),
     checks: buildReadinessChecks(plan, facts, now),
+    ...(outcome !== undefined && { steps: countSteps(outcome) }),
     ...(report?.findings !== undefined && { findings: report.findings.slice(0, MAX_READINESS_FINDINGS) }),
     ...(report?.outage !== undefined && { outage: report.outage }),
     inputDigest,
@@ -75,21 +76,36 @@ function decideVerdict(plan: DRPlan, now: number): Verdict {
   if (readiness === undefined) return unknown('NotEvaluated', `no result yet; ${cause}`);
   if (now >= findStaleTime(plan))
     return unknown('Stale', `no result since ${readiness.evaluatedAt}; ${cause}`);
+  return judgeResult(readiness);
+}
+
+function judgeResult(readiness: ReadinessStatus): Verdict {
+  const { steps, checks = [], findings = [] } = readiness;
+  const counts = steps === undefined ? '' : ` (${describeStepCounts(steps)})`;
   const failed = listFailedRequired(readiness);
-  if (failed.length > 0) return { status: 'False', reason: 'ChecksFailed', message: describeChecks(failed) };
-  const open = (readiness.checks ?? []).filter(({ status }) => status !== 'True');
-  if (open.some(({ required }) => required)) return unknown('NotEvaluated', describeChecks(open));
-  return {
-    status: 'True',
-    reason: open.length === 0 ? 'ChecksPassed' : 'Warnings',
-    message: open.length === 0 ? 'all checks passed' : `the required checks passed; ${describeChecks(open)}`,
-  };
+  if (failed.length > 0)
+    return { status: 'False', reason: 'ChecksFailed', message: `${describeChecks(failed)}${counts}` };
+  const open = checks.filter(({ status }) => status !== 'True');
+  if (open.some(({ required }) => required))
+    return { status: 'Unknown', reason: 'NotEvaluated', message: describeChecks(open) };
+  const warnings = findings
+    .filter((finding) => !isRoutineFinding(finding))
+    .slice(0, 1)
+    .map(({ action, at, reason, message }) => ({ name: `"${action}" (${at}) with ${reason}`, message }));
+  if (open.length + warnings.length > 0)
+    return {
+      status: 'True',
+      reason: 'Warnings',
+      message: `the required checks passed; ${describeChecks([...open, ...warnings])}${counts}`,
+    };
+  const headline = steps?.notChecked === 0 && steps.failed === 0 ? 'all checks passed' : 'no check failed';
+  return { status: 'True', reason: 'ChecksPassed', message: `${headline}${counts}` };
 }
 
 const listFailedRequired = (readiness: ReadinessStatus | undefined): ReadinessCheck[] =>
   (readiness?.checks ?? []).filter(({ required, status }) => required && status === 'False');
 
-const describeChecks = (checks: readonly ReadinessCheck[]): string =>
+const describeChecks = (checks: readonly Pick<ReadinessCheck, 'name' | 'message'>[]): string =>
   checks.map(({ name, message }) => `${name}: ${message}`).join('; ');
 
 /**

@@ -121,7 +121,8 @@ describe('RecoveryReady [O5.3]', () => {
     await evaluate(FAILED);
     expect(findRecoveryReady(world.plan())).toMatchObject({
       status: 'False',
-      message: 'ActionsAccepted: 1 of 2 actions would fail: "a" (0/0/0) with Forbidden: no',
+      message:
+        'ActionsAccepted: 1 of 2 actions would fail: "a" (0/0/0) with Forbidden: no (1 step passed, 1 failed, 1 not checked)',
     });
     expect(world.plan().status).toMatchObject({ phase: 'Ready', readiness: { findings: { length: 20 } } });
     await evaluate(PASSED);
@@ -182,7 +183,7 @@ describe('the optional checks [O5.2]', () => {
   });
   it.each([
     [[], 'Unknown', 'False Unknown Unknown'],
-    [[drill(1, { phase: 'Failed' }), drill(24, { measured: '15m0s' })], 'Met', 'True True True'],
+    [[drill(1, { phase: 'Failed' }), drill(24, { measured: '15m0s' })], 'Met', 'False True True True'],
     [
       [drill(1, { operationType: 'Revert' }), drill(25, { measured: '15m1s' })],
       'Missed',
@@ -200,7 +201,11 @@ describe('the optional checks [O5.2]', () => {
       T0,
     );
     const optional = checks.filter(({ required }) => !required);
-    expect(optional.map(({ name }) => name)).toEqual(['DrillRecent', 'DrillWithinRTO', 'DataWithinRPO']);
+    expect(optional.slice(-3).map(({ name }) => name)).toEqual([
+      'DrillRecent',
+      'DrillWithinRTO',
+      'DataWithinRPO',
+    ]);
     expect(optional.map(({ status }) => status).join(' ')).toBe(expected);
   });
 });

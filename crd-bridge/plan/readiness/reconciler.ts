@@ -10,6 +10,7 @@ import type { DrDeps } from '../types.js';
 import type { ReadinessFacts } from './checks.js';
 import { pollEvaluation, startEvaluation } from './evaluation.js';
 import type { EvaluationDeps, RunningEvaluation } from './evaluation.js';
+import { readNestedReadiness } from './nested.js';
 import { buildReadinessStatus, findReadinessEvent, projectReadiness } from './projection.js';
 import { digestReadinessInputs, findDueTime, findStaleTime } from './schedule.js';
 import { createEvaluationSlots } from './slots.js';
@@ -125,7 +126,8 @@ async function recordResult(
 ): Promise<void> {
   const before = plan.status?.readiness;
   const now = deps.kube.now();
-  const result: ReadinessStatus = buildReadinessStatus(plan, evaluation, now);
+  const facts = { ...evaluation.facts, nested: readNestedReadiness(plan, deps.caches) };
+  const result: ReadinessStatus = buildReadinessStatus(plan, { ...evaluation, facts }, now);
   const written = await deps.writer.status(deps.caches.plans, refOf(plan), (current) => {
     // Otherwise another replica was faster, or the result describes a plan that has changed.
     const isCurrent =

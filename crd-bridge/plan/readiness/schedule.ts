@@ -7,7 +7,8 @@ import type { DRPlan } from '../../../api/plan/types.js';
 import { findCondition } from '../../core/conditions.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { DrDeps } from '../types.js';
-import { findLastSuccessfulDrill } from './checks.js';
+import { findNewestDrill } from './checks.js';
+import { readNestedReadiness } from './nested.js';
 
 /** Objects that are applied together cause one evaluation. */
 const AFTER_CHANGE_MS = 5000;
@@ -27,7 +28,11 @@ export function digestReadinessInputs(plan: DRPlan, deps: Pick<DrDeps, 'caches' 
     ),
     policies: deps.policies().map(versionOf).sort(),
     run: plan.status?.executionHistory?.[0]?.uid,
-    drill: findLastSuccessfulDrill(plan)?.uid,
+    drill: findNewestDrill(plan)?.uid,
+    nested:
+      readNestedReadiness(plan, deps.caches)
+        .map(({ name, status, reason }) => `${name}/${status}/${reason}`)
+        .join() || undefined,
     request: readRequest(plan),
   };
   return sha256(canonicalJson(inputs)).slice(0, 16);

@@ -13,6 +13,7 @@ import { isAlreadyExists, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { DrDeps } from '../types.js';
 import { ensureReportKeys, type ReportKeys } from './keys.js';
+import { findNestedRuns } from '../../../api/plan/report/nested.js';
 
 export interface ReportStoreDeps extends Pick<DrDeps, 'kube' | 'isAdmitted' | 'cluster'> {
   snapshots: Pick<DrDeps['snapshots'], 'read'>;
@@ -67,7 +68,11 @@ async function buildReport(
   execution: DRPlanExecution,
   { signer, keyId }: ReportKeys,
 ): Promise<DRReport | undefined> {
+  const nested = await findNestedRuns(deps.kube, execution);
   const source: ReportSource = {
+    nested: await Promise.all(
+      nested.map(async (run) => ({ ...run, snapshot: await readSnapshot(deps, run.execution) })),
+    ),
     execution,
     snapshot: await readSnapshot(deps, execution),
     trustsStamps: deps.settings.answers.verified && deps.isAdmitted(execution.metadata.namespace ?? ''),

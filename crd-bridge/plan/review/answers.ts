@@ -40,13 +40,13 @@ export function stampAnswer(
   if (first === undefined) return { stamps, isNew: false };
   if (second !== undefined) return refuse('approve and reject were both set; set only one of them');
   const [key, decision] = first;
-  const { at, comment } = parseApprovalAnnotation(annotations[key] ?? '');
+  const { at, round, comment } = parseApprovalAnnotation(annotations[key] ?? '');
   const status = object.status as { stageStatuses?: StageStatus[] } | undefined;
   const stored = request.oldObject as unknown as DRPlanExecution | undefined;
   const pending =
     stored?.spec?.approval !== undefined && stored.status?.temporal === undefined
       ? findPendingProposal(stored, at)
-      : findPendingApproval(status?.stageStatuses ?? [], at);
+      : findPendingApproval(status?.stageStatuses ?? [], at, round);
   if ('problem' in pending) return refuse(pending.problem);
 
   const known = parseRecordedAnswers(before[approvals]);
@@ -54,6 +54,7 @@ export function stampAnswer(
   const answer: ApprovalAnswer = {
     id: randomUUID(),
     at: pending.at,
+    round: pending.round,
     decision,
     user: request.user,
     // Record only the relevant groups, because a user can be in hundreds.
@@ -75,7 +76,7 @@ export function stampAnswer(
 function findPendingProposal(
   stored: DRPlanExecution,
   at: string | undefined,
-): { at: string; state: ApprovalState } | { problem: string } {
+): { at: string; round?: undefined; state: ApprovalState } | { problem: string } {
   const { metadata, status } = stored;
   if (at !== undefined)
     return {

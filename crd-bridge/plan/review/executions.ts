@@ -2,7 +2,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
+import { ANNOTATIONS } from '../../../api/core/group.js';
 import { accountUser } from '../../../api/core/service-account.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { modeWarnings } from '../../../api/plan/order/mode-warnings.js';
@@ -19,7 +19,12 @@ import { lockHolderLogFields } from '../log-fields.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
 import { checkPlanPhase, nothingToUndo, planBusy, planInvalid, planNotFound } from '../start/plan-checks.js';
 import { findBlockingHolder } from '../lock/plan-state.js';
-import { checkTargetIsNewest, checkTargetNotTerminating, checkRevertTarget } from '../start/revert-target.js';
+import {
+  checkTargetIsNewest,
+  checkTargetNotTerminating,
+  checkRevertTarget,
+  warnAboutUnobserved,
+} from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import { resolveRequiredAccess } from './required-access.js';
@@ -38,6 +43,8 @@ import { listLockHolders } from '../lock/drill-lock.js';
 import { checkRunMode, warnAboutUnfencedDrill } from '../start/run-mode-checks.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';
 import { decidePreemption } from '../preemption/decide.js';
+import { listForEachWarnings } from '../../../api/plan/snapshot/copies.js';
+import { findTarget } from '../start/work.js';
 
 export interface ExecutionReviewDeps {
   dr: Pick<
@@ -132,8 +139,11 @@ async function reviewStart(
     (await checkRunMode(deps.dr, execution, plan));
   if (refusal !== undefined) return forbiddenResponse(refusal, warnings);
   if (execution.spec.operationType === 'Revert') {
-    const target = await checkRevert(deps, execution, plan);
-    return target === undefined ? checked : forbiddenResponse(target, warnings);
+    const target = await findTarget(deps.dr, execution);
+    const refused = checkRevert(deps, execution, plan, target);
+    return refused === undefined
+      ? { ...checked, warnings: [...warnAboutUnobserved(execution, target), ...warnings] }
+      : forbiddenResponse(refused, warnings);
   }
   const response = checkRun(deps, execution, plan);
   return {
@@ -246,18 +256,12 @@ async function checkBusy(
   }
 }
 
-async function checkRevert(
+function checkRevert(
   deps: ExecutionReviewDeps,
   revert: DRPlanExecution,
   plan: DRPlan,
-): Promise<Refusal | undefined> {
-  const { namespace } = revert.metadata;
-  const target = await deps.dr.kube.get<CachedExecution>({
-    apiVersion: API_VERSION,
-    kind: 'DRPlanExecution',
-    ...(namespace !== undefined && { namespace }),
-    name: revert.spec.revertExecutionRef ?? '',
-  });
+  target: CachedExecution | undefined,
+): Refusal | undefined {
   const refusal = checkRevertTarget(revert, target);
   if (refusal !== undefined || target === undefined) return refusal;
   const terminating = checkTargetNotTerminating(target);
@@ -269,10 +273,10 @@ async function checkRevert(
     plan.status?.executionHistory,
   );
   if (newer !== undefined) return newer;
-  const { phase, stageStatuses, undone } = target.status ?? {};
+  const { phase, stageStatuses } = target.status ?? {};
   const { problems } = resolveRevertChoices(revert.spec, stageStatuses ?? []);
   if (problems.length > 0) return problemsToRefusal(problems);
-  return phase === 'Succeeded' || hasEffects(stageStatuses, undone)
+  return phase === 'Succeeded' || hasEffects(target.status)
     ? undefined
     : nothingToUndo(target.metadata.name, phase);
 }
@@ -291,5 +295,9 @@ function checkRun({ dr }: ExecutionReviewDeps, execution: DRPlanExecution, plan:
   if (tooLarge !== undefined) return forbiddenResponse(tooLarge);
   const located = dr.snapshots.locate(snapshot);
   if (!located.ok) return forbiddenResponse(located.refusal);
-  return responseForProblems([...modeWarnings(snapshot), ...valuePlanOf(snapshot).problems]);
+  return responseForProblems([
+    ...modeWarnings(snapshot),
+    ...listForEachWarnings(snapshot),
+    ...valuePlanOf(snapshot).problems,
+  ]);
 }

@@ -4,7 +4,7 @@ import { findByPath, readJsonPath } from '../../../api/core/json-path.js';
 import type { ResolvedValue } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { ManifestRef } from '../../../api/plan/template/value-from.js';
 import type { Scalar } from '../../../api/plan/types.js';
-import type { KubeClient, KubeList } from '../../../kube/client.js';
+import type { KubeClient } from '../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
@@ -19,6 +19,9 @@ const MAX_MATCHES = 5000;
 const MAX_LISTED_MATCHES = 5;
 /** Maximum length of a value, in characters. */
 export const MAX_VALUE_CHARACTERS = 4096;
+
+/** The same for the list of `select: All`. */
+const MAX_LIST_CHARACTERS = 65_536;
 
 export interface LookupContext {
   /** A client that impersonates the run's identity. */
@@ -46,9 +49,64 @@ export async function lookUpValue(
   context: LookupContext,
   paramLabel: string,
 ): Promise<FoundValue> {
-  const object = await findObject(ref, context, paramLabel);
-  const { name, namespace, uid, resourceVersion } = object.metadata;
-  const objectLabel = `${ref.kind} "${namespace === undefined ? '' : `${namespace}/`}${name}"`;
+  if (ref.select === 'All') return toList(await lookUpEveryValue(ref, context, paramLabel), ref, paramLabel);
+  const object = await selectByAge(findObjects(ref, context, paramLabel), ref, paramLabel);
+  const found = readValues(object, ref, paramLabel);
+  // Several values are joined as kubectl prints them.
+  const value = found.length === 1 ? (found[0] as Scalar) : found.join(' ');
+  if (String(value).length > MAX_VALUE_CHARACTERS) {
+    return rejectStart(
+      'ValueInvalid',
+      `${paramLabel}: ${describeObject(object, ref)} has ${String(value).length} characters at ${ref.jsonPath}; the maximum is ${MAX_VALUE_CHARACTERS}`,
+    );
+  }
+  return { value, source: sourceOf(object, ref) };
+}
+
+/** Reads every value of every match, in the order of their names. It throws if one of them has no value. */
+export async function lookUpEveryValue(
+  ref: ManifestRef,
+  context: LookupContext,
+  paramLabel: string,
+): Promise<FoundValue[]> {
+  const values: FoundValue[] = [];
+  for await (const page of findObjects(ref, context, paramLabel)) {
+    for (const object of page)
+      values.push(
+        ...readValues(object, ref, paramLabel).map((value) => ({ value, source: sourceOf(object, ref) })),
+      );
+  }
+  return values.length > 0 ? values : rejectNoMatch(ref, paramLabel);
+}
+
+function toList(found: readonly FoundValue[], ref: ManifestRef, paramLabel: string): FoundValue {
+  const value = JSON.stringify([...new Set(found.map((one) => one.value))]);
+  if (value.length > MAX_LIST_CHARACTERS)
+    return rejectStart(
+      'ValueInvalid',
+      `${paramLabel}: the ${found.length} values have ${value.length} characters; the maximum is ${MAX_LIST_CHARACTERS}`,
+    );
+  const from = `${ref.apiVersion} ${describeSelection(ref)} ${ref.jsonPath}`;
+  return { value, source: (ref.name ? found[0]?.source : undefined) ?? { from } };
+}
+
+const describeObject = ({ metadata: { name, namespace } }: KubeObject, { kind }: ManifestRef): string =>
+  `${kind} "${namespace === undefined ? '' : `${namespace}/`}${name}"`;
+
+const describeSelection = ({ kind, labelSelector = '', namespace = '' }: ManifestRef): string =>
+  `${kind}s${labelSelector === '' ? '' : ` with ${labelSelector}`} in namespace "${namespace}"`;
+
+const rejectNoMatch = (ref: ManifestRef, paramLabel: string): never =>
+  rejectStart('ValueNotFound', `${paramLabel}: ${describeSelection(ref)}: none found; nothing was started`);
+
+const sourceOf = (object: KubeObject, ref: ManifestRef): FoundValue['source'] => ({
+  from: `${ref.apiVersion} ${describeObject(object, ref)} ${ref.jsonPath}`,
+  uid: object.metadata.uid,
+  resourceVersion: object.metadata.resourceVersion,
+});
+
+function readValues(object: KubeObject, ref: ManifestRef, paramLabel: string): Scalar[] {
+  const objectLabel = describeObject(object, ref);
   const path = readJsonPath(ref.jsonPath);
   if (!path.ok) return rejectStart('InvalidField', `${paramLabel}: jsonPath ${path.problem}`);
   const found = findByPath(path.steps, object).filter((value) => value !== undefined && value !== null);
@@ -64,25 +122,15 @@ export async function lookUpValue(
       `${paramLabel}: ${objectLabel} has an object or a list at ${ref.jsonPath}, not a single value; select one of its fields`,
     );
   }
-  // Several values are joined as kubectl prints them.
-  const value = found.length === 1 ? (found[0] as Scalar) : found.map(String).join(' ');
-  if (String(value).length > MAX_VALUE_CHARACTERS) {
-    return rejectStart(
-      'ValueInvalid',
-      `${paramLabel}: ${objectLabel} has ${String(value).length} characters at ${ref.jsonPath}; the maximum is ${MAX_VALUE_CHARACTERS}`,
-    );
-  }
-  return {
-    value,
-    source: {
-      from: `${ref.apiVersion} ${objectLabel} ${ref.jsonPath}`,
-      ...(uid !== undefined && { uid }),
-      ...(resourceVersion !== undefined && { resourceVersion }),
-    },
-  };
+  return found as Scalar[];
 }
 
-async function findObject(ref: ManifestRef, context: LookupContext, paramLabel: string): Promise<KubeObject> {
+/** Yields the object that a reference names, or each page of those that it selects. */
+async function* findObjects(
+  ref: ManifestRef,
+  context: LookupContext,
+  paramLabel: string,
+): AsyncGenerator<KubeObject[], void, void> {
   const { apiVersion, kind, name = '', namespace = '', labelSelector = '' } = ref;
   // Always rejected, because the Secret's value would be stored in the snapshot.
   if (kind.toLowerCase() === 'secret')
@@ -93,15 +141,23 @@ async function findObject(ref: ManifestRef, context: LookupContext, paramLabel: 
     const scope = namespaced ? { namespace } : {};
     if (name !== '') {
       const object = await context.kube.get({ apiVersion, kind, name, ...scope });
-      if (object !== undefined) return object;
+      if (object !== undefined) return yield [object];
       return rejectStart(
         'ValueNotFound',
         `${paramLabel}: there is no ${kind} "${name}" ${namespaced ? where : ''}; create it, or set the parameter in the execution`,
       );
     }
-    const what = `${paramLabel}: ${labelSelector === '' ? `${kind}s` : `${kind}s with ${labelSelector}`} ${where}`;
     const selection = { ...scope, ...(labelSelector !== '' && { labelSelector }) };
-    return await selectByAge(listPages<KubeObject>(context.kube, { apiVersion, kind }, selection), ref, what);
+    let count = 0;
+    for await (const { items } of listPages<KubeObject>(context.kube, { apiVersion, kind }, selection)) {
+      count += items.length;
+      if (count > MAX_MATCHES)
+        return rejectStart(
+          'ValueAmbiguous',
+          `${paramLabel}: ${describeSelection(ref)}: more than ${MAX_MATCHES} match; narrow labelSelector`,
+        );
+      yield items;
+    }
   } catch (error) {
     if (!(error instanceof KubeError) || isRetryable(error)) throw error;
     const reason =
@@ -123,32 +179,28 @@ async function findObject(ref: ManifestRef, context: LookupContext, paramLabel: 
  * memory at a time.
  */
 async function selectByAge(
-  pages: AsyncIterable<KubeList<KubeObject>>,
-  { select = 'Last' }: ManifestRef,
-  what: string,
+  pages: AsyncIterable<KubeObject[]>,
+  ref: ManifestRef,
+  paramLabel: string,
 ): Promise<KubeObject> {
+  const { select = 'Last' } = ref;
   const created = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? '') || 0;
   const sign = select === 'Last' ? -1 : 1;
   let first: KubeObject[] = [];
   let count = 0;
-  for await (const { items } of pages) {
+  for await (const items of pages) {
     count += items.length;
-    if (count > MAX_MATCHES) {
-      return rejectStart('ValueAmbiguous', `${what}: more than ${MAX_MATCHES} match; narrow labelSelector`);
-    }
     first = [...first, ...items]
       .sort((a, b) => sign * (created(a) - created(b) || (a.metadata.name < b.metadata.name ? -1 : 1)))
       .slice(0, MAX_LISTED_MATCHES);
   }
   const [chosen] = first;
-  if (chosen === undefined) {
-    return rejectStart('ValueNotFound', `${what}: none found; nothing was started`);
-  }
+  if (chosen === undefined) return rejectNoMatch(ref, paramLabel);
   if (select === 'Single' && count > 1) {
     const names = first.map(({ metadata }) => metadata.name);
     return rejectStart(
       'ValueAmbiguous',
-      `${what}: select is Single, but there are ${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`,
+      `${paramLabel}: ${describeSelection(ref)}: select is Single, but there are ${count}: ${names.join(', ')}${count > names.length ? ', …' : ''}`,
     );
   }
   return chosen;

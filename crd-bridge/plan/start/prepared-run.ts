@@ -106,28 +106,32 @@ async function recordRun(deps: DrDeps, toStart: RunToStart, runId: string): Prom
   const workflowId = runWorkflowId(run);
   const started = { ...run, snapshot: isLookedUp ? await findStartedSnapshot(deps, run) : run.snapshot };
   const objectives = await toStart.objectives;
+  const { changeableParams } = work;
   const plan = deps.caches.plans.get(run.plan.namespace, run.plan.name);
   const result = await deps.writer.status(deps.caches.executions, refOf(execution), ({ status, metadata }) =>
     // Another replica was faster, and its status is newer.
     status?.temporal !== undefined || isTerminalExecution(status?.phase)
       ? undefined
       : withReportExpected(
-          startedStatus(objectives === undefined ? status : { ...status, objectives }, {
-            // Use the API server's clock, so that start times order runs correctly across replicas.
-            startTime: new Date(deps.kube.now()).toISOString(),
-            generation: metadata.generation,
-            stages: work.statuses,
-            run: started,
-            temporal: {
-              workflowId,
-              runId,
-              ...(sealKey !== undefined && { sealKey }),
-              ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
-              namespaceId: deps.temporal.namespaceId,
-              namespace: deps.temporal.namespace,
+          startedStatus(
+            { ...status, ...(objectives && { objectives }), ...(changeableParams && { changeableParams }) },
+            {
+              // Use the API server's clock, so that start times order runs correctly across replicas.
+              startTime: new Date(deps.kube.now()).toISOString(),
+              generation: metadata.generation,
+              stages: work.statuses,
+              run: started,
+              temporal: {
+                workflowId,
+                runId,
+                ...(sealKey !== undefined && { sealKey }),
+                ...(deps.temporal.clusterId !== undefined && { clusterId: deps.temporal.clusterId }),
+                namespaceId: deps.temporal.namespaceId,
+                namespace: deps.temporal.namespace,
+              },
+              message: `run "${workflowId}" was started`,
             },
-            message: `run "${workflowId}" was started`,
-          }),
+          ),
           { plan, runMode: execution.spec.runMode },
         ),
   );

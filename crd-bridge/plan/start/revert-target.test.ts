@@ -152,13 +152,15 @@ describe('effects', () => {
   ];
 
   it('come from actions that succeeded or may have succeeded', () => {
-    expect(hasEffects(stages({ phase: 'Succeeded' }))).toBe(true);
-    expect(hasEffects(stages({ phase: 'Failed', effect: 'Unknown' }))).toBe(true);
-    expect(hasEffects(stages({ phase: 'Failed', effect: 'None' }, { phase: 'Skipped' }))).toBe(false);
-    expect(hasEffects(stages({ phase: 'Skipped', effect: 'Unknown' }))).toBe(true);
-    expect(hasEffects(stages({ phase: 'Skipped', effect: 'Done' }))).toBe(true);
-    expect(hasEffects(stages({ phase: 'Skipped', effect: 'None' }))).toBe(false);
-    expect(hasEffects(stages({ phase: 'Succeeded' }), ['0/0/0'])).toBe(false);
+    expect(hasEffects({ stageStatuses: stages({ phase: 'Succeeded' }) })).toBe(true);
+    expect(hasEffects({ stageStatuses: stages({ phase: 'Failed', effect: 'Unknown' }) })).toBe(true);
+    expect(
+      hasEffects({ stageStatuses: stages({ phase: 'Failed', effect: 'None' }, { phase: 'Skipped' }) }),
+    ).toBe(false);
+    expect(hasEffects({ stageStatuses: stages({ phase: 'Skipped', effect: 'Unknown' }) })).toBe(true);
+    expect(hasEffects({ stageStatuses: stages({ phase: 'Skipped', effect: 'Done' }) })).toBe(true);
+    expect(hasEffects({ stageStatuses: stages({ phase: 'Skipped', effect: 'None' }) })).toBe(false);
+    expect(hasEffects({ stageStatuses: stages({ phase: 'Succeeded' }), undone: ['0/0/0'] })).toBe(false);
     expect(hasEffects(undefined)).toBe(false);
   });
 });

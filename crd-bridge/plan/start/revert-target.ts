@@ -5,6 +5,8 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
+import { listUnobservedPositions } from '../../../api/plan/undo/effects.js';
+import { formatActions, listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
 export function checkRevertTarget(
@@ -43,7 +45,14 @@ export function checkRevertTarget(
       message: `execution "${name}" is ${status?.phase ?? 'Pending'}; cancel it or wait for it to finish`,
     };
   }
-  if (status?.revertedBy !== undefined) {
+  if (revert.spec.runMode === 'Drill' && spec.runMode !== 'Drill' && spec.runMode !== 'Preview') {
+    return {
+      reason: 'DrillNotFenced',
+      message: `spec.runMode is Drill, but execution "${name}" was a real run, so its revert would change the real targets; remove spec.runMode`,
+    };
+  }
+  const hasDoubts = revert.spec.undoUnknown === true && listUnobservedPositions(status).length > 0;
+  if (status?.revertedBy !== undefined && !hasDoubts) {
     return {
       reason: 'AlreadyReverted',
       message: `execution "${name}" was already reverted by "${status.revertedBy.name}"`,
@@ -61,6 +70,21 @@ export function checkRevertTarget(
     };
   }
   return undefined;
+}
+
+/** Undoing only the earlier actions can, for example, enable a second writer. */
+export function warnAboutUnobserved(
+  { spec }: DRPlanExecution,
+  target: DRPlanExecution | undefined,
+): string[] {
+  const positions = new Set(spec.undoUnknown === true ? [] : listUnobservedPositions(target?.status));
+  if (positions.size === 0) return [];
+  const actions = listPlacedActions(target?.status?.stageStatuses ?? []).filter(({ position }) =>
+    positions.has(position),
+  );
+  return [
+    `MayHaveRun: not undone without --undo-unknown (spec.undoUnknown), although they may have run: ${formatActions(actions)}`,
+  ];
 }
 
 /** Rejects a target that is being deleted, because its saved undo data is deleted with it. */

@@ -6,6 +6,7 @@ import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { listSuperseded } from '../preemption/family.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { RunWork } from './work.js';
+import { listUncleanedDrills } from '../drill/preempt.js';
 
 /** Builds the identity of a run that is about to start. The seal is added together with the input. */
 export function buildRunIdentity(
@@ -33,6 +34,7 @@ export function buildRunIdentity(
     settings.answers.verified && isAdmitted(namespace) ? annotations?.[ANNOTATIONS.requestedBy] : undefined;
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
   const supersedes = listSuperseded(caches, execution);
+  const drills = work.fence === undefined ? listUncleanedDrills(plan) : [];
   return {
     cluster,
     namespace,
@@ -58,6 +60,7 @@ export function buildRunIdentity(
     }),
     ...(nesting !== undefined && { nesting }),
     ...(supersedes.length > 0 && { supersedes }),
+    ...(drills.length > 0 && { drills }),
     snapshot,
   };
 }

@@ -5,6 +5,8 @@ import { refuseUnlabelledNamespace } from '../../../api/plan/drill/fence.js';
 import type { DrillFence, DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { checkReadinessGate } from '../readiness/gate.js';
 import type { CachedExecution, DrDeps } from '../types.js';
+import { ANNOTATIONS } from '../../../api/core/group.js';
+import { MAX_NESTING, readNesting } from '../../../api/plan/order/nesting.js';
 
 export const MAX_CONCURRENT_PREVIEWS = 3;
 
@@ -21,7 +23,18 @@ export async function checkRunMode(
   if (runMode !== 'Drill') return checkReadinessGate(execution, plan);
   const { drill } = plan.spec;
   if (drill === undefined) return requireFence === true ? drillNotFenced(plan) : undefined;
-  return checkNoLeftovers(plan, listSiblings(deps, execution, plan)) ?? checkDrillTargets(deps, drill.fence);
+  // One drill can run a nested plan several times before it cleans up.
+  const root = findRootUid(deps, execution);
+  const others = listSiblings(deps, execution, plan).filter((one) => findRootUid(deps, one) !== root);
+  return checkNoLeftovers(plan, others) ?? checkDrillTargets(deps, drill.fence);
+}
+
+function findRootUid(deps: RunModeDeps, { metadata }: DRPlanExecution, depth = 0): string | undefined {
+  const link = readNesting(metadata.annotations?.[ANNOTATIONS.nestedIn])?.parent;
+  const parent = link && deps.caches.executions.get(metadata.namespace, link.name);
+  return parent === undefined || parent.metadata.uid !== link?.uid || depth > MAX_NESTING
+    ? metadata.uid
+    : findRootUid(deps, parent, depth + 1);
 }
 
 /** The warning for a drill that really executes its actions (O3.3). */

@@ -44,6 +44,8 @@ import type { PlanWait } from './waits.js';
 import { areWorkflowsOutdated, checkRunInputSize, findWorkSource, compileWork } from './work.js';
 import { checkRunMode } from './run-mode-checks.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
+import { preemptDrill } from '../drill/preempt.js';
+import { avoidRealRuns } from '../drill/real-runs.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -56,6 +58,8 @@ export interface ExecutionStarts {
    */
   refuse(execution: DRPlanExecution, phase: 'Failed' | 'Cancelled', refusal: Refusal): Promise<void>;
 }
+
+const REAL_START_POLL_MS = 500;
 
 /** The execution being started, and its plan. */
 interface Candidate {
@@ -207,7 +211,13 @@ async function lockAndPrepare(
 ): Promise<StartDecision> {
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
-  const work = compileWork(snapshot, target, execution.spec);
+  const compiled = compileWork(snapshot, target, execution.spec);
+  const own = { name: (target ?? execution).metadata.name, snapshot };
+  const work =
+    compiled.fence === undefined || existingMemo !== undefined
+      ? compiled
+      : await avoidRealRuns(deps, plan, own, compiled);
+  if (work === undefined) return { kind: 'wait', ms: REAL_START_POLL_MS };
   throwIfRejected(checkRunInputSize(work));
   const [stamped, outdated] = await Promise.all([
     claimExecution(deps, execution),
@@ -230,7 +240,17 @@ async function lockAndPrepare(
   const [locked] = await Promise.all([locking, storing]);
   // The plan was edited between the snapshot and the lock. Retry with the edited plan.
   if (!locked) return { kind: 'wait', ms: 0 };
-  const run = buildRunIdentity(deps, { execution, plan, identity, account, work, snapshot: located.ref });
+  const locks = deps.caches.plans.get(plan.metadata.namespace, plan.metadata.name) ?? plan;
+  if (work.fence === undefined && !isPreview(execution))
+    await preemptDrill(deps, locks, { name: identity.name, snapshot });
+  const run = buildRunIdentity(deps, {
+    execution,
+    plan: { ...plan, status: locks.status },
+    identity,
+    account,
+    work,
+    snapshot: located.ref,
+  });
   return {
     kind: 'start',
     prepared: prepareRun(deps, {

@@ -42,6 +42,7 @@ export interface RunWork {
   target?: RunIdentity['target'];
   revision?: RunIdentity['revision'];
   fence?: RunIdentity['fence'];
+  changeableParams?: string[] | undefined;
   /** Size in bytes of a revert's input, if it has already been measured. The input can be large. */
   bytes?: number;
 }
@@ -149,7 +150,7 @@ async function readSnapshot(
   });
 }
 
-async function findTarget(
+export async function findTarget(
   deps: Pick<DrDeps, 'kube'>,
   execution: DRPlanExecution,
 ): Promise<CachedExecution | undefined> {
@@ -174,7 +175,7 @@ async function findTarget(
 export function compileWork(
   snapshot: Snapshot,
   target: DRPlanExecution | undefined,
-  request: Pick<DRPlanExecution['spec'], 'skipActions' | 'overwriteActions' | 'params'> = {},
+  request: Pick<DRPlanExecution['spec'], 'skipActions' | 'overwriteActions' | 'undoUnknown' | 'params'> = {},
 ): RunWork {
   const compiled = compileRun({ snapshot });
   if (!compiled.ok) throw new StartRejectedError(problemsToRefusal(compiled.problems));
@@ -185,18 +186,32 @@ export function compileWork(
   const { fence, ...controls } = compileRunControls(snapshot);
   if (target === undefined) {
     const statuses = stages.map(pendingStage);
-    return { input: { ...plan, ...controls, stages, undo: [] }, statuses, actions, revision, fence };
+    const { changeableParams } = snapshot.plan.spec.steering ?? {};
+    return {
+      input: { ...plan, ...controls, stages, undo: [] },
+      statuses,
+      actions,
+      revision,
+      fence,
+      changeableParams,
+    };
   }
-  const { undone = [], phase, temporal } = target.status ?? {};
+  const { undone = [], unfinishedHooks, phase, temporal } = target.status ?? {};
   const sealKey = temporal?.sealKey;
   const origin = findOriginalExecutionUid(target);
   const stageStatuses = withoutOverridesOf(request.params ?? [], expandStages(target));
   const { choices, problems } = resolveRevertChoices(request, stageStatuses);
   if (problems.length > 0) throw new StartRejectedError(problemsToRefusal(problems));
-  const undo = planUndo({ stages, statuses: stageStatuses, undone, skip: choices.skip }).map((stage) =>
-    withSteps(stage, withLostOutputs),
-  );
-  if (phase !== 'Succeeded' && !hasEffects(stageStatuses, undone)) {
+  const { undoUnknown } = request;
+  const undo = planUndo({
+    stages,
+    statuses: stageStatuses,
+    undone,
+    unfinishedHooks,
+    undoUnknown,
+    skip: choices.skip,
+  }).map((stage) => withSteps(stage, withLostOutputs));
+  if (phase !== 'Succeeded' && !hasEffects(target.status)) {
     throw new StartRejectedError(nothingToUndo(target.metadata.name, phase));
   }
   const steps = new Map(undo.map((stage) => [stage.index, stage.status]));
@@ -223,6 +238,7 @@ export function compileWork(
     revision: choices.overwrite === undefined ? revision : (revision ?? 2),
     target: {
       ...choices,
+      ...(undoUnknown === true && { undoUnknown }),
       name: target.metadata.name,
       uid: target.metadata.uid ?? '',
       ...(origin !== undefined && { origin }),

@@ -40,8 +40,10 @@ export function findApprovalAnswers(
     return { answers: [], unverified: given.length > 0 || claimed };
   }
   const answers = given.flatMap((annotation): ApprovalAnswer[] => {
-    const pending = findPendingApproval(stages, annotation.at);
-    return 'problem' in pending ? [] : [buildUnverifiedAnswer(annotation, pending.at, pending.action.round)];
+    const pending = findPendingApproval(stages, annotation.at, annotation.round);
+    return 'problem' in pending
+      ? []
+      : [{ ...buildUnverifiedAnswer(annotation, pending.at, pending.action.round), round: pending.round }];
   });
   return { answers, unverified: false };
 }

@@ -79,7 +79,7 @@ async function recordRevertOnTarget({ caches, writer }: MirrorDeps, update: Fini
   if (run.operation !== 'Revert' || run.target === undefined) return;
   const target = { namespace: run.namespace, name: run.target.name, uid: run.target.uid };
   const known = caches.executions.get(run.namespace, run.name)?.status ?? {};
-  const unconfirmed = listUnconfirmedLocations((applyFinish(known, update) ?? known).stageStatuses ?? []);
+  const stages = (applyFinish(known, update) ?? known).stageStatuses ?? [];
   await writer.status(
     caches.executions,
     target,
@@ -88,7 +88,8 @@ async function recordRevertOnTarget({ caches, writer }: MirrorDeps, update: Fini
       applyRevertToTarget(status, update, {
         apiVersion: API_VERSION,
         kind: 'DRPlanExecution',
-        unconfirmed,
+        unconfirmed: listUnconfirmedLocations(stages),
+        stages,
       }),
   );
 }

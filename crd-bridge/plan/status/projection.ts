@@ -32,6 +32,7 @@ import { withDrillResult } from '../drill/result.js';
 import { withInterventions, withWaitingState } from '../steering/projection.js';
 import { withAbandonedActions } from '../preemption/abandoned.js';
 import { withUnreachable } from './unreachable.js';
+import { hasUnknownEnd, markUnobserved } from './unobserved.js';
 
 function withConditions(
   status: DRPlanExecutionStatus,
@@ -152,7 +153,12 @@ function endedStatus(
   const { phase, reason, message, completionTime } = ending;
   const startTime = status.startTime ?? ending.startTime;
   const stages = (status.stageStatuses ?? []).map((stage) =>
-    hasEnded(stage) ? stage : closeStage(stage, { at: completionTime, ...ending.unfinished }),
+    hasEnded(stage)
+      ? stage
+      : closeStage(hasUnknownEnd(reason) ? markUnobserved(stage) : stage, {
+          at: completionTime,
+          ...ending.unfinished,
+        }),
   );
   const succeeded = phase === 'Succeeded';
   return withConditions(
@@ -348,6 +354,7 @@ export function applyFinish(
       ...(update.cancelRequest !== undefined && { cancelRequest: update.cancelRequest }),
       ...(revert && update.unreverted !== undefined && { unreverted: update.unreverted.slice(0, 256) }),
       ...(!revert && undone.length > 0 && { undone }),
+      ...(!revert && update.unfinishedHooks !== undefined && { unfinishedHooks: update.unfinishedHooks }),
     },
     {
       ...update,

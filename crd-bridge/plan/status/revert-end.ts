@@ -5,6 +5,7 @@ import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
 import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
+import { withParentCleanUp } from '../drill/result.js';
 
 /**
  * Builds the `FullyReverted` condition.
@@ -52,16 +53,21 @@ export const formatUnconfirmedSuffix = (locations: readonly string[]): string =>
 /** The parts of a revert's result that affect its target. */
 export interface RevertEnd extends Pick<
   FinishUpdate,
-  'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted'
+  'phase' | 'message' | 'completionTime' | 'undone' | 'unreverted' | 'unfinishedHooks'
 > {
   run: Pick<RunIdentity, 'name' | 'namespace' | 'uid'>;
 }
 
 /** Applies the result of a revert to its target's status. Idempotent. */
 export function applyRevertToTarget(
-  target: DRPlanExecutionStatus,
+  { unfinishedHooks: _, ...target }: DRPlanExecutionStatus,
   update: RevertEnd,
-  revert: { apiVersion: string; kind: string; unconfirmed?: readonly string[] },
+  revert: {
+    apiVersion: string;
+    kind: string;
+    unconfirmed?: readonly string[];
+    stages?: DRPlanExecutionStatus['stageStatuses'];
+  },
 ): DRPlanExecutionStatus {
   const undone = [...new Set([...(target.undone ?? []), ...(update.undone ?? [])])];
   const { observedGeneration } = target;
@@ -69,6 +75,7 @@ export function applyRevertToTarget(
   return {
     ...target,
     ...(undone.length > 0 && { undone }),
+    ...(update.unfinishedHooks !== undefined && { unfinishedHooks: update.unfinishedHooks }),
     ...(update.phase === 'Succeeded' && {
       revertedBy: {
         apiVersion,
@@ -79,7 +86,7 @@ export function applyRevertToTarget(
       },
     }),
     conditions: setCondition(
-      target.conditions,
+      withParentCleanUp(target.conditions, update, revert.stages ?? []),
       {
         ...buildFullyRevertedCondition(update, unconfirmed, target.stageStatuses),
         ...(observedGeneration !== undefined && { observedGeneration }),

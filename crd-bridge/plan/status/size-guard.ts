@@ -6,11 +6,9 @@ import { priorSecretName } from '../../../api/plan/naming.js';
 import type {
   ActionOutputs,
   ActionStatus,
-  ClusterActionStatus,
   DRPlanExecution,
   DRPlanExecutionStatus,
   StageStatus,
-  WorkflowExecutionStatus,
 } from '../../../api/plan/types.js';
 import { findOriginalExecutionUid } from '../start/checks.js';
 
@@ -20,7 +18,8 @@ export const MAX_STATUS_BYTES = 800 * 1024;
 export const MAX_STATUS_BYTES_WITH_OUTPUTS = 1024 * 1024;
 const SHORT_MESSAGE_LENGTH = 120;
 
-type Item = ActionStatus | ClusterActionStatus | WorkflowExecutionStatus | StageStatus;
+/** A stage, a workflow, an action, or one of its clusters or earlier attempts. */
+type Item = Pick<ActionStatus, 'message' | 'reason'>;
 
 /** One way to reduce the size of a status. */
 interface Reduction {
@@ -31,6 +30,8 @@ interface Reduction {
   note?: string;
   /** The reduction applies above this size, in bytes. */
   limit: number;
+  /** The reduction applies only if an action has what it removes. */
+  needs?: (action: ActionStatus) => boolean;
   item?: (item: Item) => Item;
   action?: (action: ActionStatus) => ActionStatus;
 }
@@ -38,10 +39,21 @@ interface Reduction {
 /** Applied in this order. Phases, effects and ordering are always kept, because a revert needs them. */
 const REDUCTIONS: readonly Reduction[] = [
   { note: 'response bodies', limit: MAX_STATUS_BYTES, action: withoutBulk },
-  { note: 'declared outputs that no undo reads', limit: MAX_STATUS_BYTES, action: withoutUnkeptValues },
+  {
+    note: 'declared outputs that no undo reads',
+    limit: MAX_STATUS_BYTES,
+    action: withoutUnkeptValues,
+    needs: ({ outputs }) => outputs?.values !== undefined,
+  },
   { note: 'the ends of long messages', limit: MAX_STATUS_BYTES, item: withShortMessage },
   { limit: MAX_STATUS_BYTES, item: without('duration', 'progress'), action: withoutRedundantFields },
   { note: 'all messages', limit: MAX_STATUS_BYTES, item: without('message'), action: withoutPastOutage },
+  {
+    note: 'earlier attempts',
+    limit: MAX_STATUS_BYTES_WITH_OUTPUTS,
+    action: without('earlierAttempts'),
+    needs: ({ earlierAttempts }) => earlierAttempts !== undefined,
+  },
   { note: 'all outputs', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, action: withOnlyKeptValues },
   { note: 'all reasons', limit: MAX_STATUS_BYTES_WITH_OUTPUTS, item: without('reason') },
 ];
@@ -53,7 +65,7 @@ export function fitStatus(status: DRPlanExecutionStatus): DRPlanExecutionStatus 
   for (const reduction of REDUCTIONS) {
     if (applied.size === 0 && sizeOf(fitted) <= MAX_STATUS_BYTES) return fitted;
     if (sizeOf(fitted) <= reduction.limit) continue;
-    if (reduction.action === withoutUnkeptValues && !hasValues(fitted)) continue;
+    if (!applies(reduction, fitted)) continue;
     fitted = reduce(fitted, reduction);
     applied.add(reduction);
   }
@@ -62,7 +74,7 @@ export function fitStatus(status: DRPlanExecutionStatus): DRPlanExecutionStatus 
 
 /** Returns the smallest status that still contains every phase. Used after the API server has rejected a status. */
 export function smallestStatus(status: DRPlanExecutionStatus): DRPlanExecutionStatus {
-  const applied = REDUCTIONS.filter(({ action }) => action !== withoutUnkeptValues || hasValues(status));
+  const applied = REDUCTIONS.filter((reduction) => applies(reduction, status));
   return withNote(applied.reduce(reduce, status), new Set(applied));
 }
 
@@ -124,10 +136,12 @@ function reduce(status: DRPlanExecutionStatus, { item, action }: Reduction): DRP
   const each = <T extends Item>(one: T): T => (item === undefined ? one : (item(one) as T));
   const stages = mapActions(status.stageStatuses, (one) => {
     const reduced = each(action === undefined ? one : action(one));
-    const { clusterStatuses } = reduced;
-    return clusterStatuses === undefined
-      ? reduced
-      : { ...reduced, clusterStatuses: clusterStatuses.map(each) };
+    const { clusterStatuses, earlierAttempts } = reduced;
+    return {
+      ...reduced,
+      ...(clusterStatuses && { clusterStatuses: clusterStatuses.map(each) }),
+      ...(earlierAttempts && { earlierAttempts: earlierAttempts.map(each) }),
+    };
   });
   return {
     ...status,
@@ -186,11 +200,10 @@ function withoutBulk(action: ActionStatus): ActionStatus {
   return { ...action, outputs };
 }
 
-const hasValues = ({ stageStatuses = [] }: DRPlanExecutionStatus): boolean =>
+const applies = ({ needs }: Reduction, { stageStatuses = [] }: DRPlanExecutionStatus): boolean =>
+  needs === undefined ||
   stageStatuses.some(({ workflowExecutions = [] }) =>
-    workflowExecutions.some(({ actionStatuses = [] }) =>
-      actionStatuses.some(({ outputs }) => outputs?.values !== undefined),
-    ),
+    workflowExecutions.some(({ actionStatuses = [] }) => actionStatuses.some(needs)),
   );
 
 function withoutUnkeptValues(action: ActionStatus): ActionStatus {

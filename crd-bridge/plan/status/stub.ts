@@ -39,7 +39,7 @@ export function trimExecution(execution: CachedExecution): CachedExecution {
     status: stubStatus(status),
     stub: {
       // What a fenced drill leaves behind is no part of the plan's state.
-      hasEffects: !isFencedDrill(status) && hasEffects(status.stageStatuses, status.undone),
+      hasEffects: !isFencedDrill(status) && hasEffects(status),
       ...((status.undone?.length ?? 0) > 0 && { isTouched: true as const }),
       ...(kept !== undefined && { kept }),
     },

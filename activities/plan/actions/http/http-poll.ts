@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { quoteCondition } from '../../../../api/core/cel.js';
+import { isMissingFieldError, quoteCondition } from '../../../../api/core/cel.js';
 import { formatDuration, parseDuration } from '../../../../api/core/duration.js';
 import { DEFAULT_POLL_INTERVAL_MS } from '../../../../api/plan/actions/http.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';
@@ -213,7 +213,9 @@ function evaluateAnswer(
   const message = `${shown} returned ${report.answer}`;
   // A field that reports an error is usually absent from a good response, but it may also be misspelled.
   const note = guard?.error === undefined ? '' : ` (http.failWhen could not be evaluated: ${guard.error})`;
-  if (holds) return { kind: 'succeeded', outputs, message: message + note, source };
+  const isUnproven = guard?.error !== undefined && !isMissingFieldError(guard.error);
+  if (holds)
+    return { kind: 'succeeded', outputs, message: message + note, source, ...(isUnproven && { isUnproven }) };
   // A service that is not ready may redirect to a maintenance page.
   const why = refusal?.message ?? `${message}${error === undefined ? '' : ` (${error})`}`;
   return {

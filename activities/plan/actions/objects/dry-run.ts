@@ -14,6 +14,7 @@ import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { addObjectContext } from './object-errors.js';
 import { formatLostListItems, formatRemovedFields, fieldValidationFor } from './object-effect.js';
 import { patchBody, buildReplaceBody } from './object-body.js';
+import { acceptedFinding, problemFinding } from '../../../core/finding.js';
 import type { PreflightFinding } from '../../../core/finding.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
@@ -44,24 +45,25 @@ export async function dryRunWrite(
   } catch (error) {
     if (options.signal.aborted || !(error instanceof KubeError)) throw error;
     if (isRetryable(error) && error.code !== 409 && !isSchemaFault(error)) {
-      return [{ level: 'problem', reason: error.reason, message: `${shown}: ${error.message}` }];
+      return [
+        { level: 'problem', reason: error.reason, message: `${shown}: ${error.message}`, isTransient: true },
+      ];
     }
     const annotated = addObjectContext(error, task.object);
-    const { reason, message } = fromKubeError(annotated, { identity: options.identity, effect: 'None' });
+    const failure = fromKubeError(annotated, { identity: options.identity, effect: 'None' });
     const advice = error.code === 409 ? adviseOnServerFields(task.object, task.operation) : undefined;
+    const { reason, message } = failure;
     return [
-      {
-        level: 'problem',
-        reason,
-        message: advice === undefined ? message : `${message}; the manifest ${advice}`,
-      },
+      problemFinding(
+        advice === undefined ? failure : { reason, message: `${message}; the manifest ${advice}` },
+      ),
     ];
   }
 }
 
 type Findings = [PreflightFinding, ...PreflightFinding[]];
 
-const accepted = (message: string): Findings => [{ level: 'ok', reason: 'Accepted', message }];
+const accepted = (message: string): Findings => [acceptedFinding(message)];
 
 /** Combines the review of an accepted write with other warnings. `what` describes the write. */
 function reviewed(write: ReviewedWrite, what: string, warnings: readonly PreflightFinding[] = []): Findings {

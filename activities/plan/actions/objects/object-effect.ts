@@ -22,6 +22,7 @@ import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } fro
 import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
 import { partOf, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
+import { idempotencyKey } from '../../../../api/plan/naming.js';
 
 /** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
@@ -122,7 +123,7 @@ const reviewNotes = (
 function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {
   switch (task.operation) {
     case 'Create':
-      return create(task, attempt);
+      return create(task, attempt, bounds);
     case 'Apply':
       return apply(task, attempt);
     case 'Patch':
@@ -152,7 +153,7 @@ export function checkCreateCollision(
       effect: 'None',
     };
   }
-  if (isMarkedBy(found, attempt.key)) return undefined;
+  if (isMarkedBy(found, attempt.key) || isOfDrill(found, attempt)) return undefined;
   const isOfPreempted = attempt.task.run.supersedes?.includes(
     found.metadata.labels?.[LABELS.execution] ?? '',
   );
@@ -163,6 +164,14 @@ export function checkCreateCollision(
     message: `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
     effect: 'None',
   };
+}
+
+/** Only what this same action created in a drill. Another action may have marked an object that it merely changed. */
+function isOfDrill({ metadata }: KubeObject, { task: { run, at } }: Attempt): boolean {
+  const key = metadata.annotations?.[ANNOTATIONS.key]?.replace(/\d+$/, '0');
+  return (
+    run.drills?.some((uid) => key === idempotencyKey({ uid, at, direction: 'forward', round: 0 })) === true
+  );
 }
 
 /**
@@ -180,7 +189,7 @@ const writeOptions = (task: ObjectTask, { manager, signal, task: { direction } }
   signal,
 });
 
-async function create(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
+async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {
   const { object } = task;
   const { kube, signal } = attempt;
   const key = keyOf(object);
@@ -199,6 +208,11 @@ async function create(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect>
       message: `${describeKey(key)} already existed when the action tried to create it, but was deleted immediately afterward`,
       effect: 'None',
     };
+  }
+  if (isOfDrill(found, attempt)) {
+    // The drill's object has the drill's status and data, which a later Wait would take for this run's.
+    const removed = await remove({ ...task, prior: undefined }, attempt, bounds, found.metadata.uid);
+    return removed.kind === 'done' ? create(task, attempt, bounds) : removed;
   }
   const created = isMarkedBy(found, attempt.key);
   const note = `already created by ${created ? 'an earlier attempt' : 'the preempted run'}`;
@@ -301,7 +315,12 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
   }
 }
 
-async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {
+async function remove(
+  task: ObjectTask,
+  attempt: Attempt,
+  bounds: EffectBounds,
+  uid = task.prior?.object?.metadata.uid,
+): Promise<ObjectEffect> {
   const key = keyOf(task.object);
   const prior = task.prior?.object;
   if (prior === null) {
@@ -311,7 +330,7 @@ async function remove(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   }
   const result = await deleteObject(
     attempt.kube,
-    { key, uid: prior?.metadata.uid },
+    { key, uid },
     {
       gracePeriodSeconds: task.gracePeriodSeconds,
       signal: attempt.signal,

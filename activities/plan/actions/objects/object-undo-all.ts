@@ -1,3 +1,5 @@
+import { LABELS } from '../../../../api/core/group.js';
+import { describeKey } from '../../../../kube/object.js';
 import { idempotencyKey } from '../../../../api/plan/naming.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
@@ -46,6 +48,13 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     ...buildRestoreSteps(await withDeletedByOthers(recorded.state, attempt), context, options),
     ...created.map((one) => () => deleteCreatedObject(one, context)),
   ];
+  const isRecordMissing =
+    recorded.state === undefined && !forwardSucceeded(attempt) && task.run.target?.origin !== undefined;
+  const doubt = isRecordMissing ? await findUnrecordedWrite(attempt, options) : undefined;
+  if (doubt !== undefined) {
+    const message = `not undone: ${doubt}, and the backup has no prior state of it; restore it by hand`;
+    return { kind: 'skipped', reason: 'MayHaveRun', message };
+  }
   if (steps.length === 0) {
     return {
       kind: 'skipped',
@@ -54,6 +63,22 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     };
   }
   return runUndoSteps(steps.reverse(), attempt);
+}
+
+/** A backup lacks what was recorded after it. Only a write that leaves a mark can then be ruled out. */
+async function findUnrecordedWrite(
+  attempt: Attempt,
+  { forwardTasks }: UndoOptions,
+): Promise<string | undefined> {
+  if (attempt.action.resource?.selector !== undefined) return 'a selected object may have been changed';
+  for (const { object, operation, subresource } of await forwardTasks()) {
+    if (operation === 'Create') continue;
+    const found = await getObjectIfServed(attempt.kube, keyOf(object), attempt.signal);
+    const isMarked = found?.metadata.labels?.[LABELS.execution] !== undefined;
+    if (isMarked || operation === 'Delete' || subresource !== undefined)
+      return `${describeKey(keyOf(object))} may have been changed`;
+  }
+  return undefined;
 }
 
 /**

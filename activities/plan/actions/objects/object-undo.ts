@@ -2,7 +2,7 @@
  * The automatic undo for one object. It deletes what the action created and restores what it changed, but never
  * overwrites later changes by others (S3.16, S5.47). Every step is idempotent.
  */
-import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -30,6 +30,8 @@ import {
   WRITE_TRIES,
 } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
+import { keyOf } from '../../../../kube/client.js';
+import { undoneUid } from '../../../../workflows/plan/contract.js';
 
 /**
  * Deletes an object that the action created. A different object with the same name is left alone, unless an undo
@@ -38,6 +40,41 @@ import type { UndoContext, UndoEffect } from './undo-conflict.js';
 export async function deleteCreatedObject(
   created: { key: ObjectKey; uid: string },
   context: UndoContext,
+): Promise<UndoEffect> {
+  const { attempt } = context;
+  if (attempt.task.run.fence === undefined) return deleteVersion(created, context);
+  for (let tries = 1; ; tries += 1) {
+    const current = await getObjectIfServed(attempt.kube, created.key, attempt.signal);
+    const left =
+      current?.metadata.uid === created.uid ? leaveToOtherRun(current, undefined, context) : undefined;
+    try {
+      return left ?? (await deleteVersion(created, context, current?.metadata.resourceVersion));
+    } catch (error) {
+      if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
+    }
+  }
+}
+
+/** A real run can start while a step of a drill's clean-up is already under way (O4.10). */
+function leaveToOtherRun(
+  current: KubeObject,
+  prior: KubeObject | undefined,
+  { attempt }: UndoContext,
+): UndoEffect | undefined {
+  const { run } = attempt.task;
+  const [writer, former] = [current, prior].map((object) => object?.metadata.labels?.[LABELS.execution]);
+  if (run.fence === undefined || [undefined, former, run.uid, undoneUid(run)].includes(writer))
+    return undefined;
+  return {
+    kind: 'skipped',
+    message: `${describeKey(keyOf(current))} is left as it is, because the execution with UID ${writer} has written it since`,
+  };
+}
+
+async function deleteVersion(
+  created: { key: ObjectKey; uid: string },
+  context: UndoContext,
+  resourceVersion?: string,
 ): Promise<UndoEffect> {
   const { attempt } = context;
   const { key } = created;
@@ -55,6 +92,7 @@ export async function deleteCreatedObject(
       {
         signal: attempt.signal,
         deadline: attempt.deadline,
+        resourceVersion,
         finalizerWaitMs: context.finalizerWaitMs,
         beforeEffect: () => attempt.beforeEffect(),
       },
@@ -135,6 +173,8 @@ async function restoreValues(
     if (after === undefined && !isMarkedBy(current, context.forwardKey)) {
       return { kind: 'already', message: `${describeKey(key)} was not changed by the action` };
     }
+    const left = leaveToOtherRun(current, prior.object, context);
+    if (left !== undefined) return left;
     const overwrite = mayOverwrite(prior, current, context);
     const plan = planObjectRestore(prior, after, current, context.forwardKey, { overwrite });
     switch (plan.kind) {

@@ -39,6 +39,22 @@ const partition = (at: number) => ({ updateStrategy: { rollingUpdate: { partitio
 const WIDGET = 'example.com/v1 Widget';
 
 const CASES: Record<string, [expected: string, status: object, spec?: object][]> = {
+  'argoproj.io/v1alpha1 Application': [
+    ['ready', { health: { status: 'Healthy' }, sync: { status: 'Synced' } }],
+    ['waiting: its health is Degraded', { health: { status: 'Degraded' } }],
+  ],
+  'velero.io/v1 Restore': [
+    ['ready', { phase: 'Completed', progress: { totalItems: 3 } }],
+    ['never: its phase is PartiallyFailed', { phase: 'PartiallyFailed' }],
+  ],
+  'example.com/v1 Database': [
+    ['waiting: status.phase is Failed', { phase: 'Failed', ...having(is('Ready', 'True')) }],
+    ['waiting: Available is False', having(is('Available', 'False'))],
+    [STALE, { observedGeneration: '1' }],
+  ],
+  'v1 Service': [
+    ['waiting: its load balancer has no address yet', { loadBalancer: {} }, { type: 'LoadBalancer' }],
+  ],
   'apps/v1 Deployment': [
     ['ready', counts(3, 3, 3), { replicas: 3 }],
     ['ready', { observedGeneration: 2 }, { replicas: 0 }],

@@ -4,50 +4,22 @@
  */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { shortenValue } from './wait-condition.js';
+import { argoApplication, byCommonFields, veleroOperation } from './custom-readiness.js';
+import {
+  describeCondition,
+  READY,
+  terminal,
+  waiting,
+  type Condition,
+  type Reconciled,
+} from './readiness-rule.js';
 import type { WaitResult } from './wait-condition.js';
-
-interface Condition {
-  type?: string;
-  status?: string;
-  reason?: string;
-  message?: string;
-  observedGeneration?: unknown;
-}
-
-/** The fields that the rules read. Kubernetes omits counts that are zero. */
-interface Reconciled {
-  spec: {
-    replicas?: number;
-    updateStrategy?: { type?: string; rollingUpdate?: { partition?: number } };
-  };
-  status: Partial<Record<Count, number>> & {
-    phase?: string;
-    currentRevision?: string;
-    updateRevision?: string;
-  };
-  /** Returns the condition of a type if it has that status. */
-  condition: (type: string, status: string) => Condition | undefined;
-}
-
-type Count =
-  | 'replicas'
-  | 'updatedReplicas'
-  | 'readyReplicas'
-  | 'availableReplicas'
-  | 'desiredNumberScheduled'
-  | 'updatedNumberScheduled'
-  | 'numberAvailable';
 
 export interface ReadinessOptions {
   ignoreGeneration: boolean;
   /** Whether the kind has a status subresource, so that an object without a status has not been reconciled yet. */
   expectsStatus: boolean;
 }
-
-const READY: WaitResult = { holds: true };
-const waiting = (why: string): WaitResult => ({ holds: false, why });
-const terminal = (why: string): WaitResult => ({ holds: false, isTerminal: true, why });
 
 export function evaluateReadiness(object: KubeObject | null, options: ReadinessOptions): WaitResult {
   if (object === null) return { holds: false };
@@ -64,20 +36,21 @@ export function evaluateReadiness(object: KubeObject | null, options: ReadinessO
     status?.observedGeneration ?? (group === 'apps' && rule !== undefined ? 0 : undefined),
     ...(rule === undefined ? conditions.filter(isStandard).map((one) => one.observedGeneration) : []),
   ];
-  const stale = observed.find((one) => typeof one === 'number' && one < (metadata.generation ?? 0));
+  const stale = observed.find((one) => isOlderGeneration(one, metadata.generation));
   if (stale !== undefined && !options.ignoreGeneration)
     return waiting(`its controller has not observed generation ${metadata.generation} yet`);
-  return (rule ?? byConditions)({
+  return (rule ?? byCommonFields)({
     spec: isObject(object.spec) ? object.spec : {},
     status: status ?? {},
     condition: (type, value) => conditions.find((one) => one.type === type && one.status === value),
   });
 }
 
-const isStandard = ({ type }: Condition): boolean => ['Ready', 'Reconciling', 'Stalled'].includes(type ?? '');
+/** Some controllers write the generation as text. Others write a hash, which cannot be compared. */
+const isOlderGeneration = (observed: unknown, generation = 0): boolean =>
+  /^\d+$/.test(String(observed)) && Number(observed) < generation;
 
-const describe = ({ type, status, reason, message }: Condition): string =>
-  [`${type} is ${status}`, reason, message && shortenValue(message)].filter(Boolean).join(': ');
+const isStandard = ({ type }: Condition): boolean => ['Ready', 'Reconciling', 'Stalled'].includes(type ?? '');
 
 /** The first count that differs from what is wanted. */
 function byCounts(
@@ -99,7 +72,7 @@ function byReplicas({ spec: { replicas: want = 1 }, status }: Reconciled, update
 
 function deployment(object: Reconciled): WaitResult {
   const stuck = object.condition('Progressing', 'False');
-  if (stuck?.reason === 'ProgressDeadlineExceeded') return terminal(describe(stuck));
+  if (stuck?.reason === 'ProgressDeadlineExceeded') return terminal(describeCondition(stuck));
   return byReplicas(object, object.spec.replicas ?? 1);
 }
 
@@ -124,7 +97,7 @@ function daemonSet({ spec, status }: Reconciled): WaitResult {
 
 function job({ condition }: Reconciled): WaitResult {
   const failed = condition('Failed', 'True');
-  if (failed !== undefined) return terminal(describe(failed));
+  if (failed !== undefined) return terminal(describeCondition(failed));
   return condition('Complete', 'True') === undefined ? waiting('it has not completed') : READY;
 }
 
@@ -132,7 +105,7 @@ function pod({ status: { phase = 'Pending' }, condition }: Reconciled): WaitResu
   if (phase === 'Failed') return terminal('its phase is Failed');
   if (phase === 'Succeeded' || condition('Ready', 'True') !== undefined) return READY;
   const blocked = condition('PodScheduled', 'False') ?? condition('Ready', 'False');
-  return waiting(blocked === undefined ? `its phase is ${phase}` : describe(blocked));
+  return waiting(blocked === undefined ? `its phase is ${phase}` : describeCondition(blocked));
 }
 
 function claim({ status: { phase = 'Pending' } }: Reconciled): WaitResult {
@@ -142,19 +115,17 @@ function claim({ status: { phase = 'Pending' } }: Reconciled): WaitResult {
 
 function customResourceDefinition({ condition }: Reconciled): WaitResult {
   const rejected = condition('NamesAccepted', 'False');
-  if (rejected !== undefined) return terminal(describe(rejected));
+  if (rejected !== undefined) return terminal(describeCondition(rejected));
   return condition('Established', 'True') === undefined ? waiting('it is not established') : READY;
 }
 
-function byConditions({ condition }: Reconciled): WaitResult {
-  const stalled = condition('Stalled', 'True');
-  if (stalled !== undefined) return terminal(describe(stalled));
-  const pending =
-    condition('Reconciling', 'True') ?? condition('Ready', 'False') ?? condition('Ready', 'Unknown');
-  return pending === undefined ? READY : waiting(describe(pending));
+function service({ spec, status: { loadBalancer } }: Reconciled): WaitResult {
+  const hasAddress =
+    isObject(loadBalancer) && Array.isArray(loadBalancer.ingress) && loadBalancer.ingress.length > 0;
+  return spec.type !== 'LoadBalancer' || hasAddress ? READY : waiting('its load balancer has no address yet');
 }
 
-/** By `group/kind`. Other kinds are judged by their conditions. */
+/** By `group/kind`. */
 const RULES = new Map<string, (object: Reconciled) => WaitResult>([
   ['apps/Deployment', deployment],
   ['apps/StatefulSet', statefulSet],
@@ -164,4 +135,11 @@ const RULES = new Map<string, (object: Reconciled) => WaitResult>([
   ['/Pod', pod],
   ['/PersistentVolumeClaim', claim],
   ['apiextensions.k8s.io/CustomResourceDefinition', customResourceDefinition],
+  ['/Service', service],
+  ['/ConfigMap', () => READY],
+  ['/Secret', () => READY],
+  ['/ServiceAccount', () => READY],
+  ['argoproj.io/Application', argoApplication],
+  ['velero.io/Backup', veleroOperation],
+  ['velero.io/Restore', veleroOperation],
 ]);

@@ -10,9 +10,9 @@ import type { KubeObject } from '../../../../kube/object.js';
 
 /**
  * `isHeld` means that the object appears to match, so status must show `why` the wait continues. `isTerminal` means
- * that it will never match.
+ * that it will never match. `doubt` is why a result that holds proves little.
  */
-export type WaitResult = ConditionResult & { isHeld?: true; isTerminal?: true };
+export type WaitResult = ConditionResult & { isHeld?: true; isTerminal?: true; doubt?: string };
 
 /** Evaluates an object, which is null while it does not exist. */
 export type Evaluator = (object: KubeObject | null) => WaitResult;

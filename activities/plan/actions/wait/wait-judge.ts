@@ -1,4 +1,5 @@
 /** Decides, from the objects that a Wait watches, whether it ends or continues. */
+import { isMissingFieldError } from '../../../../api/core/cel.js';
 import { readJsonPath } from '../../../../api/core/json-path.js';
 import { isObject } from '../../../../api/core/json.js';
 import { readsObjectList } from '../../../../api/core/object-condition.js';
@@ -18,7 +19,8 @@ import type { Evaluator, WaitResult } from './wait-condition.js';
 
 /** The state of a wait. `detail` follows the name of what is watched in a message. */
 export type WaitVerdict =
-  | { kind: 'met'; note?: string }
+  /** A `doubt` is shown as a warning. */
+  | { kind: 'met'; note?: string; doubt?: string }
   | { kind: 'failed'; reason: 'FailWhen' | 'NeverReady'; detail: string }
   /** `isReported` means that status shows `why` while the wait continues, and not only after a timeout. */
   | { kind: 'waiting'; why: string | undefined; isReported: boolean };
@@ -83,10 +85,11 @@ interface Tests {
 function judgeOne(wait: WaitAction, { evaluate, fails, failure }: Tests): WaitJudge['judge'] {
   return ([object = null]) => {
     const result = evaluate(object);
-    if (result.holds) return { kind: 'met' };
     if (result.isTerminal) return neverReady('', result);
     const failed = fails?.(object);
     if (failed?.holds === true) return failure('');
+    if (result.holds)
+      return withGuardError({ kind: 'met', doubt: result.doubt }, object === null ? [] : [failed]);
     const { why, isHeld = false } = failed?.isHeld === true ? failed : result;
     const parts = [...(object === null ? ['it does not exist'] : []), ...(why === undefined ? [] : [why])];
     return { kind: 'waiting', why: parts.join('; ') || undefined, isReported: isHeld || wait.ready === true };
@@ -107,20 +110,33 @@ function judgeAll(wait: WaitAction, { evaluate, fails, failure }: Tests): WaitJu
     if (hopeless !== undefined)
       return neverReady(`includes ${hopeless.metadata.name}, which `, evaluate(hopeless));
     const names = pending.map((object) => withReason(object, evaluate(object)));
+    const doubted = objects.find((object) => evaluate(object).doubt !== undefined);
     return pending.length === 0
-      ? { kind: 'met' }
+      ? { kind: 'met', doubt: doubted && `${doubted.metadata.name}: ${evaluate(doubted).doubt}` }
       : stillWaiting(
           `${pending.length} of ${objects.length} not yet: ${formatTruncatedList(names, NAMED_OBJECTS)}`,
         );
   };
   return (objects) => {
     const verdict = judgeTest(objects);
-    if (verdict.kind !== 'waiting' || fails === undefined) return verdict;
-    if (readsObjectList(failWhen))
-      return evaluateListCondition(failWhen, objects, wait).holds ? failure('') : verdict;
+    if (verdict.kind === 'failed' || fails === undefined) return verdict;
+    if (readsObjectList(failWhen)) {
+      const guard = evaluateListCondition(failWhen, objects, wait);
+      return guard.holds ? failure('') : withGuardError(verdict, [guard]);
+    }
     const failed = objects.find((object) => fails(object).holds);
-    return failed === undefined ? verdict : failure(`includes ${failed.metadata.name}, which `);
+    return failed === undefined
+      ? withGuardError(verdict, objects.map(fails))
+      : failure(`includes ${failed.metadata.name}, which `);
   };
+}
+
+/** A field that reports an error is usually absent from a healthy object, but it may also be misspelled. */
+function withGuardError(verdict: WaitVerdict, guards: readonly (WaitResult | undefined)[]): WaitVerdict {
+  const why = guards.find((guard) => guard?.why !== undefined)?.why;
+  if (verdict.kind !== 'met' || why === undefined) return verdict;
+  const text = `wait.failWhen could not be evaluated: ${why}`;
+  return isMissingFieldError(why) ? { ...verdict, note: text } : { ...verdict, doubt: text };
 }
 
 const stillWaiting = (why: string): WaitVerdict => ({ kind: 'waiting', why, isReported: true });

@@ -11,8 +11,12 @@ import {
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
+import { isKindNotFound, KubeError } from '../../../../kube/error.js';
+import { acceptedFinding, warningFinding } from '../../../core/finding.js';
+import type { PreflightFinding } from '../../../core/finding.js';
+import { fromKubeError } from '../../../core/kube-errors.js';
 import { declaresOutputs } from '../../attempt/handler.js';
-import type { Attempt, AttemptResult, Handler } from '../../attempt/handler.js';
+import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { createPacedReporter } from '../../attempt/paced-reports.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
 import type { WatchPool } from '../../objects/watch-pool.js';
@@ -24,9 +28,10 @@ const DEADLINE_MARGIN_MS = 200;
 const LAST_READ_MS = 2000;
 
 /** Handles waits for objects. A wait for a duration is a workflow timer and never reaches this handler. */
-export function createWaitHandler(watches: WatchPool): Handler {
+export function createWaitHandler(watches: WatchPool): PreflightHandler {
   return {
     run: (attempt) => run(attempt, watches),
+    inspect: (attempt) => inspect(attempt, watches),
     undo: () =>
       Promise.resolve({ kind: 'skipped', reason: 'NothingToUndo', message: 'a wait changes nothing' }),
     settle: () =>
@@ -44,6 +49,7 @@ interface Watched {
   shown: string;
   apiVersion: string;
   kind: string;
+  namespace: string;
   /** Reads them once. */
   read: (signal: AbortSignal) => Promise<KubeObject[]>;
   /** Calls `check` after every change, until it returns true or the time is up. */
@@ -69,6 +75,27 @@ async function run(attempt: Attempt, watches: WatchPool): Promise<AttemptResult>
   const type = wait.ready === true ? await kube.resolve(watched.apiVersion, watched.kind) : undefined;
   const expectsStatus = type?.subresources.includes('status') === true;
   return watchUntilDecided(watched, createWaitJudge(wait, scope, { expectsStatus }), attempt);
+}
+
+/** Only a run shows whether the condition comes true, so this checks that the objects can be read. It only warns. */
+async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightFinding> {
+  const { action, identity, signal } = attempt;
+  if (action.wait?.for === undefined)
+    return acceptedFinding('it waits for a fixed time, and changes nothing');
+  const watched = renderWatched(action.wait.for, attempt, watches);
+  try {
+    const isEmpty = (await watched.read(signal)).length === 0;
+    return {
+      ...acceptedFinding(`${watched.shown} can be read${isEmpty ? ', and does not exist now' : ''}`),
+      ...(isEmpty && { verdict: 'notChecked' }),
+    };
+  } catch (error) {
+    if (signal.aborted)
+      return warningFinding('failed', 'Timeout', `${watched.shown} could not be read in time`);
+    if (!(error instanceof KubeError)) throw error;
+    const { reason, message } = fromKubeError(error, { identity, effect: 'None' });
+    return warningFinding(isKindNotFound(error) ? 'notChecked' : 'failed', reason, message);
+  }
 }
 
 async function watchUntilDecided(
@@ -101,9 +128,12 @@ async function watchUntilDecided(
   switch (verdict.kind) {
     case 'met': {
       const source = declaresOutputs(attempt) && { source: { variables: watched.variablesOf(objects) } };
+      const warning = objects.length === 0 ? await findMissingNamespace(watched, attempt) : undefined;
+      const notes = [verdict.note, verdict.doubt, warning].map(inParentheses).join('');
       return {
         kind: 'succeeded',
-        message: `${watched.shown}: ${shown}${inParentheses(verdict.note)}`,
+        message: `${watched.shown}: ${shown}${notes}`,
+        ...((warning ?? verdict.doubt) !== undefined && { isUnproven: true }),
         ...source,
       };
     }
@@ -114,6 +144,26 @@ async function watchUntilDecided(
         'Timeout',
         `${watched.shown} did not meet the condition within ${formatDuration(task.timeoutMs)}: ${shown}${inParentheses(verdict.why)}${doubt}`,
       );
+  }
+}
+
+/** A misspelled namespace has no objects either. On a target, the worker has no identity of its own to check that with. */
+async function findMissingNamespace(
+  { apiVersion, kind, namespace: name }: Watched,
+  { action, kube, management, signal, task }: Attempt,
+): Promise<string | undefined> {
+  if (action.target === undefined && name === task.run.namespace) return undefined;
+  try {
+    if (!(await kube.resolve(apiVersion, kind)).namespaced) return undefined;
+    const found = await withBoundedSignal(signal, LAST_READ_MS, (bounded) =>
+      (action.target === undefined ? management : kube).get(
+        { apiVersion: 'v1', kind: 'Namespace', name },
+        { signal: bounded },
+      ),
+    );
+    return found === undefined ? `namespace "${name}" does not exist; check its name` : undefined;
+  } catch (error) {
+    return `it is not known whether namespace "${name}" exists: ${errorMessage(error)}`;
   }
 }
 
@@ -129,19 +179,26 @@ async function readOnceMore(watched: Watched, check: (objects: KubeObject[]) => 
 
 const inParentheses = (text: string | undefined): string => (text === undefined ? '' : ` (${text})`);
 
+/** What a wait watches. Without a name, a selector chooses the objects. */
+export const renderWaitSubject = (
+  written: NonNullable<WaitAction['for']>,
+  { scope, task }: Attempt,
+): Pick<Watched, 'apiVersion' | 'kind' | 'namespace'> & { name: string | undefined } => ({
+  apiVersion: renderString(written.apiVersion, scope),
+  kind: renderString(written.kind, scope),
+  namespace: renderString(written.namespace ?? '', scope) || task.run.namespace,
+  name: written.name && renderString(written.name, scope),
+});
+
 function renderWatched(
   written: NonNullable<WaitAction['for']>,
   attempt: Attempt,
   watches: WatchPool,
 ): Watched {
-  const { kube, scope, signal, task } = attempt;
-  const type = {
-    apiVersion: renderString(written.apiVersion, scope),
-    kind: renderString(written.kind, scope),
-  };
-  const namespace = renderString(written.namespace ?? '', scope) || task.run.namespace;
+  const { kube, scope, signal } = attempt;
+  const { namespace, name = '', ...type } = renderWaitSubject(written, attempt);
   if (written.selector === undefined) {
-    const key = { ...type, namespace, name: renderString(written.name ?? '', scope) };
+    const key = { ...type, namespace, name };
     const owner = {
       kube,
       id: `${attempt.identity} ${kube.server}`,
@@ -150,6 +207,7 @@ function renderWatched(
     const toList = (object: KubeObject | undefined): KubeObject[] => (object === undefined ? [] : [object]);
     return {
       ...type,
+      namespace,
       shown: describeKey(key),
       read: async (bounded) => toList(await kube.get(key, { signal: bounded })),
       watch: (check, timeoutMs) =>
@@ -160,6 +218,7 @@ function renderWatched(
   const selection = { ...type, namespace, labelSelector: renderSelector(written.selector, scope) };
   return {
     ...type,
+    namespace,
     shown: `${type.kind} with ${selection.labelSelector} in namespace ${namespace}`,
     // List items have no apiVersion or kind.
     read: async (bounded) =>

@@ -28,6 +28,7 @@ export function addRevert(program: Command, perform: CommandRunner): void {
       "restore this action's prior values even if they have changed since (repeatable)",
       collectRepeatedOption,
     )
+    .option('--undo-unknown', 'also undo the actions that a restored or lost run may have taken')
     .option('--reason <text>', 'why you revert the run; stored in the execution')
     .option('--name <name>', 'name of the new execution')
     .addOption(yesOption())

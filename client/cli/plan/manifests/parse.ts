@@ -212,6 +212,21 @@ function findUnsafeInput(text: string): { offset: number; message: string } | un
   return undefined;
 }
 
+const INVISIBLE_CAUSES = [
+  [
+    /(?<=^[ \t-]*|:)[\u00a0\u2007\u202f]/m,
+    'has a no-break space, which YAML does not treat as a space; replace each with an ordinary space',
+  ],
+  [/\r(?!\n)/, 'has bare CR line ends; convert them to LF'],
+] as const;
+
+/** Finds characters that an editor hides, and whose errors seem to be about something else. */
+export const findInvisibleCauses = ({ file, text }: SourceText): SourceFault[] =>
+  INVISIBLE_CAUSES.flatMap(([pattern, message]) => {
+    const found = pattern.exec(text);
+    return found === null ? [] : [{ file, ...positionIn(text, found.index), message }];
+  });
+
 function positionIn(text: string, offset: number): FilePosition {
   const before = text.slice(0, offset);
   const lineStart = before.lastIndexOf('\n') + 1;

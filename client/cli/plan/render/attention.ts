@@ -15,6 +15,7 @@ const HINTS: Record<RunWait['kind'], readonly [purpose: string, command: string,
   Approval: ['an approver must run', 'approve', ' (or reject)'],
   Failure: ['to continue', 'retry', ' (or skip, or abort)'],
   Pause: ['to continue', 'resume', ''],
+  Nested: ['to see which one', 'explain', ''],
   Hold: ['to clean up now', 'clean-up', ''],
 };
 

@@ -32,6 +32,7 @@ export function listObjectiveFields({ rto, rpo }: ObjectivesStatus = {}, style: 
 
 function describeRecoveryTime(rto: NonNullable<ObjectivesStatus['rto']>): string {
   const { target, measured, waitingForPeople = '0s', deadline } = rto;
+  if (rto.state === 'NotMeasured') return `no recovery ran; the target is ${target}`;
   if (measured === undefined)
     return `not recovered; the target is ${target}${deadline === undefined ? '' : `, until ${deadline}`}`;
   const waiting = waitingForPeople === '0s' ? '' : `, including ${waitingForPeople} of waiting for people`;

@@ -41,10 +41,7 @@ export function outcomeLines(
     lines.push(
       `  ${(level === 'Problem' ? style.bad : style.warn)(oneLine(`${level} at ${at} (${action})`))}  ${oneLine(finding)}`,
     );
-  const canBeReverted =
-    spec.operationType === 'Execute' &&
-    cleanedUp === undefined &&
-    hasEffects(status?.stageStatuses, status?.undone);
+  const canBeReverted = spec.operationType === 'Execute' && cleanedUp === undefined && hasEffects(status);
   const next = [`details: ${formatCommand(`describe ${metadata.name}`)}`];
   if (phase !== 'Succeeded') next.push(`timeline: ${formatCommand(`logs ${metadata.name}`)}`);
   if (canBeReverted) next.push(`to revert: ${formatCommand(`revert ${metadata.name}`)}`);

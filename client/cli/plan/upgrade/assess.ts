@@ -6,6 +6,7 @@ import type { LiveRun } from './live-runs.js';
 import type { FoundComponent } from './components.js';
 import { breakingChangesAfter } from './steps.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
+import { EVIDENCE_CHANGE } from './evidence.js';
 import { OPERATIONS_CHANGE } from './operations.js';
 import { PLACEMENTS_CHANGE } from './placements.js';
 
@@ -22,6 +23,8 @@ export interface UpgradeState {
   operations?: readonly string[];
   /** Descriptions of the placements that an older build cannot manage. Read only for a downgrade. */
   placements?: readonly string[];
+  /** Descriptions of the objects that release 0.2.0 would misread. */
+  evidence?: readonly string[];
 }
 
 /** A reason why the upgrade is not safe. */
@@ -106,7 +109,12 @@ function findDowngradeBlockers({ target, runs }: UpgradeState, from: string): Up
   });
 }
 
-function findFeaturesInUse({ target, operations = [], placements = [] }: UpgradeState): UpgradeBlocker[] {
+function findFeaturesInUse({
+  target,
+  operations = [],
+  placements = [],
+  evidence = [],
+}: UpgradeState): UpgradeBlocker[] {
   const features = [
     {
       ...OPERATIONS_CHANGE,
@@ -119,6 +127,12 @@ function findFeaturesInUse({ target, operations = [], placements = [] }: Upgrade
       uses: placements,
       harm: 'an older worker cannot continue their workflows, so these applications could not fail over',
       advice: "delete these DRPlacementControls, or hand the hub back to Ramen's hub operator",
+    },
+    {
+      ...EVIDENCE_CHANGE,
+      uses: evidence,
+      harm: 'an older bridge does not know select: All, undoes steps that may never have run, and drops such a hook',
+      advice: 'remove select: All, and revert or delete these executions',
     },
   ];
   return features

@@ -2,13 +2,14 @@ import {
   findOpenProposal,
   findPendingApproval,
   formatApprovers,
+  formatQuestion,
   MAX_COMMENT,
 } from '../../../../api/plan/actions/approval-answers.js';
 import type { ApprovalState, PendingApproval } from '../../../../api/plan/actions/approval-answers.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { printable } from '../../../../api/core/text.js';
-import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';
+import { REDACTED_NAME } from '../../../../api/plan/template/secret-names.js';
 import type { DRPlanExecution, Parameter } from '../../../../api/plan/types.js';
 import { selectApprovals, sendApprovalAnswer } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
@@ -96,10 +97,10 @@ export async function submitApprovalAnswer(
   return EXIT.ok;
 }
 
-const describeAction = ({ at, stage, action, state }: PendingApproval): AnswerSubject => ({
+const describeAction = ({ at, round, stage, action, state }: PendingApproval): AnswerSubject => ({
   name: action.name,
   title: `"${action.name}"`,
-  at,
+  at: formatQuestion({ at, round }),
   state,
   facts: [['stage', stage]],
 });
@@ -145,7 +146,7 @@ function describeProposal(
 function formatParameter({ name, value, default: fallback, valueFrom }: Parameter): string {
   const source = valueFrom?.manifestRef;
   if (source !== undefined) return `${name}=(read from a ${source.kind} at the start)`;
-  return `${name}=${SECRET_NAME.test(name) ? '(redacted)' : (value ?? fallback ?? '')}`;
+  return `${name}=${REDACTED_NAME.test(name) ? '(redacted)' : (value ?? fallback ?? '')}`;
 }
 
 function chooseApproval(execution: DRPlanExecution, name: string, options: AnswerOptions): PendingApproval {

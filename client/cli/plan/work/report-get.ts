@@ -25,6 +25,7 @@ import { oneLine } from '../../core/render/text.js';
 import { writeNewFiles } from '../../core/write-new-files.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { buildNotFoundError, keyFor } from '../resources.js';
+import { findNestedRuns } from '../../../../api/plan/report/nested.js';
 
 /** The bridge stores a report moments after the end of its run. */
 const PENDING_POLLS = 120;
@@ -49,7 +50,9 @@ export async function runReportGet(
   const found = await findReport({ context, kube, namespace, name });
   const { dir = name } = options;
   const files =
-    found.kind === 'signed' ? readStoredFiles(found.report) : renderUnsigned(found.execution, context.now());
+    found.kind === 'signed'
+      ? readStoredFiles(found.report)
+      : await renderUnsigned(kube, found.execution, context.now());
   await writeNewFiles(dir, files);
   for (const file of files.keys()) context.terminal.out(join(dir, file));
   context.terminal.note(
@@ -126,9 +129,14 @@ function readStoredFiles(report: DRReport): Map<string, Buffer> {
   );
 }
 
-function renderUnsigned(execution: DRPlanExecution, now: number): Map<string, string> {
+async function renderUnsigned(
+  kube: KubeClient,
+  execution: DRPlanExecution,
+  now: number,
+): Promise<Map<string, string>> {
   const snapshot = { missing: 'an unsigned report does not read the snapshot of the plan' };
-  const texts = renderReportFiles(buildRunReport({ execution, snapshot, trustsStamps: false, now }));
+  const nested = (await findNestedRuns(kube, execution)).map((run) => ({ ...run, snapshot }));
+  const texts = renderReportFiles(buildRunReport({ execution, snapshot, nested, trustsStamps: false, now }));
   return new Map(REPORT_FORMATS.map((format) => [reportFileName(format), texts[format]]));
 }
 

@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os';
 import { findSimilarNames } from '../../../../api/core/similar-names.js';
 import type { SteerArguments } from '../../../../api/plan/steering/request.js';
-import { failureRoundOf, listWaitingWorkflows } from '../../../../api/plan/steering/targets.js';
+import { listWaitingWorkflows, wasInterrupted } from '../../../../api/plan/steering/targets.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { findPlacedAction, listPlacedActions } from '../../../../api/plan/undo/revert-choices.js';
 import { KubeError } from '../../../../kube/error.js';
@@ -14,6 +14,7 @@ import { confirmRequest, openSteeredRun, reportRequests, requestNotRecorded } fr
 import type { RequestOptions, SteeredRun } from '../requests.js';
 import { keyFor } from '../resources.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
+import { PARAMS_SCOPE } from '../../../../api/plan/view/steering.js';
 
 /** Options of `drover retry`, `skip` and `abort`. */
 export interface ResolveOptions extends RequestOptions {
@@ -46,7 +47,13 @@ export async function answerFailure(
   workflowIdOf(run.execution);
   const targets = findTargets(run, options);
   const labels = targets.map(({ label }) => label).join(', ');
-  const params = options.param === undefined ? [] : [['parameters', options.param.join(' ')] as const];
+  const params =
+    options.param === undefined
+      ? []
+      : ([
+          ['parameters', options.param.join(' ')],
+          ['warning', PARAMS_SCOPE],
+        ] as const);
   await confirmRequest(
     run,
     [
@@ -98,7 +105,7 @@ function buildArguments(
   return { reason, params, force };
 }
 
-function findTargets({ execution, key }: SteeredRun, { stage, action }: ResolveOptions): Target[] {
+function findTargets({ execution, key, verb }: SteeredRun, { stage, action }: ResolveOptions): Target[] {
   const stages = execution.status?.stageStatuses ?? [];
   const names = stages.map(({ name }) => name);
   if (stage !== undefined && !names.includes(stage)) {
@@ -108,12 +115,22 @@ function findTargets({ execution, key }: SteeredRun, { stage, action }: ResolveO
     });
   }
   const waiting = listWaitingWorkflows(stages).filter((one) => stage === undefined || one.stage === stage);
-  const describe = ({ at, stage: name, failed }: (typeof waiting)[number]): Target => ({
-    at,
-    round: failureRoundOf(failed),
-    label: `${failed.map((one) => one.name).join(', ')} in stage ${name}`,
-  });
-  if (action === undefined) return waiting.map(describe);
+  const describe = ({ at, stage: name, failed, cause }: (typeof waiting)[number], named = action): Target => {
+    const chosen = listPlacedActions(stages).find(
+      (one) => one.position.startsWith(`${at}/`) && one.name === named,
+    );
+    const repeated = failed.filter(
+      (one) => verb === 'skip' && wasInterrupted(one) && (one.name !== named || one.type === 'Approval'),
+    );
+    const listNames = (some: typeof failed): string => some.map((one) => one.name).join(', ');
+    const note = repeated.length === 0 ? '' : ` (interrupted, and run again: ${listNames(repeated)})`;
+    return {
+      at: chosen?.position ?? cause.at,
+      round: (chosen?.status ?? cause).round ?? 0,
+      label: `${listNames(failed.filter((one) => !repeated.includes(one)))} in stage ${name}${note}`,
+    };
+  };
+  if (action === undefined) return waiting.map((one) => describe(one));
   // A name that several workflows use means the one that has failed.
   const [only, ...others] = waiting.filter(({ failed }) => failed.some(({ name }) => name === action));
   if (only !== undefined && others.length === 0) return [describe(only)];
@@ -124,7 +141,7 @@ function findTargets({ execution, key }: SteeredRun, { stage, action }: ResolveO
   const failure = waiting.find(
     ({ at, failed }) => found.position.startsWith(`${at}/`) && failed.some(({ name }) => name === found.name),
   );
-  return [failure === undefined ? { at: found.position, label: found.path } : describe(failure)];
+  return [failure === undefined ? { at: found.position, label: found.path } : describe(failure, found.name)];
 }
 
 /** Earlier releases always sent the signal, so a command line that they accept falls back to it (O9.3). */

@@ -6,14 +6,14 @@ import {
   type RevertRequest,
 } from '../../../shared/executions.js';
 import { CliError } from '../../core/cli-error.js';
-import { confirmAction } from '../../core/confirm.js';
+import type { ConfirmationPrompt } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
 import { inspectRestoredExecution } from '../backup/restored-from.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
 import type { OutputFormat } from '../../core/output-format.js';
 import { age } from '../../core/render/time.js';
 import { getObject } from '../resources.js';
-import { reportCreatedExecution, createExecution } from '../start-execution.js';
+import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { parseExecutionArgument } from '../name-argument.js';
 import { describeProblems } from '../../../../api/core/problem.js';
 import { listPlacedActions, resolveRevertChoices } from '../../../../api/plan/undo/revert-choices.js';
@@ -37,7 +37,7 @@ export async function runRevertCommand(
   const cluster = await context.openCluster();
   const { kube, namespace } = cluster;
   const target = await getObject(kube, 'DRPlanExecution', namespace, targetName, context.formatCommand);
-  assertRevertible(target, context);
+  assertRevertible(target, options, context);
 
   const spec = buildRevertSpec(target, options);
   const choices = describeChoices(spec, target);
@@ -45,25 +45,25 @@ export async function runRevertCommand(
   const name = options.name ?? generateExecutionName(planRef, 'Revert');
   const { phase, completionTime } = target.status ?? {};
   const restored = await inspectRestoredExecution(kube, target);
-  await confirmAction(
-    context.terminal,
-    {
-      question: `Undo execution ${targetName}?`,
-      facts: [
-        ['context', `${cluster.context} (${kube.server})`],
-        ['namespace', namespace],
-        ['plan', planRef],
-        ['operation', 'Revert'],
-        ['undoes', `${targetName}, ${phase} ${age(completionTime, context.now())} ago`],
-        ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
-        ...choices,
-        ['execution', name],
-      ],
-      warnings: restored?.missing === undefined ? [] : [restored.missing],
-    },
-    options.yes === true,
-  );
-  const execution = await createExecution(kube, { namespace, name, spec });
+  const prompt: ConfirmationPrompt = {
+    question: `Undo execution ${targetName}?`,
+    facts: [
+      ['context', `${cluster.context} (${kube.server})`],
+      ['namespace', namespace],
+      ['plan', planRef],
+      ['operation', 'Revert'],
+      ['undoes', `${targetName}, ${phase} ${age(completionTime, context.now())} ago`],
+      ...(restored === undefined ? [] : [['restored from', `cluster ${restored.cluster}`] as const]),
+      ...choices,
+      ['execution', name],
+    ],
+    warnings: restored?.missing === undefined ? [] : [restored.missing],
+  };
+  const execution = await confirmAndCreateExecution(context, kube, {
+    wanted: { namespace, name, spec },
+    prompt,
+    yes: options.yes === true,
+  });
   return reportCreatedExecution(context, cluster, execution, options);
 }
 
@@ -84,8 +84,12 @@ function describeChoices(spec: DRPlanExecutionSpec, target: DRPlanExecution): (r
   return [...describe('overwrites', choices.overwrite), ...describe('skips', choices.skip)];
 }
 
-function assertRevertible(target: DRPlanExecution, { formatCommand }: CommandContext): void {
-  const obstacle = findRevertObstacle(target);
+function assertRevertible(
+  target: DRPlanExecution,
+  request: RevertRequest,
+  { formatCommand }: CommandContext,
+): void {
+  const obstacle = findRevertObstacle(target, request);
   if (obstacle !== undefined)
     throw new CliError(obstacle.message, { hints: listHints(obstacle, target, formatCommand) });
 }

@@ -1,10 +1,10 @@
 import { isAccountName } from '../../../../api/core/service-account.js';
 import type { Mode } from '../../../../api/plan/order/hooks.js';
-import type { DRPlan, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
+import type { DRPlan, DRPlanExecutionSpec, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
-import { confirmAction } from '../../core/confirm.js';
+import type { ConfirmationPrompt } from '../../core/confirm.js';
 import { type CommandContext, quoteShellWord, temporalAddress } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { generateExecutionName } from '../../../shared/execution-name.js';
@@ -15,7 +15,7 @@ import { buildProposalSpec, type ProposalOptions } from '../proposal-options.js'
 import { preflightPlan } from '../preflight.js';
 import { fallBackToPreview } from '../preview.js';
 import { getObject, keyFor } from '../resources.js';
-import { reportCreatedExecution, createExecution } from '../start-execution.js';
+import { reportCreatedExecution, confirmAndCreateExecution } from '../start-execution.js';
 import { findUnusedParams } from '../../../../api/plan/unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parsePlanArgument } from '../name-argument.js';
@@ -64,50 +64,48 @@ export async function executePlanCommand(
   if (options.preflight === true) await runPreflightCheck(context, cluster, plan, params, options);
   const drill = drillSpecOf({ plan, runMode: options.runMode });
   const name = options.name ?? generateExecutionName(planName, 'Execute');
-  await confirmAction(
-    context.terminal,
-    {
-      question: `${approval === undefined ? 'Execute' : 'Propose a run of'} plan ${planName}?`,
-      facts: [
-        ['context', `${cluster.context} (${kube.server})`],
-        ['namespace', namespace],
-        ['plan', `${planName}, ${describeSize(plan)}`],
-        [
-          'operation',
-          ['Execute', options.mode, options.runMode].filter((word) => word !== undefined).join(', '),
-        ],
-        ...(params.length === 0
-          ? []
-          : [['parameters', params.map((param) => `${param.name}=${param.value}`).join(' ')] as const]),
-        ...(drill === undefined ? [] : [['fence', describeFence(drill.fence)] as const]),
-        ['execution', name],
+  const prompt: ConfirmationPrompt = {
+    question: `${approval === undefined ? 'Execute' : 'Propose a run of'} plan ${planName}?`,
+    facts: [
+      ['context', `${cluster.context} (${kube.server})`],
+      ['namespace', namespace],
+      ['plan', `${planName}, ${describeSize(plan)}`],
+      [
+        'operation',
+        ['Execute', options.mode, options.runMode].filter((word) => word !== undefined).join(', '),
       ],
-      warnings: [
-        ...(options.runMode === 'Drill' && drill === undefined ? [NOT_FENCED] : []),
-        ...(options.preempt === true ? describePreemption(plan) : []),
-        ...(await listWarnings(kube, plan, params)),
-      ],
-    },
-    // A preview changes nothing.
-    options.yes === true || options.runMode === 'Preview',
-  );
-  const execution = await createExecution(kube, {
-    namespace,
-    name,
-    spec: {
-      ...(options.reason !== undefined && { reason: options.reason }),
-      planRef: planName,
-      operationType: 'Execute',
-      ...(params.length > 0 && { params }),
-      ...(options.mode !== undefined && { mode: options.mode }),
-      ...(options.runMode !== undefined && { runMode: options.runMode }),
-      ...(approval !== undefined && { approval }),
-      ...(options.previewOf !== undefined && { previewOf: options.previewOf }),
-      // The plan may lose its fence after the user has seen it.
-      ...(drill !== undefined && { requireFence: true }),
-      ...(options.rerun === true && { rerun: 'Allowed' as const }),
-      ...(options.preempt === true && { preempt: true }),
-    },
+      ...(params.length === 0
+        ? []
+        : [['parameters', params.map((param) => `${param.name}=${param.value}`).join(' ')] as const]),
+      ...(drill === undefined ? [] : [['fence', describeFence(drill.fence)] as const]),
+      ['execution', name],
+    ],
+    warnings: [
+      ...(options.runMode === 'Drill' && drill === undefined ? [NOT_FENCED] : []),
+      ...(options.preempt === true ? describePreemption(plan) : []),
+      ...(await listWarnings(kube, plan, params)),
+    ],
+  };
+  const spec: DRPlanExecutionSpec = {
+    ...(options.reason !== undefined && { reason: options.reason }),
+    planRef: planName,
+    operationType: 'Execute',
+    ...(params.length > 0 && { params }),
+    ...(options.mode !== undefined && { mode: options.mode }),
+    ...(options.runMode !== undefined && { runMode: options.runMode }),
+    ...(approval !== undefined && { approval }),
+    ...(options.previewOf !== undefined && { previewOf: options.previewOf }),
+    // The plan may lose its fence after the user has seen it.
+    ...(drill !== undefined && { requireFence: true }),
+    ...(options.rerun === true && { rerun: 'Allowed' as const }),
+    ...(options.preempt === true && { preempt: true }),
+  };
+  // A preview changes nothing.
+  const yes = options.yes === true || options.runMode === 'Preview';
+  const execution = await confirmAndCreateExecution(context, kube, {
+    wanted: { namespace, name, spec },
+    prompt,
+    yes,
   });
   return reportCreatedExecution(context, cluster, execution, options);
 }

@@ -18,6 +18,7 @@ import type { UpgradeState } from '../upgrade/assess.js';
 import { upgradeLines } from '../upgrade/lines.js';
 import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
+import { listEvidenceInUse } from '../upgrade/evidence.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
 import { listPlacementFeaturesInUse } from '../upgrade/placements.js';
 
@@ -42,6 +43,7 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
   const cluster = await context.openCluster();
   const { kube } = cluster;
   const executions = await listObjects(kube, 'DRPlanExecution', undefined);
+  const plans = await listObjects(kube, 'DRPlan', undefined);
   const recorded = executions.findLast(({ status }) => status?.temporal !== undefined)?.status?.temporal;
   const temporal = await openClusterTemporal(context, cluster, {
     recordedNamespace: recorded?.namespace,
@@ -62,7 +64,11 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       programs: [...componentsFromPollers(pollers), ...(deployments ?? [])],
       definitions,
       runs,
-      operations: listOperationsInUse(await listObjects(kube, 'DRPlan', undefined), executions),
+      operations: listOperationsInUse(plans, executions),
+      evidence: listEvidenceInUse(
+        [...plans, ...(await listObjects(kube, 'DRWorkflow', undefined))],
+        executions,
+      ),
       ...(target !== packageVersion() && { placements: await listPlacementFeaturesInUse(kube) }),
     };
     const assessment = assessUpgrade(upgradeState);

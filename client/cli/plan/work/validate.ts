@@ -7,7 +7,7 @@ import { type CheckedObject, validateFileObjects } from '../manifests/check.js';
 import { loadExternalObjects } from '../manifests/load-external-objects.js';
 import { selectDroverObjects } from '../manifests/objects.js';
 import { findOverrideSourcesInFiles } from '../manifests/override-sources.js';
-import { type ManifestObject, parseManifests } from '../manifests/parse.js';
+import { findInvisibleCauses, type ManifestObject, parseManifests } from '../manifests/parse.js';
 import { compareByFileLocation, type FileLocation } from '../manifests/file-location.js';
 import { readManifestSources, readStdin } from '../manifests/sources.js';
 import { NO_EXTERNAL_OBJECTS } from '../manifests/external-objects.js';
@@ -51,7 +51,7 @@ export async function runValidateCommand(
   const manifests = parsed.flatMap((file) => file.objects);
   const { objects, others, faults: unknownKindFaults } = selectDroverObjects(manifests, namespace);
   const order = compareByFileLocation(texts.map(({ file }) => file));
-  const allFaults = [...faults, ...parsed.flatMap((file) => file.faults), ...unknownKindFaults].sort(order);
+  const ownFaults = [...faults, ...parsed.flatMap((file) => file.faults), ...unknownKindFaults];
   const external =
     cluster === undefined
       ? NO_EXTERNAL_OBJECTS
@@ -62,6 +62,13 @@ export async function runValidateCommand(
   }).map((object) => ({ ...object, problems: object.problems.sort(order) }));
 
   const problems = checked.flatMap((object) => object.problems);
+  const refused = new Set(
+    [...ownFaults, ...problems.filter(({ severity }) => severity === 'error')].map(({ file }) => file),
+  );
+  const causes = texts
+    .filter(({ file }) => checked.length === 0 || refused.has(file))
+    .flatMap(findInvisibleCauses);
+  const allFaults = [...causes, ...ownFaults].sort(order);
   const errors = allFaults.length + problems.filter(({ severity }) => severity === 'error').length;
   const warnings = problems.length - problems.filter(({ severity }) => severity === 'error').length;
   if (options.output === undefined) {

@@ -35,6 +35,9 @@ export const CHINESE_TERMS: Readonly<Record<string, string>> = {
   Approval: '审批',
   Failure: '故障',
   Hold: '保留',
+  Nested: '嵌套计划',
+  NotMeasured: '未测量',
+  'Waiting alerts': '等待中的告警',
   'Not ready for a recovery': '尚不具备恢复条件',
 
   Abort: '中止',

@@ -19,6 +19,7 @@ const KINDS: Readonly<Record<string, string>> = {
 const TERMS: Readonly<Record<string, string>> = {
   OnTrack: 'On track',
   AtRisk: 'At risk',
+  NotMeasured: 'Not measured',
   reason: 'Reason',
   comment: 'Comment',
   params: 'Parameters',

@@ -14,6 +14,7 @@ import { useObject } from './context.js';
 const CLOCK_TONES: Readonly<Record<string, Tone>> = {
   OnTrack: 'running',
   AtRisk: 'warning',
+  NotMeasured: 'warning',
   Met: 'success',
   Missed: 'failure',
 };
@@ -59,7 +60,8 @@ export function Summary(): ReactNode {
   );
 }
 
-function Clock({ clock, isRunning }: { clock: ViewClock; isRunning: boolean }): ReactNode {
+function Clock({ clock, isRunning: isLive }: { clock: ViewClock; isRunning: boolean }): ReactNode {
+  const isRunning = isLive && clock.state !== 'NotMeasured';
   const t = useText();
   const isTicking = isRunning && clock.measured === undefined && clock.start !== undefined;
   const now = useNow(isTicking ? 1000 : undefined);
@@ -79,7 +81,7 @@ function Clock({ clock, isRunning }: { clock: ViewClock; isRunning: boolean }): 
       ? [formatGoDuration(clock.measured), t.ofTarget(target)]
       : isRunning
         ? [target, t.clockNotStarted]
-        : [t.notRecovered, t.ofTarget(target)];
+        : [clock.state === 'NotMeasured' ? '–' : t.notRecovered, t.ofTarget(target)];
   return (
     <Card
       title={t.recoveryTime}

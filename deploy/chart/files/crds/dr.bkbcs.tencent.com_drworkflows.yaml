@@ -141,12 +141,13 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use: Last created (default), First, Single (fails on several), Any."
+                                description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
                                 enum:
                                   - Last
                                   - First
                                   - Single
                                   - Any
+                                  - All
                                 type: string
                             required:
                               - apiVersion

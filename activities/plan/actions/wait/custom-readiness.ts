@@ -1,0 +1,78 @@
+/** The rules of `wait.ready` for custom resources (S8.15). */
+import { isObject } from '../../../../api/core/json.js';
+import { describeCondition, READY, terminal, waiting } from './readiness-rule.js';
+import type { Condition, Reconciled } from './readiness-rule.js';
+import { shortenValue } from './wait-condition.js';
+import type { WaitResult } from './wait-condition.js';
+
+const textAt = (value: unknown, field: string): string | undefined =>
+  isObject(value) && typeof value[field] === 'string' ? shortenValue(value[field]) : undefined;
+
+/** A Degraded Application can recover, so no state is terminal. */
+export function argoApplication({ status }: Reconciled): WaitResult {
+  const health = textAt(status.health, 'status') ?? 'not reported yet';
+  const operation = textAt(status.operationState, 'phase') ?? 'Succeeded';
+  const sync = textAt(status.sync, 'status') ?? 'Synced';
+  if (health !== 'Healthy') return waiting(`its health is ${health}`);
+  if (operation === 'Running' || (operation !== 'Succeeded' && sync !== 'Synced'))
+    return waiting(`the phase of its last sync is ${operation}`);
+  // A plan that suspends the sync leaves the Application out of sync on purpose.
+  return sync === 'Synced' ? READY : { holds: true, doubt: `it is Healthy, but its sync status is ${sync}` };
+}
+
+export function veleroOperation({ status }: Reconciled): WaitResult {
+  const phase = textAt(status, 'phase') ?? 'New';
+  if (phase !== 'Completed') return (phase.includes('Failed') ? terminal : waiting)(`its phase is ${phase}`);
+  if (!isObject(status.progress) || !status.progress.totalItems)
+    return { holds: true, doubt: 'it completed without any item' };
+  return Number(status.warnings) > 0
+    ? { holds: true, doubt: `it completed with ${Number(status.warnings)} warnings` }
+    : READY;
+}
+
+const GOOD_CONDITIONS = ['Available', 'Healthy', 'Succeeded', 'Complete', 'Completed', 'Programmed'];
+const BAD_CONDITIONS = ['NotReady', 'Unavailable', 'Unhealthy', 'Degraded', 'Failed', 'Error'];
+const STATE_FIELDS = ['phase', 'state', 'status', 'health', 'ready', 'readyToUse'];
+const GOOD_STATE =
+  /^(true|ready|running|healthy|available|active|bound|succeeded|successful|completed?|green)$/i;
+const BAD_STATE = /^(false|not ?ready|unavailable|unhealthy|degraded|error|lost|red)$|failed|failure/i;
+const UNFINISHED_STATE =
+  /^(new|pending|unknown|(in ?)?progress(ing)?|creating|provisioning|initializing|starting|restoring|updating|terminating|deleting)$/i;
+
+/** For a kind without a rule. `Ready=True` outranks other conditions, but not a state that reports a failure. */
+export function byCommonFields({ condition, status }: Reconciled): WaitResult {
+  const stalled = condition('Stalled', 'True');
+  if (stalled !== undefined) return terminal(describeCondition(stalled));
+  const pending =
+    condition('Reconciling', 'True') ?? condition('Ready', 'False') ?? condition('Ready', 'Unknown');
+  const failure = pending === undefined ? findState(status, BAD_STATE) : describeCondition(pending);
+  if (failure !== undefined) return waiting(failure);
+  if (condition('Ready', 'True') !== undefined) return READY;
+  const findAny = (types: readonly string[], value: string): Condition | undefined =>
+    types.map((type) => condition(type, value)).find(Boolean);
+  const against =
+    findAny(BAD_CONDITIONS, 'True') ??
+    findAny(GOOD_CONDITIONS, 'False') ??
+    findAny(GOOD_CONDITIONS, 'Unknown');
+  const why = against === undefined ? findState(status, UNFINISHED_STATE) : describeCondition(against);
+  if (why !== undefined) return waiting(why);
+  const { replicas = 0, readyReplicas = replicas } = status;
+  if (readyReplicas < replicas) return waiting(`${readyReplicas} of ${replicas} replicas are ready`);
+  return (findAny(GOOD_CONDITIONS, 'True') ?? findState(status, GOOD_STATE)) === undefined
+    ? {
+        holds: true,
+        doubt: 'it exists, but its status has no evidence of readiness; use wait.condition to test a field',
+      }
+    : READY;
+}
+
+/** Describes the first field whose value matches. */
+function findState(status: Reconciled['status'], pattern: RegExp): string | undefined {
+  for (const field of STATE_FIELDS) {
+    const value = status[field];
+    const text =
+      typeof value === 'boolean' ? String(value) : (textAt(status, field) ?? textAt(value, 'status'));
+    if (text !== undefined && pattern.test(text)) return `status.${field} is ${text}`;
+  }
+  return undefined;
+}

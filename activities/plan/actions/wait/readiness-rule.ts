@@ -1,0 +1,44 @@
+/** What the rules for `wait.ready` read and return. */
+import { shortenValue } from './wait-condition.js';
+import type { WaitResult } from './wait-condition.js';
+
+export interface Condition {
+  type?: string;
+  status?: string;
+  reason?: string;
+  message?: string;
+  observedGeneration?: unknown;
+}
+
+/** The fields that the rules read. Kubernetes omits counts that are zero. */
+export interface Reconciled {
+  spec: {
+    type?: string;
+    replicas?: number;
+    updateStrategy?: { type?: string; rollingUpdate?: { partition?: number } };
+  };
+  status: Partial<Record<Count, number>> & {
+    [field: string]: unknown;
+    phase?: string;
+    currentRevision?: string;
+    updateRevision?: string;
+  };
+  /** Returns the condition of a type if it has that status. */
+  condition: (type: string, status: string) => Condition | undefined;
+}
+
+type Count =
+  | 'replicas'
+  | 'updatedReplicas'
+  | 'readyReplicas'
+  | 'availableReplicas'
+  | 'desiredNumberScheduled'
+  | 'updatedNumberScheduled'
+  | 'numberAvailable';
+
+export const READY: WaitResult = { holds: true };
+export const waiting = (why: string): WaitResult => ({ holds: false, why });
+export const terminal = (why: string): WaitResult => ({ holds: false, isTerminal: true, why });
+
+export const describeCondition = ({ type, status, reason, message }: Condition): string =>
+  [`${type} is ${status}`, reason, message && shortenValue(message)].filter(Boolean).join(': ');

@@ -1,0 +1,89 @@
+/** The checks that readiness adds to a step's dry run. They only warn, so that a gate never rests on them (O5.9). */
+import { RenderError } from '../../../api/plan/template/render.js';
+import { keyOf } from '../../../kube/client.js';
+import { KubeError } from '../../../kube/error.js';
+import { describeKey } from '../../../kube/object.js';
+import { untriedFinding, warningFinding } from '../../core/finding.js';
+import type { PreflightFinding } from '../../core/finding.js';
+import { renderWaitSubject } from '../actions/wait/wait.js';
+import type { Attempt, Handler } from '../attempt/handler.js';
+import type { ObjectTask } from '../objects/object-task.js';
+import { checkCertificates } from './certificates.js';
+import { checkJobPods } from './job-pods.js';
+import { createPermissionCheck, listNeeds } from './permissions.js';
+import type { PermissionCheck } from './permissions.js';
+import { listLatestWrites } from './predicted.js';
+import type { PredictedWrite } from './predicted.js';
+
+export interface TriedStep {
+  attempt: Attempt;
+  handler: Handler;
+  /** What earlier steps write in its cluster. */
+  earlier: readonly PredictedWrite[];
+}
+
+/** Takes the place of outputs, so that the kinds and namespaces of a manifest can be read. */
+const STAND_IN = 'known-only-in-a-run';
+
+export function createFurtherChecks(): (step: TriedStep) => Promise<PreflightFinding[]> {
+  const checkPermission = createPermissionCheck();
+  return async (step) => {
+    const findings: PreflightFinding[] = [];
+    try {
+      for await (const found of runChecks(step, checkPermission)) findings.push(...found);
+    } catch (error) {
+      if (step.attempt.signal.aborted) findings.push(untriedFinding('its checks did not end in time'));
+      else if (error instanceof KubeError || error instanceof RenderError)
+        findings.push(untriedFinding(error.message));
+      else throw error;
+    }
+    const distinct = new Map(findings.map((finding) => [finding.message, finding]));
+    return [...distinct.values()].filter(({ message }) => !message.includes(STAND_IN));
+  };
+}
+
+async function* runChecks(
+  { attempt: tried, handler, earlier }: TriedStep,
+  checkPermission: PermissionCheck,
+): AsyncGenerator<PreflightFinding[]> {
+  const attempt = { ...tried, scope: { ...tried.scope, outputStandIn: STAND_IN } };
+  const { wait, type } = attempt.action;
+  yield await checkCertificates(attempt);
+  // A wait for one object polls if it may not watch.
+  if (wait?.for?.selector !== undefined)
+    yield await checkPermission(
+      { verbs: ['list', 'watch'], on: renderWaitSubject(wait.for, attempt), by: 'the action' },
+      attempt,
+    );
+  const writes = await handler.writes?.(attempt);
+  for (const task of writes?.ok === true ? writes.tasks : []) {
+    for (const need of await listNeeds(task, attempt)) yield await checkPermission(need, attempt);
+    yield type === 'Job'
+      ? await checkJobPods(task.object, attempt, earlier)
+      : checkSequence(task, attempt, earlier);
+  }
+}
+
+/** Finds a write that succeeds now, but not after the earlier steps. */
+function checkSequence(
+  { operation, object }: ObjectTask,
+  { action }: Attempt,
+  earlier: readonly PredictedWrite[],
+): PreflightFinding[] {
+  const key = keyOf(object);
+  const last = listLatestWrites(key, earlier).at(-1);
+  if (last === undefined) return [];
+  if (last.operation === 'Delete')
+    return operation === 'Patch' || operation === 'Replace'
+      ? [warningFinding('failed', 'NotFound', `${last.by} deletes ${describeKey(key)} earlier`)]
+      : [];
+  return operation === 'Create' && action.hookCleanup?.beforeCreate !== true
+    ? [
+        warningFinding(
+          'failed',
+          'AlreadyExists',
+          `${last.by} writes ${describeKey(key)} earlier, so it cannot be created`,
+        ),
+      ]
+    : [];
+}

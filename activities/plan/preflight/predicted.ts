@@ -1,0 +1,70 @@
+/** What the earlier steps of a run will have done in one cluster. A dry run sees none of it. */
+import { keyOf } from '../../../kube/client.js';
+import { describeKey } from '../../../kube/object.js';
+import type { KubeObject, ObjectKey } from '../../../kube/object.js';
+import { findCrdSpec, isCrdObject } from '../actions/objects/documents.js';
+import type { ObjectTask } from '../objects/object-task.js';
+import { isSameKey } from '../objects/objects.js';
+
+export interface PredictedWrite extends Pick<ObjectTask, 'operation' | 'object'> {
+  key: ObjectKey;
+  /** Names the action, for messages. */
+  by: string;
+}
+
+export const toPredictedWrite = ({ operation, object }: ObjectTask, action: string): PredictedWrite => ({
+  operation,
+  object,
+  key: keyOf(object),
+  by: `action "${action}"`,
+});
+
+/** The writes of an object or of its namespace. */
+const listWritesAround = (key: ObjectKey, earlier: readonly PredictedWrite[]): PredictedWrite[] =>
+  earlier.filter(
+    (one) => isSameKey(one.key, key) || (one.key.kind === 'Namespace' && one.key.name === key.namespace),
+  );
+
+/** The writes of an object since it was last deleted, that deletion first. */
+export function listLatestWrites(key: ObjectKey, earlier: readonly PredictedWrite[]): PredictedWrite[] {
+  const own = earlier.filter((one) => isSameKey(one.key, key));
+  return own.slice(
+    Math.max(
+      0,
+      own.findLastIndex(({ operation }) => operation === 'Delete'),
+    ),
+  );
+}
+
+export const listPredictedCrds = (earlier: readonly PredictedWrite[]): KubeObject[] =>
+  earlier
+    .filter(({ operation, object }) => operation !== 'Delete' && isCrdObject(object))
+    .map(({ object }) => object);
+
+/** Explains why the reason for which a dry run failed will not hold in the run. */
+export function explainAway(
+  reason: string,
+  object: KubeObject,
+  earlier: readonly PredictedWrite[],
+): string | undefined {
+  const key = keyOf(object);
+  const shown = describeKey(key);
+  switch (reason) {
+    case 'KindNotFound': {
+      const definer = earlier.find((one) => findCrdSpec(object, listPredictedCrds([one])) !== undefined);
+      return definer && `${shown} is of a kind that ${definer.by} defines earlier`;
+    }
+    case 'NotFound': {
+      const creator = listWritesAround(key, earlier).find(({ operation }) => operation !== 'Delete');
+      return creator && `${shown} depends on an object that ${creator.by} creates earlier`;
+    }
+    case 'AlreadyExists':
+    case 'Conflict':
+    case 'Invalid': {
+      const remover = listWritesAround(key, earlier).find(({ operation }) => operation === 'Delete');
+      return remover && `${shown} exists until ${remover.by} deletes it`;
+    }
+    default:
+      return undefined;
+  }
+}

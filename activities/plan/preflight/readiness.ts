@@ -1,0 +1,154 @@
+/**
+ * Turns the preflight into a prediction of the whole run (O5.9). A problem remains one only if it is sure to fail a
+ * Planned run, because a gate refuses runs for it.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { positionOf } from '../../../api/plan/undo/undo.js';
+import { warningFinding } from '../../core/finding.js';
+import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
+import { createFurtherChecks } from './further-checks.js';
+import { preflight } from './preflight.js';
+import type { ActionPreflight, PreflightOptions } from './preflight.js';
+import { listPlannedSteps } from './steps.js';
+import type { PlannedStep } from './steps.js';
+import { isPassive } from '../../../api/plan/undo/effects.js';
+
+const RETRY_DELAYS_MS = [3000, 12_000];
+/** An error that has lasted this long is not brief. */
+const RETRY_WITHIN_MS = 45_000;
+
+export async function predictRun(options: PreflightOptions): Promise<ActionPreflight[]> {
+  const emergency: Snapshot = { ...options.snapshot, runMode: 'Emergency' };
+  const planned = listTaken(options.snapshot);
+  const onlyInEmergency = new Set([...listTaken(emergency)].filter((at) => !planned.has(at)));
+  const actions = await checkPatiently(options);
+  if (onlyInEmergency.size === 0) return actions;
+  const others = await checkOnce({ ...options, snapshot: emergency });
+  return actions.map((action, index) =>
+    onlyInEmergency.has(action.at)
+      ? soften(others[index] ?? action, () => ['failed', 'only an Emergency run takes this step'])
+      : action,
+  );
+}
+
+const isTaken = ({ conditions }: PlannedStep): boolean => !Object.values(conditions).includes('false');
+
+const listTaken = (snapshot: Snapshot): Set<string> =>
+  new Set([...listPlannedSteps(snapshot)].filter(isTaken).map(({ at }) => positionOf(at)));
+
+/** A run would retry after a transient error too. */
+async function checkPatiently(options: PreflightOptions): Promise<ActionPreflight[]> {
+  const start = Date.now();
+  let actions = await checkOnce(options);
+  for (const delay of RETRY_DELAYS_MS) {
+    if (!actions.some(hasTransientProblem) || Date.now() - start > RETRY_WITHIN_MS) break;
+    await sleep(delay, undefined, { signal: options.signal }).catch(() => undefined);
+    const again = await checkOnce(options);
+    actions = actions.map((action, index) =>
+      hasTransientProblem(action) ? (again[index] ?? action) : action,
+    );
+  }
+  return actions;
+}
+
+const hasTransientProblem = ({ findings }: ActionPreflight): boolean =>
+  findings.some(({ isTransient }) => isTransient);
+
+async function checkOnce(options: PreflightOptions): Promise<ActionPreflight[]> {
+  const tried = await preflight({ ...options, checkFurther: createFurtherChecks() });
+  const results = new Map(tried.map((action) => [action.at, action]));
+  const earlier: Earlier[] = [];
+  for (const step of listPlannedSteps(options.snapshot)) {
+    const result = results.get(positionOf(step.at));
+    if (result === undefined || !isTaken(step)) continue;
+    if (Object.values(step.conditions).includes('broken'))
+      result.findings.push(
+        warningFinding(
+          'failed',
+          'InvalidCondition',
+          'its condition (when), or that of its stage, cannot be evaluated with these parameters',
+        ),
+      );
+    results.set(
+      result.at,
+      soften(result, (problem) => findCure(problem, earlier) ?? findExcuse(step, options.snapshot)),
+    );
+    earlier.push({ step, result });
+  }
+  return [...results.values()];
+}
+
+interface Earlier {
+  step: PlannedStep;
+  result: ActionPreflight;
+}
+type Excuse = [verdict: StepVerdict, why: string];
+
+function soften(
+  action: ActionPreflight,
+  excuse: (problem: PreflightFinding) => Excuse | undefined,
+): ActionPreflight {
+  const findings = action.findings.map((finding) => {
+    const found = finding.level === 'problem' ? excuse(finding) : undefined;
+    return found === undefined
+      ? finding
+      : warningFinding(found[0], finding.reason, `${found[1]}: ${finding.message}`);
+  });
+  return { ...action, findings };
+}
+
+/** Why a run may succeed although this step would fail. */
+function findExcuse({ body: { action }, conditions }: PlannedStep, snapshot: Snapshot): Excuse | undefined {
+  if (Object.values(conditions).includes('open'))
+    return ['notChecked', 'only a run shows whether this step is taken'];
+  if (action.notify !== undefined && action.notify.required !== true)
+    return ['failed', 'a run goes on without this message'];
+  return (
+    findModeSkip(action, snapshot, []) && [
+      'failed',
+      `a run without a mode skips this ${action.hookType} hook`,
+    ]
+  );
+}
+
+/** Reasons that hold only as long as some object is missing, or present. */
+const ABOUT_EXISTENCE: ReadonlySet<string> = new Set([
+  'NotFound',
+  'KindNotFound',
+  'NothingSelected',
+  'AlreadyExists',
+]);
+
+function findCure(problem: PreflightFinding, earlier: readonly Earlier[]): Excuse | undefined {
+  const cure = earlier.findLast((one) => mayCure(one, problem));
+  return cure && ['notChecked', `unless action "${cure.result.action}" changes this first`];
+}
+
+function mayCure(
+  { step, result: { type, writes } }: Earlier,
+  { reason, message }: PreflightFinding,
+): boolean {
+  const { wait, http } = step.body.action;
+  const kinds = wait?.for === undefined ? writes.map(({ object }) => object) : [wait.for];
+  const hasKind = (pattern: RegExp): boolean => kinds.some(({ kind = '' }) => pattern.test(kind));
+  if (reason === 'Forbidden') return hasKind(/Role(Binding)?$|^ResourceQuota$/);
+  if (reason !== 'SecretNotFound' && !ABOUT_EXISTENCE.has(reason)) return false;
+  // A Job, or the controller of a custom resource, can create anything.
+  if (
+    hasKind(/^Job$/) ||
+    kinds.some(({ apiVersion = '' }) => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/'))
+  )
+    return true;
+  if (reason === 'SecretNotFound' && (kinds.length > 0 || http !== undefined)) return hasKind(/^Secret$/);
+  if (http !== undefined) return !['GET', 'HEAD'].includes(http.method ?? 'GET') || http.until !== undefined;
+  // A plan waits for an object because something else creates or deletes it.
+  if (wait?.for !== undefined) return wait.for.kind === 'Namespace' || message.includes(wait.for.kind);
+  if (kinds.length > 0)
+    return hasKind(/^(Deployment|\w+Set|Service|Namespace)$/) && CREATED_BY_KUBERNETES.test(message);
+  return !isPassive({ type });
+}
+
+const CREATED_BY_KUBERNETES =
+  /\b(Pod|ReplicaSet|PersistentVolumeClaim|Endpoints|EndpointSlice|ServiceAccount)\b/;

@@ -1,0 +1,84 @@
+/** Lists the steps of a plan in an order in which they can run, and predicts their conditions. */
+import { hookOf, topologicalOrder } from '../../../api/plan/order/hooks.js';
+import { workflowLabel } from '../../../api/plan/progress.js';
+import { hasNoItems } from '../../../api/plan/snapshot/references.js';
+import type { ActionBody } from '../../../api/plan/snapshot/run.js';
+import { mergeStageParameters, resolveBody, workflowAt } from '../../../api/plan/snapshot/snapshot.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import { collectWhenReferences, listUntypedParameters } from '../../../api/plan/template/references.js';
+import type { Action } from '../../../api/plan/types.js';
+import { evaluateWhen } from '../../../api/plan/when/when.js';
+import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+
+/** `open`: it depends on how earlier steps end. `broken`: it cannot be evaluated. */
+type Prediction = 'true' | 'false' | 'open' | 'broken';
+
+export interface PlannedStep {
+  at: ActionTask['at'];
+  stage: string;
+  workflow: string;
+  body: ActionBody;
+  /** All actions of its workflow. */
+  siblings: readonly Action[];
+  /** The actions of its workflow that mode Delete leaves out. */
+  leftOut: readonly string[];
+  conditions: { stage: Prediction; own: Prediction };
+}
+
+export function* listPlannedSteps(snapshot: Snapshot): Generator<PlannedStep> {
+  const { stages } = snapshot.plan.spec;
+  for (const stage of topologicalOrder(stages)) {
+    const { name = '', workflows = [], when } = stages[stage] ?? {};
+    const stageCondition = predictStageCondition(when, snapshot);
+    for (const [workflow, reference] of workflows.entries()) {
+      if (hasNoItems(reference)) continue;
+      const item = reference.copy?.item;
+      const ref = workflowAt(snapshot, { stage, workflow });
+      const found = ref && snapshot.workflows[`${ref.namespace}/${ref.name}`];
+      const siblings = found?.spec.actions ?? [];
+      for (const action of topologicalOrder(
+        siblings.map((one) => ({ ...one, hook: hookOf(one)?.position })),
+      )) {
+        const at = { stage, workflow, action };
+        const body = resolveBody(snapshot, at);
+        yield {
+          at,
+          stage: name,
+          workflow: workflowLabel({ ...reference, item: item === undefined ? undefined : String(item) }),
+          body,
+          siblings,
+          leftOut: found?.skipped ?? [],
+          conditions: { stage: stageCondition, own: predictCondition(body.action.when, body, snapshot) },
+        };
+      }
+    }
+  }
+}
+
+export function predictStageCondition(when: string | undefined, snapshot: Snapshot): Prediction {
+  if (when === undefined) return 'true';
+  const merged = mergeStageParameters(snapshot);
+  const untyped = listUntypedParameters([collectWhenReferences(when, '')], merged);
+  return predictCondition(when, { params: merged.values, untyped }, snapshot);
+}
+
+function predictCondition(
+  when: string | undefined,
+  { params, untyped }: Pick<ActionBody, 'params' | 'untyped'>,
+  { mode, runMode }: Snapshot,
+): Prediction {
+  if (when === undefined) return 'true';
+  const result = evaluateWhen(when, {
+    params,
+    untyped,
+    outputs: {},
+    phases: {},
+    ...(mode !== undefined && { mode }),
+    runMode,
+    operation: 'Execute',
+  });
+  if ('value' in result && !result.value) return 'false';
+  const { outputs, phases, dynamic } = collectWhenReferences(when, '');
+  if (outputs.size + phases.size + dynamic.size > 0) return 'open';
+  return 'value' in result ? 'true' : 'broken';
+}

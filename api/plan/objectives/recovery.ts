@@ -1,0 +1,48 @@
+/** Decides from a run's status whether it has recovered the service (O6.1). */
+import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
+import { isPassive } from '../undo/effects.js';
+
+export type Recovery =
+  /** `at` is in Unix milliseconds. */
+  | { kind: 'recovered'; at: number }
+  /** `nothingRan`: the stages have ended without a failure, but their actions were left out. */
+  | { kind: 'incomplete' | 'rolledBack' | 'nothingRan' };
+
+const HIDDEN_FAILURES: ReadonlySet<string | undefined> = new Set(['SkippedByUser', 'ToleratedInEmergency']);
+
+export function findRecovery(
+  { stageStatuses: stages = [], conditions = [] }: DRPlanExecutionStatus,
+  recoveredAfter?: string,
+): Recovery {
+  const needed = recoveredAfter === undefined ? stages : stages.filter(({ name }) => name === recoveredAfter);
+  const at = Math.max(...needed.map(endOf));
+  if (!needed.every(hasEndedWithoutFailure) || !Number.isFinite(at)) return { kind: 'incomplete' };
+  if (conditions.some(({ type }) => type === 'RolledBack')) return { kind: 'rolledBack' };
+  const earlier = stages.filter((stage) => endOf(stage) <= at);
+  if (!listActions(needed).some(({ phase, type }) => phase === 'Succeeded' && type !== 'Notify')) {
+    // A stage that did not run, or only sent a message, shows nothing, so the stages before it must.
+    if (earlier.some(({ phase }) => phase === 'Failed')) return { kind: 'incomplete' };
+    if (listActions(needed).some(({ reason }) => HIDDEN_FAILURES.has(reason))) return { kind: 'nothingRan' };
+  }
+  return hasDoneWork(earlier) ? { kind: 'recovered', at } : { kind: 'nothingRan' };
+}
+
+/** Waits, approvals and messages count only if no other action was left out. */
+export function hasDoneWork(stages: readonly StageStatus[]): boolean {
+  const actions = listActions(stages).filter(({ reason }) => reason !== 'OtherMode');
+  const active = actions.filter((action) => !isPassive(action));
+  return (active.length > 0 ? active : actions).some(
+    ({ phase, outputs }) => phase === 'Succeeded' && outputs?.planExecutionRef?.ranNothing !== true,
+  );
+}
+
+const listActions = (stages: readonly StageStatus[]): ActionStatus[] =>
+  stages
+    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
+    .flatMap(({ actionStatuses = [] }) => actionStatuses);
+
+const endOf = ({ completionTime = '' }: StageStatus): number => Date.parse(completionTime);
+
+/** A stage that is skipped because of a failure has no start time, unlike one whose condition is false. */
+const hasEndedWithoutFailure = ({ phase, reason, startTime }: StageStatus): boolean =>
+  phase === 'Succeeded' || (phase === 'Skipped' && startTime !== undefined && reason !== 'Cancelled');

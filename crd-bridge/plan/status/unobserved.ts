@@ -1,0 +1,33 @@
+import { isTerminalItem } from '../../../api/core/phase.js';
+import { BLOCKED_BY_FAILURE } from '../../../api/plan/steering/targets.js';
+import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
+
+/** With these reasons, the run may have gone on after the status that is known here. */
+export const hasUnknownEnd = (reason: string): boolean => reason === 'RestoredCopy' || reason === 'RunLost';
+
+/** Marks the actions that the run could still have started, also after a retry (S5.62). */
+export const markUnobserved = (stage: StageStatus): StageStatus => ({
+  ...stage,
+  workflowExecutions: stage.workflowExecutions?.map((workflow) =>
+    isTerminalItem(workflow.phase)
+      ? workflow
+      : { ...workflow, actionStatuses: workflow.actionStatuses?.map(markAction) },
+  ),
+});
+
+function markAction(action: ActionStatus): ActionStatus {
+  const { phase, reason, effect = 'None' } = action;
+  // The effect None of a running action is that of its previous attempt.
+  if (phase === 'Running' && action.effect === 'None') return { ...action, effect: 'Unknown' };
+  const mayStart = phase === 'Pending' || phase === 'Failed' || BLOCKED_BY_FAILURE.has(reason);
+  if (!mayStart || effect !== 'None') return action;
+  const marked = { ...action, effect: 'Unknown', unobserved: true } as const;
+  return phase === 'Failed'
+    ? marked
+    : {
+        ...marked,
+        phase: 'Skipped',
+        reason: 'MayHaveRun',
+        message: 'it may have run after the last status that is known here',
+      };
+}

@@ -1,0 +1,21 @@
+/** Generated plans and histories on a real stack (docs/dev/testing.md#the-model-test-of-dr-plans). */
+import { expect, it } from 'vitest';
+import { checkCases } from './model/check.js';
+
+const [count, first] = [
+  Number(process.env.DROVER_MODEL_CASES ?? 100),
+  Number(process.env.DROVER_MODEL_SEED ?? 1),
+];
+const BATCH = 100;
+const batches = Array.from({ length: Math.ceil(count / BATCH) }, (_, n) => [
+  Math.min(BATCH, count - n * BATCH),
+  first + n,
+]);
+
+it.each(batches)(
+  'every claim in %i cases of seed %i matches what the targets recorded [S5.62] [O2.10] [O4.10]',
+  async (size, seed) => {
+    expect(await checkCases(seed, size)).toEqual([]);
+  },
+  30 * 60_000,
+);

@@ -1,0 +1,103 @@
+/** Writes a case as workflows and plans. */
+import { nameStages } from './cases.js';
+import type { Case, NamedStage, Step } from './cases.js';
+
+export interface Places {
+  /** Makes the names of a case unique. */
+  id: string;
+  url: string;
+  deadUrl: string;
+  /** The namespace of the ConfigMaps. */
+  objects: string;
+}
+
+export const APPROVERS = ['ana', 'ben'];
+const CONDITIONS = { never: 'params.zone == "nowhere"', planned: 'runMode == "Planned"' };
+const thing = (name: string) => `{{ .params.zone }}-${name}-{{ .params.item }}`;
+const post = (url: string) => ({ type: 'HTTP', http: { method: 'POST', url }, retryPolicy: { limit: 0 } });
+
+function toBody({ kind, name, answers, undo }: Step, { id, url, deadUrl, objects }: Places) {
+  switch (kind) {
+    case 'approval':
+      return { type: 'Approval', approval: { message: 'Go on?', approvers: { users: APPROVERS } } };
+    case 'nested':
+      return { type: 'Plan', plan: { name: `${id}-n`, rerun: 'Allowed' } };
+    case 'write': {
+      const metadata = { namespace: objects, name: `${id}-${thing(name)}` };
+      const manifest = JSON.stringify({
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata,
+        data: { by: '{{ .executionName }}' },
+      });
+      return { type: 'KubernetesResource', resource: { operation: 'Apply', manifest } };
+    }
+    default:
+      return {
+        ...post(`${kind === 'dead' ? deadUrl : url}/do/${thing(name)}`),
+        timeout: answers.includes('silent') ? '8s' : '2m',
+        rollback: undo === 'none' ? undefined : post(`${url}/undo/${thing(name)}`),
+      };
+  }
+}
+
+function toWorkflow({ name, steps, order, failurePolicy, rollbackHooks }: NamedStage, places: Places) {
+  const hook = (position: string, verb: string) => ({
+    name: position,
+    hookType: `${position}-rollback`,
+    ...post(`${places.url}/${verb}/${thing(`${name}banner`)}`),
+  });
+  const actions = steps.map((step) => ({
+    name: step.name,
+    when: CONDITIONS[step.when],
+    dependsOn: order === 'graph' ? step.after : undefined,
+    hookType: step.isHook ? 'pre-install' : undefined,
+    emergency: step.isTolerated ? { tolerateFailure: true } : undefined,
+    ...toBody(step, places),
+  }));
+  return {
+    failurePolicy,
+    parameters: [
+      { name: 'zone', default: 'live' },
+      { name: 'item', default: 'x' },
+    ],
+    actions: [...actions, ...(rollbackHooks === 'none' ? [] : [hook('pre', 'do'), hook('post', 'undo')])],
+  };
+}
+
+/** @returns the specs by name, with the nested plan first */
+export function toManifests(generated: Case, places: Places) {
+  const { id, url, deadUrl, objects } = places;
+  const all = nameStages(generated);
+  const [own, nested] = [
+    all.slice(0, -1),
+    all.some(({ steps }) => steps.some(({ kind }) => kind === 'nested')) ? all.slice(-1) : [],
+  ];
+  const toPlan = (stages: NamedStage[]) => ({
+    onFailure: generated.onFailure,
+    failurePolicy: generated.failurePolicy,
+    drill: {
+      fence: { namespaces: [objects], hosts: [url, deadUrl].map((one) => new URL(one).host) },
+      params: [{ name: 'zone', value: generated.drillZone }],
+      default: generated.drillDefault,
+      holdFor: '1h',
+    },
+    stages: stages.map(({ name, items }) => ({
+      name,
+      workflows: [
+        {
+          workflowRef: { name: `${id}-${name}` },
+          forEach: items.length > 1 ? { param: 'item', items } : undefined,
+        },
+      ],
+    })),
+  });
+  const objectives = { rto: '1h', recoveredAfter: own[generated.recoveredAfter ?? -1]?.name };
+  return {
+    workflows: [...own, ...nested].map((stage) => [`${id}-${stage.name}`, toWorkflow(stage, places)]),
+    plans: [
+      ...nested.map(() => [`${id}-n`, toPlan(nested)]),
+      [id, { ...toPlan(own), objectives, report: {} }],
+    ],
+  };
+}

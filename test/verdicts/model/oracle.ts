@@ -1,0 +1,235 @@
+/** Compares Drover's claims with what the targets and the operator recorded. It shares no code with the product. */
+import type { RunReport } from '../../../api/plan/report/document.js';
+import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
+import { nameStages } from './cases.js';
+import type { Case, NamedStage, Step } from './cases.js';
+
+export interface Fact {
+  what: 'arrived' | 'applied' | 'succeeded' | 'failed' | 'skipped';
+  /** `zone-step-item`. */
+  thing: string;
+  /** The name or the UID of an execution. */
+  by: string;
+}
+
+/** A run with its nested runs and its reverts. */
+export interface Family {
+  /** The names and UIDs of all members. */
+  ids: string[];
+  runMode: string;
+  /** The Execute operations as they ended, the root first. */
+  executions: DRPlanExecution[];
+  /** The conditions of the root after all reverts. */
+  finalConditions: { type: string; status: string; reason: string }[];
+  report?: RunReport;
+  /** The comments of the operator's decisions that took effect. */
+  decisions: string[];
+}
+
+export interface Observed {
+  facts: Fact[];
+  families: Family[];
+  /** The executions of a backup, with the status that they got when it was restored. */
+  copies: DRPlanExecution[];
+  /** Who has each thing in effect: once all runs and drills have ended, and after all reverts. */
+  beforeReverts: Record<string, string>;
+  afterReverts: Record<string, string>;
+}
+
+type Placed = Step & { stage: NamedStage; item: string; id: string };
+interface Context extends Observed {
+  generated: Case;
+  family: Family;
+  steps: Placed[];
+  /** The facts of this family, with the zone removed from each thing. */
+  own: Fact[];
+}
+
+/** Each violation begins with the name of its rule. */
+export function findViolations(generated: Case, observed: Observed): string[] {
+  const steps = nameStages(generated).flatMap((stage) =>
+    stage.items.flatMap((item) =>
+      stage.steps.map((step) => ({ ...step, stage, item, id: `${step.name}-${item}` })),
+    ),
+  );
+  return observed.families.flatMap((family) => {
+    const own = observed.facts
+      .filter(({ by }) => family.ids.includes(by))
+      .map((fact) => ({ ...fact, thing: fact.thing.slice('live-'.length) }));
+    const context = { ...observed, generated, family, steps, own };
+    return Object.entries(RULES).flatMap(([rule, check]) =>
+      check(context).map((text) => `${rule}: ${family.ids[0]} ${text}`),
+    );
+  });
+}
+
+const has = (facts: Fact[], what: Fact['what'], { id }: Placed) =>
+  facts.some((fact) => fact.what === what && fact.thing === id);
+const isNested = ({ stage }: Placed) => stage.name === 'n';
+const wasRolledBack = ({ status }: DRPlanExecution) =>
+  status.conditions.some(({ type }) => type === 'RolledBack');
+
+/** Whether a step has succeeded, or was left out on purpose. A skip is meant only for a step that itself failed. */
+function isSettled(step: Placed, facts: Fact[], context: Context): boolean {
+  const { runMode } = context.family;
+  if (step.when === 'never' || (step.when === 'planned' && runMode !== 'Planned')) return true;
+  if (has(facts, 'succeeded', step) || has(facts, 'skipped', step)) return true;
+  if (step.isTolerated && runMode === 'Emergency') return step.kind === 'dead' || has(facts, 'arrived', step);
+  return (
+    step.kind === 'nested' &&
+    context.steps.filter(isNested).every((inner) => isSettled(inner, facts, context))
+  );
+}
+
+function listPrerequisites(step: Placed, context: Context): Placed[] {
+  const { stage, item, after } = step;
+  const waitsForSuccess = stage.order === 'graph' || stage.failurePolicy === 'FailFast';
+  const siblings = context.steps.filter(
+    (one) => waitsForSuccess && one.item === item && after.includes(one.name),
+  );
+  const outer = isNested(step)
+    ? listPrerequisites(
+        context.steps.find(({ kind }) => kind === 'nested'),
+        context,
+      )
+    : context.steps.filter(
+        (one) => context.generated.failurePolicy === 'Stop' && !isNested(one) && one.stage.name < stage.name,
+      );
+  return [...siblings.flatMap((one) => [one, ...listPrerequisites(one, context)]), ...outer];
+}
+
+/** A drill in the live zone may skip any step, and so may one whose default is Skip. */
+const runsEveryStep = ({ family, generated }: Context) =>
+  family.runMode !== 'Drill' || (generated.drillZone === 'test' && generated.drillDefault === 'Run');
+
+/** An undo can remove a write before the targets have seen it. */
+const mayBeUnseen = (step: Placed, { family }: Context) =>
+  step.kind === 'write' &&
+  ((family.runMode === 'Drill' && isNested(step)) || family.executions.some(wasRolledBack));
+
+const listActions = ({ stageStatuses = [] }: DRPlanExecutionStatus) =>
+  stageStatuses.flatMap(({ workflowExecutions = [] }) =>
+    workflowExecutions.flatMap(({ item = 'x', actionStatuses = [] }) =>
+      actionStatuses.map((action) => ({ ...action, id: `${action.name}-${item}` })),
+    ),
+  );
+
+const RULES: Record<string, (context: Context) => string[]> = {
+  order: (context) =>
+    context.own.flatMap(({ what, thing }, index) => {
+      const step = context.steps.find(({ id }) => id === thing);
+      if (what !== 'arrived' || step === undefined || !runsEveryStep(context)) return [];
+      const open = listPrerequisites(step, context).filter(
+        (one) => !isSettled(one, context.own.slice(0, index), context) && !mayBeUnseen(one, context),
+      );
+      return open.slice(0, 1).map(({ id }) => `ran ${thing} without ${id}`);
+    }),
+
+  success(context) {
+    if (context.family.executions[0].status.phase !== 'Succeeded' || context.family.runMode === 'Drill')
+      return [];
+    return context.steps
+      .filter((step) => !isNested(step) && !isSettled(step, context.own, context))
+      .map(({ id }) => `succeeded without ${id}`);
+  },
+
+  reverted({ family, families, afterReverts }) {
+    const isFull = ({ finalConditions }: Family) =>
+      finalConditions.some(
+        ({ type, status, reason }) =>
+          status === 'True' &&
+          (['FullyReverted', 'RolledBack'].includes(type) || (type === 'CleanedUp' && reason === 'Undone')),
+      );
+    if (!isFull(family)) return [];
+    const left = Object.entries(afterReverts).filter(
+      ([, by]) => family.ids.includes(by) || families.every(isFull),
+    );
+    return left.map(([thing]) => `claims to be undone, but ${thing} is not as before`);
+  },
+
+  revertible: ({ family, steps, copies, afterReverts }) =>
+    steps
+      .filter(
+        ({ id, kind, undo }) =>
+          copies.length === 0 &&
+          (kind === 'write' || undo !== 'none') &&
+          family.ids.includes(afterReverts[`live-${id}`]),
+      )
+      .map(({ id }) => `has left ${id}, although its undo works`),
+
+  overwritten({ generated, family, facts, beforeReverts }) {
+    if (family.runMode !== 'Drill' || generated.drill !== 'after') return [];
+    return facts
+      .filter(
+        ({ what, thing, by }) =>
+          what === 'applied' &&
+          family.ids.includes(by) &&
+          thing in beforeReverts &&
+          !family.ids.includes(beforeReverts[thing]),
+      )
+      .map(({ thing }) => `changed ${thing} while a real run had it in effect`);
+  },
+
+  effect: ({ family, copies, own }) =>
+    [...family.executions, ...copies.filter(({ spec }) => spec.operationType === 'Execute')].flatMap(
+      ({ metadata: { name, uid }, status }) =>
+        listActions(status)
+          .filter(({ effect, phase }) => effect === 'None' || (effect === undefined && phase === 'Skipped'))
+          .filter(({ id }) =>
+            own.some(({ what, thing, by }) => what === 'applied' && thing === id && [name, uid].includes(by)),
+          )
+          .map(({ id }) => `claims that ${id} had no effect`),
+    ),
+
+  drill({ generated, family, families, steps, own, beforeReverts }) {
+    const real = families.filter(({ runMode }) => runMode !== 'Drill');
+    if (
+      generated.drill === 'none' ||
+      family.runMode === 'Drill' ||
+      real.some(({ executions }) => executions.some(wasRolledBack))
+    )
+      return [];
+    const isKept = ({ id, kind }: Placed) =>
+      kind === 'write'
+        ? real.some(({ ids }) => ids.includes(beforeReverts[`live-${id}`]))
+        : `live-${id}` in beforeReverts;
+    return steps
+      .filter((step) => has(own, 'applied', step) && !isKept(step))
+      .map(({ id }) => `lost ${id} to a drill`);
+  },
+
+  rto(context) {
+    const { generated, family, steps, own } = context;
+    const [root] = family.executions;
+    if (root.status.objectives?.rto?.state !== 'Met') return [];
+    if (wasRolledBack(root)) return ['met its RTO, but was rolled back'];
+    const goal =
+      generated.recoveredAfter < generated.stages.length ? `s${generated.recoveredAfter}` : undefined;
+    const needed = steps.filter((step) => !isNested(step) && (goal ?? step.stage.name) === step.stage.name);
+    const unseen =
+      family.executions.length > 1 &&
+      steps.some((step) => mayBeUnseen(step, context)) &&
+      generated.drillDefault === 'Run';
+    if (!unseen && !own.some(({ what }) => what === 'succeeded')) return ['met its RTO, but nothing ran'];
+    return needed
+      .filter((step) => family.runMode !== 'Drill' && !isSettled(step, own, context))
+      .map(({ id }) => `met its RTO without ${id}`);
+  },
+
+  report({ family: { report, decisions }, steps, own }) {
+    if (report === undefined) return [];
+    const reported = [report, ...(report.nested ?? [])].flatMap((run) => run.steps);
+    const isShown = (step: Placed) =>
+      reported.filter(
+        ({ name, phase, tone }) => name.startsWith(step.name) && (phase === 'Failed' || tone === 'warning'),
+      ).length >= own.filter(({ what, thing }) => what === 'failed' && thing.startsWith(step.name)).length;
+    return [
+      ...steps
+        .filter((step) => has(own, 'failed', step) && !isShown(step))
+        .map(({ id }) => `does not report the failure of ${id}`),
+      ...decisions
+        .filter((text) => !report.audit.some(({ comment }) => comment?.endsWith(text)))
+        .map((text) => `does not report "${text}"`),
+    ];
+  },
+};
