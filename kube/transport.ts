@@ -243,13 +243,13 @@ async function send(
   state: { renewed?: true; confirmed?: true } = {},
 ): Promise<Dispatcher.ResponseData> {
   const response = await sendOnce(connection, raw, state.renewed === true);
-  if (raw.once && response.statusCode >= 300) throw await toError(response, raw);
+  if (raw.once && response.statusCode >= 300) throw await toError(connection, response, raw);
   if (response.statusCode === 401 && state.renewed === undefined) {
     await response.body.dump();
     return send(connection, raw, { ...state, renewed: true });
   }
   if (response.statusCode < 300) return response;
-  const error = await toError(response, raw);
+  const error = await toError(connection, response, raw);
   const mayBeStarting = error.code === 403 || error.reason === UNKNOWN_PATH;
   if (!mayBeStarting || state.confirmed !== undefined) throw error;
   if (await isStarting(connection, raw)) {
@@ -306,16 +306,16 @@ async function sendAndParse<T>(
     return { value: JSON.parse(Buffer.concat(chunks).toString('utf8')) as T, bytes };
   } catch (error) {
     if (error instanceof KubeError) throw error;
-    if (raw.signal?.aborted === true) throw raw.signal.reason ?? error;
-    throw new KubeError(
-      `${displayName} did not complete its response to ${raw.method} ${raw.path}: ${innermostMessage(error)}`,
-      {
-        code: 0,
-        reason: 'Unreachable',
-        cause: error,
-      },
-    );
+    return throwIncomplete(connection, raw, error);
   }
+}
+
+function throwIncomplete({ shown }: Connection, raw: RawRequest, error: unknown): never {
+  if (raw.signal?.aborted === true) throw raw.signal.reason ?? error;
+  throw new KubeError(
+    `${shown} did not complete its response to ${raw.method} ${raw.path}: ${innermostMessage(error)}`,
+    { code: 0, reason: 'Unreachable', cause: error },
+  );
 }
 
 /** Returns the innermost message of a network error, which undici wraps. */
@@ -326,8 +326,13 @@ function innermostMessage(error: unknown): string {
   return String(error);
 }
 
-async function toError(response: Dispatcher.ResponseData, raw: RawRequest): Promise<KubeError> {
-  const text = await response.body.text().catch(() => '');
+async function toError(
+  connection: Connection,
+  response: Dispatcher.ResponseData,
+  raw: RawRequest,
+): Promise<KubeError> {
+  // The code alone does not tell "already exists" from a conflict, or a missing object from a missing path.
+  const text = await response.body.text().catch((error: unknown) => throwIncomplete(connection, raw, error));
   let status: { message?: string; reason?: string; details?: StatusDetails } = {};
   try {
     status = JSON.parse(text) as typeof status;

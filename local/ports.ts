@@ -5,8 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
  * Ports are chosen below the ephemeral ranges of Linux (32768+) and macOS (49152+), so that no outgoing connection
  * takes a remembered port while the processes are down.
  */
-const lowest = 20000;
-const count = 12000;
+const ENVIRONMENT_RANGE = { lowest: 20000, count: 12000 };
 
 /** True when nothing listens on this port of 127.0.0.1. */
 export function isPortFree(port: number): Promise<boolean> {
@@ -43,6 +42,7 @@ export interface PortRequest<Name extends string> {
   reserved?: readonly number[];
   /** How long to wait for a remembered port to be released, in milliseconds (default 2,000). */
   releaseTimeoutMs?: number;
+  range?: typeof ENVIRONMENT_RANGE;
   /** Replaceable for tests. */
   isFree?: (port: number) => Promise<boolean>;
   /** Replaceable for tests; a number in [0, 1). */
@@ -59,6 +59,7 @@ export async function choosePorts<Name extends string>(
 ): Promise<Record<Name, number>> {
   const isFree = request.isFree ?? isPortFree;
   const random = request.random ?? Math.random;
+  const { lowest, count } = request.range ?? ENVIRONMENT_RANGE;
   const chosen = new Map<Name, number>();
   const taken = new Set<number>();
   for (const name of request.names) {

@@ -102,6 +102,8 @@ async function reservePort(): Promise<number> {
   const { port } = await choosePorts({
     names: ['port'],
     remembered: {},
+    // Actions may not reach an environment's ports, even those of components that do not run.
+    range: { lowest: 12000, count: 8000 },
     reserved: [...reserved],
     keep: () => false,
   });
@@ -126,7 +128,8 @@ function forward(
   const send = server.startsWith('https:') ? requestTls : requestPlain;
   const sent = send(server, { ...tls, path: request.url, method: request.method, headers }, (answer) => {
     const before = state.fault;
-    state.trap?.(request);
+    // An Apply is first sent without force, to learn whose fields it takes.
+    if (answer.statusCode !== 409) state.trap?.(request);
     // No server processes a request and then rejects its credentials, so that connection breaks.
     if (state.fault === '401' && before !== '401') response.destroy();
     else if (state.fault === 'slow') setTimeout(() => passOn(answer, response, state), SLOW_MS);

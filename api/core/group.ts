@@ -82,6 +82,8 @@ export const ANNOTATIONS = {
   cancelReason: `${GROUP}/cancel-reason`,
   /** Set on executions by admission: the force and the reason that `cancel-requested-by` has asked for. */
   cancelStamp: `${GROUP}/cancel-stamp`,
+  /** On an object that a fenced drill created: the drill's UID. */
+  createdByDrill: `${GROUP}/created-by-drill`,
   /** Set on executions by admission: the identities that the requester may have the execution act as. */
   authorizedAs: `${GROUP}/authorized-as`,
   /** On executions: an answer to an approval. Admission removes it and records it in `approvals`. */

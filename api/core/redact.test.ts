@@ -51,6 +51,9 @@ it.each([
   'postgres://app:canary…',
   'app:canary@tcp(db:3306)/shop',
   'jdbc:oracle:thin:app/canary@db',
+  'https://h/?pass=canary',
+  'https://h/?passwd=canary',
+  "host=h password='canary'",
   'https://canary@git.example/x',
   'https://chat.example:8443/send?key=canary&to=ops',
 ])('redacts only the password in %s [O7.2]', (text) => {

@@ -56,7 +56,8 @@ const URL_PASSWORDS = [
   /(jdbc:oracle:\w+:[^\s/@]{1,256}\/)([^\s"@]{1,1024})(?=@)/g,
   /(:\/\/[^\s:/@"'[]{0,256}:)(?!\d*[/…])([^\s"@…]{1,1024})(?=…)/g,
   /(:\/\/[^\s:/"']{0,256}:)(?!\d+\/)([^\s"]{1,1024})(?=@)/g,
-  /((?:[?&;][\w-]{0,40}(?:secret|token|signature|api_?key)|[?&](?:sig|key)|password|pwd)=)([^\s&;"']+)/gi,
+  /((?:[?&;][\w-]{0,40}(?:secret|token|signature|api_?key)|[?&](?:sig|key|pass)|passw(?:or)?d|pwd)=)([^\s&;"']+)/gi,
+  /((?:passw(?:or)?d|pwd) ?= ?')((?:[^'"\\]|\\.){1,1024})/gi,
 ];
 
 export const findUrlPasswords = (text: string): string[] =>

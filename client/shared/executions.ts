@@ -7,7 +7,7 @@ import { pendingApprovals, type PendingApproval } from '../../api/plan/actions/a
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../api/plan/types.js';
 import type { CallOptions, KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, KubeError } from '../../kube/error.js';
-import { listUnobservedPositions } from '../../api/plan/undo/effects.js';
+import { mayHaveUnobserved } from '../../api/plan/undo/effects.js';
 
 export const EXECUTION_TYPE = { apiVersion: API_VERSION, kind: 'DRPlanExecution' } as const;
 
@@ -112,7 +112,7 @@ export function findRevertObstacle(
   if (!isTerminalExecution(status?.phase))
     return { kind: 'notEnded', message: `${subject} has not finished (${status?.phase ?? 'Pending'})` };
   const by = status?.revertedBy?.name;
-  if (by === undefined || (undoUnknown && listUnobservedPositions(status).length > 0)) return undefined;
+  if (by === undefined || (undoUnknown && mayHaveUnobserved(status))) return undefined;
   return { kind: 'reverted', by, message: `${subject} was already reverted by "${by}"` };
 }
 

@@ -96,6 +96,7 @@ const executionIn = (page: Page) => stack.get({ metadata: { name: nameIn(page) }
 async function readAuditLog(name: string): Promise<string[]> {
   type Entry = {
     verb: string;
+    requestURI: string;
     user: { username: string };
     objectRef: { name: string };
     responseStatus: { code: number };
@@ -106,6 +107,7 @@ async function readAuditLog(name: string): Promise<string[]> {
     .map((line) => JSON.parse(line) as Entry);
   return entries
     .filter(({ objectRef, responseStatus }) => objectRef.name === name && responseStatus.code < 300)
+    .filter(({ requestURI }) => !requestURI.includes('dryRun'))
     .map(({ verb, user }) => `${verb} by ${user.username}`);
 }
 
@@ -214,7 +216,7 @@ it(
         {
           Retry: [patch, 'steer drplans/busy'],
           Skip: [patch, 'override drplans/busy'],
-          Cancel: [patch, `cancel drplans/${busy.metadata.name}`],
+          'Cancel the run': [patch, `cancel drplans/${busy.metadata.name}`],
         },
       ],
     ] as const;
@@ -246,8 +248,8 @@ it(
     }
     expect(enabled).toMatchObject({
       viewer: [],
-      driller: ['Drill', 'Cancel'],
-      operator: ['Run', 'Drill', 'Retry', 'Skip', 'Cancel'],
+      driller: ['Drill', 'Cancel the run'],
+      operator: ['Run', 'Drill', 'Retry', 'Skip', 'Cancel the run'],
     });
   },
 );

@@ -28,9 +28,9 @@ beforeAll(async () => {
 });
 async function forceDeleteLeftovers(): Promise<string[]> {
   const namespaces = (await stack.kube.list<KubeObject>({ apiVersion: 'v1', kind: 'Namespace' })).items;
-  const terminating = new Set(
+  const active = new Set(
     namespaces
-      .filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
+      .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
       .map(({ metadata }) => metadata.name),
   );
   const archivedTypes = [
@@ -43,7 +43,9 @@ async function forceDeleteLeftovers(): Promise<string[]> {
       (await stack.kube.list<KubeObject>(type)).items.map((item) => ({ ...item, ...type })),
     ),
   );
-  const left = lists.flat().filter(({ metadata }) => terminating.has(metadata.namespace ?? ''));
+  const left = lists
+    .flat()
+    .filter(({ metadata: { namespace } }) => namespace !== undefined && !active.has(namespace));
   for (const { apiVersion, kind, metadata } of left) {
     const key = { apiVersion, kind, namespace: metadata.namespace ?? '', name: metadata.name };
     if (metadata.deletionTimestamp === undefined) {
@@ -120,12 +122,12 @@ describe('a backup', () => {
 
     const tried = await drover('restore', file, '--merge', '--dry-run');
     expect(tried.out).toMatch(/^executions +\d+ +\d+ +1$/m);
-    expect(tried.code).toBe(0);
+    expect(tried.code, tried.err).toBe(0);
     expect(await stack.kube.get({ ...move, namespace: stack.namespace })).toBeUndefined();
 
     const restored = await drover('restore', file, '--merge', '--yes');
     expect(restored.err).toContain('drplanexecutions: 1 restored');
-    expect(restored.code).toBe(0);
+    expect(restored.code, restored.err).toBe(0);
     const copy = await stack.get(lost);
     expect(copy.metadata.uid).not.toBe(lost.metadata.uid);
     expect(copy.metadata.annotations).toMatchObject({ [ANNOTATIONS.stamp]: lost.metadata.uid });

@@ -86,10 +86,7 @@ describe('a plan with readiness checks', () => {
     });
     await untilReason('shop', 'ChecksPassed');
     const { code, out } = await cli('ready', 'shop');
-    expect([code, out]).toEqual([
-      0,
-      expect.stringContaining('no problem in 2 actions; 0 with a warning, 1 not tried'),
-    ]);
+    expect([code, out]).toEqual([0, expect.stringContaining('1 step passed, 0 failed, 1 not checked')]);
     const key = { apiVersion: 'v1', kind: 'ConfigMap', namespace: stack.namespace, name: 'site-b' };
     expect([await stack.kube.get(key), recorder.of('/switch')]).toEqual([undefined, []]);
   });

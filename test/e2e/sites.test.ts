@@ -2,6 +2,7 @@
  * Actions that specify a site. Only the site's worker may connect to the name `localhost`, which distinguishes it from
  * the default worker.
  */
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { ANNOTATIONS, API_VERSION } from '../../api/core/group.js';
@@ -15,6 +16,8 @@ import { startRecorder, type Recorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { identitySettings } from '../support/shipped-rbac.js';
 import { actionAt, condition, http, openStack, poll, unique, type Stack } from '../support/stack.js';
+import { parseKubeconfig } from '../../local/kubeconfig.js';
+import { startRelay } from '../../local/relay.js';
 
 let stack: Stack;
 let recorder: Recorder;
@@ -29,7 +32,7 @@ afterAll(async () => {
 });
 
 /** @returns a function that kills the worker */
-async function startSiteWorker(site: string): Promise<() => void> {
+async function startSiteWorker(site: string, env = {}): Promise<() => void> {
   const paths = dataPaths(servers.dataDir);
   const port = await freePort();
   const spec: ProcessSpec = {
@@ -43,6 +46,7 @@ async function startSiteWorker(site: string): Promise<() => void> {
       DROVER_HEALTH_PORT: String(port),
       DROVER_SEAL_RING: paths.sealKeyring,
       DROVER_EGRESS_ALLOW_LOOPBACK: 'true',
+      ...env,
     },
     log: join(paths.logs, `${site}.log`),
     ready: () => respondsOk(`http://127.0.0.1:${port}/readyz`),
@@ -155,4 +159,23 @@ it('without a fallback, a run reports which site it is waiting for, and can be c
 it('an invalid fallback duration is rejected [S3.60]', async () => {
   const action = http('call', recorder.url, { site: { name: 'north', fallbackAfter: '0s' } });
   await expect(execute(action)).rejects.toThrow('site.fallbackAfter: is "0s"; must be a duration from 1s');
+});
+
+it('an emergency step ends although its worker is cut off from the management cluster [S3.70]', async () => {
+  const name = unique('site');
+  const relay = await startRelay(parseKubeconfig(await readFile(servers.kubeconfig, 'utf8')));
+  onTestFinished(relay.close);
+  const file = join(servers.dataDir, `${name}.kubeconfig`);
+  await writeFile(file, relay.kubeconfig);
+  await startSiteWorker(name, { DROVER_KUBECONFIG: file });
+  relay.fail('silent');
+  const emergency = { timeout: '2s', retryLimit: 0, tolerateFailure: true };
+  const wait = { for: { apiVersion: 'v1', kind: 'ConfigMap', name }, ready: true };
+  await stack.simplePlan(name, [{ name, type: 'Wait', wait, site: { name }, emergency }]);
+  expect(
+    actionAt(await stack.ended(await stack.execute(name, { runMode: 'Emergency' })), 0, 0, 0),
+  ).toMatchObject({
+    reason: 'ToleratedInEmergency',
+    unreachable: { kind: 'Site', name },
+  });
 });

@@ -328,6 +328,33 @@ describe('run --preempt', () => {
     expect(await stack.kube.get(mapKey('made'))).toBeUndefined();
   });
 
+  it('does not accept what a reverted run has left [O2.7]', async () => {
+    const created = write('stale', { rollback: call('keeps-it') });
+    created.resource.operation = 'Create';
+    const name = await plan([created]);
+    await expectReverted(await stack.execute(name));
+    expect(actionAt(await stack.ended(await stack.execute(name, PREEMPT)), 0, 0, 0).reason).toBe(
+      'AlreadyExists',
+    );
+  });
+
+  it('does not accept what was preempted in an earlier incident [O2.7]', async () => {
+    const created = write('earlier');
+    created.resource.operation = 'Create';
+    const name = await plan([
+      created,
+      { name: 'long', type: 'Wait', wait: { duration: '1h' }, when: 'runMode == "Planned"' },
+    ]);
+    const old = await stack.execute(name, { runMode: 'Planned' });
+    await poll(() => stack.kube.get(mapKey('earlier')));
+    const second = await stack.execute(name, PREEMPT);
+    await stack.ended(old);
+    await expectReverted(second);
+    expect(actionAt(await stack.ended(await stack.execute(name, PREEMPT)), 0, 0, 0).reason).toBe(
+      'AlreadyExists',
+    );
+  });
+
   it('does not deny a write whose mark the new run has replaced [O2.8]', async () => {
     const [dead, alive] = [await openSite(), await openSite()];
     dead.failAt(isWrite, '503');
@@ -441,6 +468,78 @@ describe('a cancel through Kubernetes', () => {
     });
   });
 });
+
+describe('a nested run', () => {
+  const nest = (name: string, more = {}) => ({ name: 'nested', type: 'Plan', plan: { name }, ...more });
+  const innerOf = (run: DRPlanExecution) => named(actionAt(run, 0, 0, 0).outputs.planExecutionRef.name);
+
+  it.each(['timeout', 'skip'])('undoes nothing more once it is given up by a %s [O2.6]', async (how) => {
+    const inner = await plan(
+      [
+        call(`${how}-1`, '', { rollback: call(`${how}-undo-1`) }),
+        call(`${how}-2`, '', { rollback: call(`${how}-undo-2`, 'held') }),
+        call(`${how}-3`, 'status=400'),
+      ],
+      { onFailure: 'Rollback' },
+    );
+    const middle = await plan([nest(inner)]);
+    const emergency = { ...TOLERANT, timeout: how === 'skip' ? '1h' : '12s' };
+    const run = await stack.execute(await plan([nest(middle, { emergency })]), { runMode: 'Emergency' });
+    await arrived(`${how}-undo-2`);
+    if (how === 'skip')
+      await cli('skip', run.metadata.name, '--action', 'nested', '--force', '--reason', 'hangs', '--yes');
+    const ended = await stack.ended(run);
+    expect(ended.status.phase).toBe('Succeeded');
+    await stack.ended(innerOf(await stack.ended(innerOf(ended))));
+    recorder.release(`/${how}-undo-2`);
+    expect(recorder.of(`/${how}-undo-1`)).toEqual([]);
+  });
+
+  it('is not preempted under its parent, and is taken over after the parent has ended [O2.7] [O2.9]', async () => {
+    const site = await openSite();
+    site.failAt(isWrite, 'silent');
+    const inner = await plan([
+      write('orphan', { ...PLANNED, target: site.target, timeout: '1h' }),
+      call('orphan-next'),
+    ]);
+    const outer = await plan([nest(inner)]);
+    const old = await noticed(await stack.execute(outer));
+    const refusal = await stack.execute(inner, PREEMPT).then(
+      async (run) => (await stack.ended(run)).status.message,
+      (error: Error) => error.message,
+    );
+    expect(refusal).toContain(`preempt plan "${outer}" instead`);
+    await cli('cancel', old.metadata.name, '--force', '--reason', 'site lost', '--yes');
+    expect((await stack.ended(old)).status.phase).toBe('Cancelled');
+    expect((await stack.ended(await stack.execute(outer, PREEMPT))).status.phase).toBe('Succeeded');
+    await site.restore();
+  });
+});
+
+it.each(['created', 'changed'])(
+  'a revert does not deny that an action has %s an object whose mark is gone [S5.47]',
+  async (how) => {
+    const site = await openSite();
+    const name = `unmarked-${how}`;
+    const metadata = { name, namespace: stack.namespace };
+    if (how === 'changed')
+      await stack.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { a: 'old' } });
+    site.failAt(isWrite, 'silent');
+    const actions = [write(name, { target: site.target, emergency: TOLERANT })];
+    const run = await stack.ended(await stack.execute(await plan(actions), { runMode: 'Emergency' }));
+    expect((await cli('describe', run.metadata.name)).out).toMatch(`"${name}" (0/0/0)`);
+    await stack.kube.patch(
+      mapKey(name),
+      { metadata: { labels: null, annotations: null } },
+      { kind: 'merge' },
+    );
+    await site.restore();
+    expect(actionAt(await stack.ended(await stack.revert(run)), 0, 0, 0)).toMatchObject({
+      reason: 'Conflict',
+      message: expect.stringContaining(`may have been ${how} by the action`),
+    });
+  },
+);
 
 describe('before the disaster', () => {
   it('a tolerated step is a warning, and the run starts [O4.9]', async () => {

@@ -274,7 +274,8 @@ describeRecipe('cloudnative-pg', () => {
       { self: 'east' },
       { self: 'west', stuckIn: 'promotion' },
     ]);
-    const replica = async () => (await read(KINDS.cluster, 'same')).spec.replica;
+    const replica = async () =>
+      (await read<{ spec: { replica: { promotionToken?: string } } }>(KINDS.cluster, 'same')).spec.replica;
     await giveUp(
       await start('cloudnative-pg', { remote: 'same', local: 'same' }),
       async () => (await replica()).promotionToken,

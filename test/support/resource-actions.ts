@@ -2,10 +2,7 @@
 import { createKubernetesResourceHandler } from '../../activities/plan/actions/objects/kubernetes-resource.js';
 import type { PreflightFinding } from '../../activities/core/finding.js';
 import { NO_PRIOR_STORE } from '../../activities/plan/objects/prior-store.js';
-import {
-  createPredictedEffects,
-  dryRunActionWrites,
-} from '../../activities/plan/preflight/preflight-writes.js';
+import { dryRunActionWrites } from '../../activities/plan/preflight/preflight-writes.js';
 import type { Action } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
@@ -67,7 +64,7 @@ export async function preflightResource(
   const writes = await resourceHandler.writes(attempt);
   if (!writes.ok) return [writes];
   const findings: PreflightFinding[] = [];
-  await dryRunActionWrites(writes.tasks, attempt, findings, createPredictedEffects());
+  await dryRunActionWrites(writes.tasks, attempt, findings, []);
   return findings;
 }
 

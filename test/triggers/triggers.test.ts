@@ -232,7 +232,7 @@ describe('the alarm endpoint', () => {
       [400, 'body.version: is "3"; must be "4"', post(name, alertBody('a', { version: '3' }))],
       [400, 'body.alerts: is empty', post(name, alertBody('a', { alerts: [] }))],
       [400, 'body.alerts[0].labels.site: is "{{ .params.x }}"', post(name, alertBody('{{ .params.x }}'))],
-      [413, 'must be at most 256 KiB', post(name, alertBody('a', { padding: 'x'.repeat(300 * 1024) }))],
+      [413, 'must be at most 8192 KiB', post(name, alertBody('a', { padding: 'x'.repeat(8 * 1024 * 1024) }))],
     ];
     for (const [status, message, reply] of cases)
       expect(await reply).toMatchObject({ status, message: expect.stringContaining(message) });
@@ -260,7 +260,7 @@ describe('the alarm endpoint', () => {
     expect(recorder.effects(`/${name}/site-a`)).toBe(1);
     await awaitTrigger(stack, name, ({ status }) => status?.lastFiring?.decisionTime);
     expect(await post(name, alertBody('site-a'))).toMatchObject({ status: 200, reason: 'Duplicate' });
-    expect(await post(name, alertBody('site-a', { groupKey: 'other' }))).toMatchObject({
+    expect(await post(name, alertBody('site-b', { groupKey: 'other' }))).toMatchObject({
       reason: 'Cooldown',
     });
   });

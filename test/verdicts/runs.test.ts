@@ -1,5 +1,6 @@
 /** Verdicts that the generated cases of model.test.ts do not reach, or reach only by chance. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { ObjectKey } from '../../kube/object.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
@@ -45,11 +46,12 @@ const fence = (params = {}) => ({
 });
 const toParams = (values: object) => Object.entries(values).map(([name, value]) => ({ name, value }));
 const fenced = (name) => ({ ...MAP, namespace: bench.objects, name });
-const create = (name) => ({
+const create = (name) => writeMap(name, 'Create');
+const writeMap = (name, operation) => ({
   name,
   type: 'KubernetesResource',
   resource: {
-    operation: 'Create',
+    operation,
     manifest: JSON.stringify({
       ...MAP,
       metadata: { name, namespace: bench.objects },
@@ -131,7 +133,8 @@ describe.concurrent('guards', () => {
 
 describe.concurrent('drills', () => {
   it('a real run replaces what a drill created, and the drill leaves it [O4.10]', async ({ expect }) => {
-    const name = await plan([create('shared')], { drill: { ...fence().drill, holdFor: '1h' } });
+    const shared = { ...create('shared'), rollback: writeMap('shared', 'Delete') };
+    const name = await plan([shared], { drill: { ...fence().drill, holdFor: '1h' } });
     const drill = await untilWaiting(stack, await stack.execute(name, { runMode: 'Drill' }), 'Hold');
     const real = await run(name, { runMode: 'Emergency' });
     await stack.ended(drill);
@@ -140,6 +143,175 @@ describe.concurrent('drills', () => {
     await expect(stack.revert(real, { runMode: 'Drill' })).rejects.toThrow('was a real run');
     for (const one of [real, drill]) expect((await revert(one)).status.phase).toBe('Succeeded');
     expect(await stack.kube.get(fenced('shared'))).toBeUndefined();
+  });
+
+  it.for(['Create', 'Apply'])(
+    'a real %s replaces what a drill created, and the clean-up frees it [O4.10]',
+    async (operation, { expect }) => {
+      const [claim, user] = [unique('claim'), unique('user')];
+      const name = await plan(
+        [claim, user].map((one) => writeMap(one, operation)),
+        { drill: { ...fence().drill, holdFor: '1h' } },
+      );
+      const drill = await untilWaiting(stack, await stack.execute(name, { runMode: 'Drill' }), 'Hold');
+      const protect = (finalizers) =>
+        stack.kube.patch(fenced(claim), { metadata: { finalizers } }, { kind: 'merge' });
+      const { uid } = (await protect(['example.com/in-use'])).metadata;
+      const real = await stack.execute(name, { runMode: 'Emergency' });
+      await stack.until(real, (now) => actionAt(now, 0, 0, 0)?.message?.includes('which a drill created'));
+      await poll(async () => (await stack.kube.get(fenced(user))) === undefined);
+      await protect(null);
+      for (const one of [real, drill]) expect((await stack.ended(one)).status.phase).toBe('Succeeded');
+      expect((await stack.kube.get(fenced(claim))).metadata.uid).not.toBe(uid);
+      await revert(real);
+      expect(await stack.kube.get(fenced(claim))).toBeUndefined();
+    },
+  );
+
+  it.for(['deleted', 'nested'])(
+    'a drill does not undo a real run that is %s [O4.10]',
+    async (how, { expect }) => {
+      const start = call(`start-${how}`, '', { rollback: call(`stop-${how}`) });
+      const actions =
+        how === 'deleted'
+          ? [start]
+          : [
+              { name: 'inner', type: 'Plan', plan: { name: await plan([start]) }, drill: 'Skip' },
+              { ...start, when: 'runMode == "Drill"' },
+            ];
+      const name = await plan(actions, fence());
+      const { apiVersion, kind, metadata } = await run(name);
+      const key = { apiVersion, kind, namespace: stack.namespace, name: metadata.name };
+      if (how === 'deleted') {
+        await stack.kube.delete(key);
+        await poll(async () => (await stack.kube.get(key)) === undefined);
+      }
+      const drill = await run(name, { runMode: 'Drill' });
+      expect(actionAt(drill, 0, 0, actions.length - 1).message).toContain('in use by execution');
+      expect(queries(`stop-${how}`)).toEqual([]);
+    },
+  );
+
+  it('the clean-up of a nested drill does not race a real run of its parent [O4.10]', async ({ expect }) => {
+    const inner = await plan([call('raced', '', { rollback: call('undo-raced') })], fence());
+    const outer = await plan(
+      [
+        call('before-race', 'held', { drill: 'Skip' }),
+        { name: 'inner', type: 'Plan', plan: { name: inner } },
+      ],
+      { drill: { ...fence().drill, holdFor: '1h' } },
+    );
+    const drill = await untilWaiting(stack, await stack.execute(outer, { runMode: 'Drill' }), 'Hold');
+    const real = await stack.execute(outer, { runMode: 'Emergency' });
+    await poll(() => JSON.stringify(bench.executionsOf(inner)).includes('could undo its work'));
+    recorder.release('/before-race');
+    expect((await stack.ended(real)).status.phase).toBe('Succeeded');
+    expect([condition(await stack.ended(drill), 'CleanedUp').status, queries('undo-raced')]).toEqual([
+      'False',
+      [],
+    ]);
+  });
+
+  it('a drill that changed its own object cleans up beside a real run [O4.10]', async ({ expect }) => {
+    const actions = [writeMap('twice', 'Apply'), { ...writeMap('twice', 'Apply'), name: 'again' }];
+    const name = await plan(actions, { drill: { ...fence().drill, holdFor: '1h' } });
+    const drill = await untilWaiting(stack, await stack.execute(name, { runMode: 'Drill' }), 'Hold');
+    const real = await run(name, { runMode: 'Emergency' });
+    expect(condition(await stack.ended(drill), 'CleanedUp').status).toBe('True');
+    expect((await stack.kube.get(fenced('twice'))).data.by).toBe(real.metadata.name);
+  });
+
+  const holdDrill = async (actions: object[]) => {
+    const name = await plan(actions, { drill: { ...fence().drill, holdFor: '1h' } });
+    return {
+      name,
+      drill: await untilWaiting(stack, await stack.execute(name, { runMode: 'Drill' }), 'Hold'),
+    };
+  };
+  const toAction = (
+    action: string,
+    { apiVersion, kind, ...metadata }: ObjectKey,
+    spec: object,
+    how = {},
+  ) => ({
+    name: action,
+    type: 'KubernetesResource',
+    resource: { operation: 'Apply', manifest: JSON.stringify({ apiVersion, kind, metadata, spec }), ...how },
+  });
+  const deployment = (name) => ({ ...fenced(name), apiVersion: 'apps/v1', kind: 'Deployment' });
+  const mounting = (name) => ({
+    replicas: 0,
+    selector: { matchLabels: { name } },
+    template: {
+      metadata: { labels: { name } },
+      spec: {
+        containers: [{ name, image: 'app' }],
+        volumes: [{ name, persistentVolumeClaim: { claimName: name } }],
+      },
+    },
+  });
+  const scale = (name) =>
+    toAction('scale', deployment(name), { replicas: 1 }, { operation: 'Patch', subresource: 'scale' });
+
+  it("a real run deletes the drill's workload that keeps its claim [O4.10]", async ({ expect }) => {
+    const claim = { ...fenced('db'), kind: 'PersistentVolumeClaim' };
+    const { name } = await holdDrill([
+      toAction('claim', claim, {
+        accessModes: ['ReadWriteOnce'],
+        resources: { requests: { storage: '1Gi' } },
+      }),
+      toAction('app', deployment('db'), mounting('db')),
+      scale('db'),
+    ]);
+    const listPods = async () =>
+      (await stack.kube.list({ ...MAP, kind: 'Pod' }, { namespace: bench.objects, labelSelector: 'name=db' }))
+        .items;
+    await poll(listPods, (pods) => pods.length > 0);
+    // The test plays the controller that protects a claim.
+    const protect = (finalizers) => stack.kube.patch(claim, { metadata: { finalizers } }, { kind: 'merge' });
+    await protect(['example.com/in-use']);
+    const real = await stack.execute(name, { runMode: 'Emergency' });
+    await poll(listPods, (pods) => pods.length === 0);
+    await protect(null);
+    expect((await stack.ended(real)).status.phase).toBe('Succeeded');
+    await protect(null);
+  });
+
+  it('a clean-up does not scale down what a real run has written [O4.10]', async ({ expect }) => {
+    const ofDrill = [
+      toAction('app', deployment('web'), mounting('web')),
+      scale('web'),
+      call('scaled', '', { rollback: call('undo-scaled', 'held') }),
+    ];
+    const { name, drill } = await holdDrill([
+      ...ofDrill.map((action) => ({ ...action, when: 'runMode == "Drill"' })),
+      {
+        ...toAction('up', deployment('web'), { replicas: 1 }, { operation: 'Patch' }),
+        drill: 'Skip',
+        rollback: call('down'),
+      },
+    ]);
+    await run(name, { runMode: 'Emergency' });
+    await poll(() => queries('undo-scaled').length > 0);
+    recorder.release('/undo-scaled');
+    await stack.ended(drill);
+    expect(await stack.kube.get(deployment('web'))).toMatchObject({ spec: { replicas: 1 } });
+  });
+
+  it('a clean-up brings back what the drill created and deleted, for the undo between them [O4.10]', async ({
+    expect,
+  }) => {
+    const between = call('used', '', { rollback: call('undo-used', 'held') });
+    const name = await plan(
+      [create('brief'), between, { ...writeMap('brief', 'Delete'), name: 'drop' }],
+      fence(),
+    );
+    const drill = await stack.execute(name, { runMode: 'Drill' });
+    await poll(() => queries('undo-used').length > 0);
+    expect(await stack.kube.get(fenced('brief'))).toBeDefined();
+    recorder.release('/undo-used');
+    await stack.ended(drill);
+    expect(await stack.kube.get(fenced('brief'))).toBeUndefined();
   });
 
   it('a nested drill keeps its parameters, counts in the coverage and cleans up last [O4.5]', async ({
@@ -232,6 +404,18 @@ it('a skip asks an interrupted approval again, and the old answer does not count
   expect(queries('promote')).toEqual([]);
   await answer('ana', execution, 'approve', '0/0/0 round=1');
   expect((await stack.ended(execution)).status.phase).toBe('Succeeded');
+});
+
+it('audits a rejection that comes after the deciding approval [O2.10]', async () => {
+  const execution = await untilWaiting(stack, await stack.execute(await plan([ask])), 'Approval');
+  await stop('worker');
+  await answer('ana', execution, 'approve');
+  await answer('ben', execution, 'reject', 'too late');
+  await restartDeadComponents();
+  expect((await stack.ended(execution)).status).toMatchObject({
+    phase: 'Succeeded',
+    interventions: [{ verb: 'reject', user: 'ben', reason: 'too late', result: 'Refused' }],
+  });
 });
 
 it('a revert names the steps after a backup, and undoes them when asked to [S5.62]', async () => {

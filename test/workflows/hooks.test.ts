@@ -188,7 +188,10 @@ describe('hook cleanup', () => {
     expect(before.events).toEqual(['clean before a']);
     expect(before.action).toMatchObject({ phase: 'Failed', reason: 'HookCleanupFailed', effect: 'None' });
     const after = await run(all, { a: { outputs: created }, 'clean after a': stuck });
-    expect(after.action).toMatchObject({ phase: 'Succeeded', message: 'still Terminating' });
+    expect(after.action).toMatchObject({
+      phase: 'Succeeded',
+      message: 'cannot delete the objects that it created: still Terminating',
+    });
     const skipped = { kind: 'skipped', reason: 'WhenFalse', message: 'when is false' } as const;
     const passed = await run(all, { 'clean before a': skipped });
     expect(passed.action).toMatchObject({ phase: 'Skipped', reason: 'WhenFalse' });

@@ -5,6 +5,7 @@ import type { Unreachable } from '../../api/plan/types.js';
 import type { ActionOutcome, ActionTask, Spent } from './contract-tasks.js';
 import type { ActionControls } from './series.js';
 import { withFallback } from './site.js';
+import { awaitManagement } from './site-watch.js';
 
 /** With this patch, a stage watches the sites at which it has activities. */
 const SITE_WATCH_PATCH = 'watches-sites';
@@ -70,7 +71,7 @@ function withEarlyFallback(task: ActionTask): ActionTask {
 
 /** A live worker enforces the limits itself, so the workflow steps in only while the site does not answer. */
 async function callAtSite<T>(
-  { limitMs, spent }: ActionTask,
+  { run, limitMs, spent }: ActionTask,
   site: string,
   { sites, showUnreachable }: ActionControls,
   call: () => Promise<T>,
@@ -92,8 +93,12 @@ async function callAtSite<T>(
   };
   const enforceLimit = async (leftMs: number): Promise<never> => {
     await sleepPastOutages(Math.max(MIN_WAIT_MS, leftMs));
-    let outage = watch.outage();
-    for (; outage === undefined; outage = watch.outage()) await condition(() => watch.outage() !== undefined);
+    let outage: Unreachable | undefined;
+    while (outage === undefined) {
+      await condition(() => watch.outage() !== undefined);
+      if (await awaitManagement(run)) await awaitReconnect();
+      outage = watch.outage();
+    }
     // Otherwise a worker that returns would still run the activity.
     activity.cancel();
     throw new SiteGone(outage);
@@ -114,6 +119,8 @@ async function callAtSite<T>(
 async function sleepPastOutages(ms: number): Promise<void> {
   const due = Date.now() + ms;
   await sleep(ms, { summary: 'emergency time limit' });
-  if (Date.now() - due > LATE_MS)
-    await sleep(RECONNECT_MS, { summary: "waiting for the site's workers to reconnect" });
+  if (Date.now() - due > LATE_MS) await awaitReconnect();
 }
+
+const awaitReconnect = (): Promise<void> =>
+  sleep(RECONNECT_MS, { summary: "waiting for the site's workers to reconnect" });

@@ -104,6 +104,7 @@ export function startWork(
   );
   steering.track({
     listRunning: () => listRunning().map(([at, { name }]) => ({ position: positionIn(runner, at), name })),
+    isCutOff: () => listRunning().some(([, { unreachable }]) => (unreachable?.kind ?? 'Host') !== 'Host'),
     giveUp: () => cancelOrAbandon([scope, shield], () => listRunning().length === 0, abandon),
   });
   return ended;
@@ -195,8 +196,12 @@ function finishAction(
   keepBodyOutOfStatus(runner, index, own);
   if (own.phase === 'Failed' && own.reason === 'Cancelled') own.reason = interruption().reason;
   const userSkip = own.phase === 'Failed' ? findUserSkip(runner, index) : undefined;
-  if (userSkip !== undefined) markSkipped(own, userSkip);
-  if (own.effect === 'None' && runner.steering.isGivenUp(positionIn(runner, index))) own.effect = 'Unknown';
+  const isGivenUp = runner.steering.isGivenUp(positionIn(runner, index));
+  // As a skipped action, it would let a cancelled run succeed.
+  if (userSkip !== undefined && isGivenUp && interruption().reason === 'Cancelled')
+    Object.assign(own, { reason: 'Cancelled', message: `cancelled, and ${userSkip.message}` });
+  else if (userSkip !== undefined) markSkipped(own, userSkip);
+  if (own.effect === 'None' && isGivenUp) own.effect = 'Unknown';
   if (runner.input.actions[index]?.emergency?.tolerateFailure === true) tolerateFailure(own);
   if (outcome.phase !== 'Skipped') own.order = runner.nextOrder();
   status.progress = progressOf(status.actionStatuses ?? []);

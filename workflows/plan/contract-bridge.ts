@@ -22,6 +22,8 @@ export interface NestedTask {
   stop?: true;
   /** With `stop`: also abort a rollback in progress. */
   force?: true;
+  /** With `force`: the run goes on without the execution, which must therefore start and undo nothing more. */
+  abandon?: true;
 }
 
 /** The result of one reconcile. */

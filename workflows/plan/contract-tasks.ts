@@ -126,7 +126,14 @@ export interface ClusterTarget {
 /** The result for an action that was prevented from starting. */
 export type NotStarted =
   | { kind: 'skipped'; reason: string; message: string }
-  | { kind: 'failed'; reason: string; message: string; unreachable?: Unreachable; retryCount?: number };
+  | {
+      kind: 'failed';
+      reason: string;
+      message: string;
+      unreachable?: Unreachable;
+      retryCount?: number;
+      effect?: 'Unknown';
+    };
 
 /** The clusters of a per-cluster action, or the reason why it does not start. */
 export type TargetsOutcome = { kind: 'clusters'; clusters: ClusterTarget[]; message?: string } | NotStarted;
@@ -272,8 +279,8 @@ export interface WorkerActivities extends ActionActivities {
   cleanUp: (task: CleanupTask) => Promise<CleanupOutcome>;
   /** Finds the effect of an attempt that ended without an outcome, stops it and reports the result. */
   settle: (task: ActionTask) => Promise<ActionOutcome>;
-  /** Shows that a worker of a site is alive. */
-  siteHeartbeat: () => Promise<void>;
+  /** Shows that a worker is alive and reaches the management cluster. */
+  siteHeartbeat: () => Promise<{ attempts: number }>;
   evaluate: (task: EvaluateTask) => Promise<EvaluateOutcome>;
   /** Verifies that the bridge sent an answer. It is a local activity, so only a worker can supply the result. */
   vouch: (task: VerifyAnswerTask) => Promise<VerifyAnswerOutcome>;

@@ -1,4 +1,4 @@
-/** Gives up a running action for a forced skip (O2.6). */
+/** Gives up a running action for a forced skip (O2.6) or a forced cancel (O2.9). */
 import { CancellationScope, condition } from '@temporalio/workflow';
 import { isTerminalItem } from '../../api/core/phase.js';
 import { traitsOf } from '../../api/plan/actions/traits.js';
@@ -11,6 +11,8 @@ import type { ActionOutcome } from './contract-tasks.js';
 export interface RunningWork {
   /** Its actions that have not ended. */
   listRunning: () => { position: string; name: string }[];
+  /** Whether it waits for a cluster or a site that does not answer. A host may only be slow. */
+  isCutOff: () => boolean;
   giveUp: () => void;
 }
 

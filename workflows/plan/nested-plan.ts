@@ -14,7 +14,7 @@ import { rootCauseMessage } from '../core/failure.js';
 import type { BridgeActivities, NestedOutcome, NestedState, NestedTask } from './contract-bridge.js';
 import type { ActionOutcome } from './contract-tasks.js';
 import { withUnconfirmedWork } from './give-up.js';
-import type { SeriesSetup } from './series.js';
+import type { ActionControls, SeriesSetup } from './series.js';
 
 /** The poll interval grows over time, so that a run of many days stays within Temporal's history limits. */
 const POLL_INTERVAL = { minMs: 2_000, maxMs: 900_000 };
@@ -57,6 +57,12 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
       if (requestedStop !== state.stop) since = Date.now();
       requestedStop = state.stop;
       const seen = refreshCount();
+      const wasGivenUp = isGivenUp(series.controls);
+      const isOverdue =
+        requestedStop === 'Timeout' &&
+        task.limitMs !== undefined &&
+        Date.now() - since >= STOP_GRACE_MS &&
+        patched(ABANDON_NESTED_PATCH);
       let found: NestedState;
       try {
         state.pollScope = new CancellationScope();
@@ -66,6 +72,7 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
             ...known,
             ...(requestedStop !== undefined && { stop: true }),
             ...(requestedStop !== undefined && refreshes?.forced() === true && { force: true }),
+            ...((wasGivenUp || isOverdue) && { stop: true, force: true, abandon: true }),
           }),
         );
       } catch (error) {
@@ -88,9 +95,7 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
         report?.(found.message, outputs, 'run' in found ? undefined : found.unreachable);
       lastMessage = found.message;
       known = 'run' in found ? { knownRun: found.run } : { known: found.ref };
-      const isOverdue =
-        requestedStop === 'Timeout' && task.limitMs !== undefined && Date.now() - since >= STOP_GRACE_MS;
-      if (isOverdue && patched(ABANDON_NESTED_PATCH)) {
+      if (isOverdue) {
         const left = {
           ...failedOutcome('Timeout', `it was cancelled, but ${found.message}`, 'Unknown'),
           outputs: withUnconfirmedWork(task, outputs),
@@ -99,12 +104,18 @@ export async function runNestedStep(series: SeriesSetup, step: NestedStep): Prom
       }
       const { minMs, maxMs } = requestedStop === undefined ? POLL_INTERVAL : STOP_POLL_INTERVAL;
       const pauseMs = Math.min(Math.max((Date.now() - since) / 4, minMs), maxMs);
-      await condition(() => refreshCount() !== seen || state.stop !== requestedStop, Math.round(pauseMs), {
+      const hasNews = (): boolean =>
+        refreshCount() !== seen || state.stop !== requestedStop || isGivenUp(series.controls) !== wasGivenUp;
+      await condition(hasNews, Math.round(pauseMs), {
         summary: 'waiting for the nested execution to change',
       });
     }
   });
 }
+
+/** A rollback that stops settling still waits for its nested run, which gives up on the outage itself. */
+const isGivenUp = ({ shield, settling }: ActionControls): boolean =>
+  shield.consideredCancelled && settling?.consideredCancelled !== true;
 
 const STEP_DESCRIPTIONS = { plan: 'the nested plan', terraform: 'the workspace run' } as const;
 

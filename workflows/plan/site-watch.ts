@@ -11,7 +11,7 @@ import {
 } from '@temporalio/workflow';
 import type { ActivityOptions } from '@temporalio/workflow';
 import type { Unreachable } from '../../api/plan/types.js';
-import { siteQueues } from '../core/contract.js';
+import { siteQueues, taskQueues } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
 import type { WorkerActivities } from './contract-tasks.js';
 
@@ -87,9 +87,36 @@ export function createSiteWatches(run: RunIdentity): SiteWatches {
   };
 }
 
-const callSite = (run: RunIdentity, site: string, options: ActivityOptions): Promise<void> =>
+const PROBE_OPTIONS: ActivityOptions = {
+  startToCloseTimeout: PROBE_MS,
+  retry: { initialInterval: 100, backoffCoefficient: 1, nonRetryableErrorTypes: ['NotFoundError'] },
+};
+
+/**
+ * Waits until a regular worker reaches the management cluster.
+ *
+ * @returns whether it was down, which would also explain a silent site
+ */
+export async function awaitManagement(run: RunIdentity): Promise<boolean> {
+  try {
+    const { attempts } = await callSite(run, undefined, {
+      ...PROBE_OPTIONS,
+      summary: 'probe the management cluster',
+    });
+    return attempts > 1;
+  } catch (error) {
+    if (isCancellation(error) || !(error instanceof ActivityFailure)) throw error;
+    return false;
+  }
+}
+
+const callSite = (
+  run: RunIdentity,
+  site: string | undefined,
+  options: ActivityOptions,
+): Promise<{ attempts: number }> =>
   proxyActivities<WorkerActivities>({
-    taskQueue: siteQueues(run.cluster, site).urgent,
+    taskQueue: (site === undefined ? taskQueues(run.cluster) : siteQueues(run.cluster, site)).urgent,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     ...options,
   }).siteHeartbeat();
@@ -98,8 +125,7 @@ const callSite = (run: RunIdentity, site: string, options: ActivityOptions): Pro
 async function probe(run: RunIdentity, watch: Watch, since: number): Promise<void> {
   let hasEnded = false;
   const answer = callSite(run, watch.site, {
-    startToCloseTimeout: PROBE_MS,
-    retry: { initialInterval: 100, backoffCoefficient: 1, nonRetryableErrorTypes: ['NotFoundError'] },
+    ...PROBE_OPTIONS,
     summary: 'probe the site',
   }).finally(() => {
     hasEnded = true;
@@ -108,7 +134,7 @@ async function probe(run: RunIdentity, watch: Watch, since: number): Promise<voi
   const markIfLate = async (): Promise<void> => {
     await condition(() => hasEnded, PROBE_MS, { summary: 'probe timeout' });
     if (hasEnded) return;
-    const cause = 'none of its workers takes a task';
+    const cause = 'none of its workers reaches both Temporal and the management cluster';
     watch.outage = { kind: 'Site', name: watch.site, since: new Date(since).toISOString(), cause };
   };
   await Promise.all([answer, markIfLate()]);

@@ -1,5 +1,5 @@
 /** Applies the requests that a run forwards to one of its stages (O2). */
-import { CancellationScope, patched } from '@temporalio/workflow';
+import { CancellationScope, condition, patched } from '@temporalio/workflow';
 import { buildIntervention, parsePosition, stateChanged } from '../../api/plan/steering/request.js';
 import type { SteerRequest, SteerResult } from '../../api/plan/steering/request.js';
 import { findSteerTarget } from '../../api/plan/steering/targets.js';
@@ -29,6 +29,8 @@ export interface ActionSteering {
   openScope: (position: string, parent: CancellationScope, isWait: boolean) => CancellationScope;
   /** Registers work for a forced skip of its actions. */
   track: (work: RunningWork) => void;
+  /** From now on, gives up all work whose target does not answer. */
+  giveUpOnOutages: () => void;
 }
 
 export interface StageSteeringSetup {
@@ -115,6 +117,10 @@ export function createActionSteering({
       return message === undefined ? undefined : { reason: 'SkippedByUser', message };
     },
     isGivenUp: (position) => givenUp.has(position),
+    giveUpOnOutages: () => {
+      for (const work of new Set(started.values()))
+        void CancellationScope.nonCancellable(() => condition(work.isCutOff).then(work.giveUp));
+    },
     track: (work) => {
       if (steering.givesUp === true)
         for (const { position } of work.listRunning()) started.set(position, work);

@@ -94,14 +94,16 @@ function openStage(input: StageRunInput): StageContext {
 
 /** A cancel interrupts only forward work. The stage still returns its result. */
 const listenForStageCancel = (
-  { forward, shield, refreshes, state }: StageContext,
+  { forward, shield, refreshes, steering, state }: StageContext,
   root: CancellationScope,
 ): Cancellation =>
   listenForCancel(root, ({ forced, preempted }) => {
     state.cancelled = true;
     if (forced) refreshes.force();
     forward.cancel();
+    // A preempted run holds no lock, so it can go on stopping its Jobs.
     if (preempted) shield.cancel();
+    else if (forced) steering.giveUpOnOutages();
   });
 
 /** Runs the stage's workflows if its condition allows it, and sets its terminal phase. */

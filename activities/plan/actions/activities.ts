@@ -75,7 +75,7 @@ export function createActionActivities(deps: ActivityDeps): WorkerActivities {
     cleanUp: (task) => cleanUpAction(task, handlerOf(task), attemptDeps),
     settle: async (task) => toLeanOutcome(task, await settleAction(task, handlerOf(task), attemptDeps)),
     evaluate: (task) => evaluateStage(task, attemptDeps),
-    siteHeartbeat: () => sendSiteHeartbeats(deps.slots),
+    siteHeartbeat: () => sendSiteHeartbeats(attemptDeps),
     vouch: (task) => verifyApprovalAnswer(task, attemptDeps.verifier),
     verifyRequest: (task) => verifySteerRequest(task, attemptDeps.verifier),
   };

@@ -177,7 +177,15 @@ export async function runHelper<T extends { kind: string }>(
     const outcome = concludeHelper(result, ended);
     if (outcome?.phase !== 'Failed') return toNotBegunOutcome(result, ended.aborted, interruptedMessage);
     const { reason, message, unreachable, retryCount } = outcome;
-    return { kind: 'failed', reason, message, unreachable, retryCount };
+    const mayHaveDeleted = series.progress.memo?.isDeleting === true;
+    return {
+      kind: 'failed',
+      reason,
+      message,
+      unreachable,
+      retryCount,
+      ...(mayHaveDeleted && { effect: 'Unknown' as const }),
+    };
   });
 }
 

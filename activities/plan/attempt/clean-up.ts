@@ -46,7 +46,10 @@ async function cleanUp(task: CleanupTask, attempt: Attempt, handler: Handler): P
         signal: attempt.signal,
         finalizerWaitMs: DELETE_WAIT_MS,
         deadline: attempt.deadline,
-        beforeEffect: () => attempt.beforeEffect(),
+        beforeEffect() {
+          attempt.beforeEffect();
+          attempt.remember({ ...attempt.remembered, isDeleting: true });
+        },
       },
     );
     if (deletion.kind === 'terminating') {

@@ -34,6 +34,8 @@ export interface Contact {
 }
 
 export const NO_RESPONSE = 'no response';
+/** The last read of a Wait gives up after two seconds. */
+const ABANDONED_AFTER_MS = 1_900;
 
 /**
  * @param options.timeoutMs the attempt's timeout. A call that used up most of it has failed, however short it is.
@@ -60,7 +62,8 @@ export function createContact({ timeoutMs, onCall }: { timeoutMs: number; onCall
     } else if (end.kind === 'failed') {
       fail(peer, end.cause, end.since ?? now);
     } else if (silence !== undefined && silence.failure === undefined) {
-      const isLate = end.kind === 'abandoned' && now - silence.since >= Math.min(SILENCE_MS, timeoutMs / 2);
+      const isLate =
+        end.kind === 'abandoned' && now - silence.since >= Math.min(ABANDONED_AFTER_MS, timeoutMs / 2);
       if (isLate) fail(peer, NO_RESPONSE, now);
       else if (open === 0) silence = undefined;
     }

@@ -84,6 +84,10 @@ export function isMarkedBy(object: KubeObject, key: string): boolean {
   return found !== undefined && withoutRound(found) === withoutRound(key);
 }
 
+/** Whether some action has marked an object since it had its earlier state, and so has replaced any mark in between. */
+export const isMarkedSince = (object: KubeObject, earlier: KubeObject | null | undefined): boolean =>
+  object.metadata.annotations?.[ANNOTATIONS.key] !== earlier?.metadata.annotations?.[ANNOTATIONS.key];
+
 const withoutRound = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
 function without(map: StringMap, keys: readonly string[]): StringMap {

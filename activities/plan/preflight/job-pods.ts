@@ -54,8 +54,15 @@ export async function checkJobPods(
   }
   for (const key of listPodReferences(accepted)) {
     const last = listLatestWrites(key, earlier).at(-1);
-    if (last === undefined || last.operation === 'Delete')
-      findings.push(...(await checkExists(key, attempt)));
+    if (last === undefined) findings.push(...(await checkExists(key, attempt)));
+    else if (last.operation === 'Delete')
+      findings.push(
+        warningFinding(
+          'failed',
+          'NotFound',
+          `its pod needs ${describeKey(key)}, which ${last.by} deletes earlier`,
+        ),
+      );
   }
   return findings;
 }

@@ -3,6 +3,7 @@
  * Planned run, because a gate refuses runs for it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
@@ -22,16 +23,21 @@ const RETRY_WITHIN_MS = 45_000;
 export async function predictRun(options: PreflightOptions): Promise<ActionPreflight[]> {
   const emergency: Snapshot = { ...options.snapshot, runMode: 'Emergency' };
   const planned = listTaken(options.snapshot);
-  const onlyInEmergency = new Set([...listTaken(emergency)].filter((at) => !planned.has(at)));
+  const urgent = listTaken(emergency);
   const actions = await checkPatiently(options);
-  if (onlyInEmergency.size === 0) return actions;
+  if (isDeepStrictEqual(planned, urgent)) return actions;
   const others = await checkOnce({ ...options, snapshot: emergency });
-  return actions.map((action, index) =>
-    onlyInEmergency.has(action.at)
-      ? soften(others[index] ?? action, () => ['failed', 'only an Emergency run takes this step'])
-      : action,
-  );
+  return actions.map((action, index) => {
+    const other = others[index] ?? action;
+    if (!urgent.has(action.at)) return action;
+    if (!planned.has(action.at))
+      return soften(other, () => ['failed', 'only an Emergency run takes this step']);
+    return fails(other) && !fails(action) ? soften(other, () => ['failed', 'in an Emergency run']) : action;
+  });
 }
+
+const fails = ({ findings }: ActionPreflight): boolean =>
+  findings.some(({ level, verdict }) => level === 'problem' || verdict === 'failed');
 
 const isTaken = ({ conditions }: PlannedStep): boolean => !Object.values(conditions).includes('false');
 
@@ -133,6 +139,8 @@ function mayCure(
   const { wait, http } = step.body.action;
   const kinds = wait?.for === undefined ? writes.map(({ object }) => object) : [wait.for];
   const hasKind = (pattern: RegExp): boolean => kinds.some(({ kind = '' }) => pattern.test(kind));
+  if (message.includes('exceeded quota') && writes.some(({ operation }) => operation !== 'Create'))
+    return true;
   if (reason === 'Forbidden') return hasKind(/Role(Binding)?$|^ResourceQuota$/);
   if (reason !== 'SecretNotFound' && !ABOUT_EXISTENCE.has(reason)) return false;
   // A Job, or the controller of a custom resource, can create anything.

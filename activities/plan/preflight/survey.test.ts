@@ -97,6 +97,30 @@ describe('the forecast of an outage [O5.8]', () => {
     expect((await predict(actions)).verdict).toBe('Unknown');
   });
 
+  it('knows that a step whose condition is false has no outputs', async () => {
+    expect((await predict([old('read', { when: 'runMode == "Planned"' }), reader()])).results).toEqual([
+      'use Fails',
+    ]);
+  });
+
+  it('allows for the rollback of a tolerated nested plan', async () => {
+    const actions = [
+      {
+        name: 'nested',
+        type: 'Plan',
+        plan: { name: 'inner' },
+        emergency: { timeout: '1h', tolerateFailure: true },
+      },
+    ];
+    const objects = {
+      DRPlan: planOf('inner', { onFailure: 'Rollback' }),
+      DRWorkflow: workflowOf([call('drain', 'old.example')]),
+    };
+    expect(await predict(actions, { objects, spec: { objectives: { rto: '50m' } } })).toMatchObject({
+      verdict: 'TooSlow',
+    });
+  });
+
   it('refuses a name that no step uses', async () => {
     expect(await predict([old()], { down: 'old.example:8443' })).toMatchObject({
       verdict: 'Invalid',

@@ -58,3 +58,35 @@ it.each<[string, object[], string[]]>([
   const real = { ...runOf('Planned', actions), includes: (at: string) => at === '0/0/0' };
   expect(findOverlaps(runOf('Drill', actions), real).map(({ action }) => action)).toEqual(expected);
 });
+
+it('counts the parameters of a retry [O4.10]', () => {
+  const actions = [apply('{{ .params.zone }}')];
+  const stageStatuses = [{ workflowExecutions: [{ paramOverrides: [{ params: { zone: 'test' } }] }] }];
+  expect(findOverlaps(runOf('Drill', actions), { ...runOf('Planned', actions), stageStatuses })).toHaveLength(
+    1,
+  );
+});
+
+it('can ignore the bodies of requests [O4.10]', () => {
+  const actions = [{ ...post('start', '{{ .params.zone }}'), rollback: post('stop', '{{ .params.zone }}') }];
+  const count = (ignoresBodies) =>
+    findOverlaps(runOf('Drill', actions), runOf('Planned', actions), { ignoresBodies }).length;
+  expect([count(false), count(true)]).toEqual([0, 1]);
+});
+
+it.each([
+  [undefined, 0],
+  ['scale', 1],
+])(
+  "leaves the drill's own object only to a write without a mark: subresource %s [O4.10]",
+  (subresource, count) => {
+    const actionStatuses = [
+      { name: 'a0', type: 'KubernetesResource', phase: 'Succeeded', outputs: { created: [{ uid: 'u' }] } },
+    ];
+    const stageStatuses = [
+      { name: 's', workflowExecutions: [{ workflowRef: { name: 'w' }, actionStatuses }] },
+    ];
+    const real = runOf('Planned', [{ ...apply('web'), resource: { ...apply('web').resource, subresource } }]);
+    expect(findOverlaps({ ...runOf('Drill', [apply('web')]), stageStatuses }, real)).toHaveLength(count);
+  },
+);

@@ -14,11 +14,12 @@ import { findPlaceholders } from '../template/placeholders.js';
 import { collectWhenReferences } from '../template/references.js';
 import { RenderError, renderDocuments, renderString } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
-import type { Action } from '../types.js';
+import type { Action, Scalar, StageStatus } from '../types.js';
 import { positionOf } from '../undo/undo.js';
 import { evaluateWhen } from '../when/when.js';
 import { drillModeOf, drillSpecOf } from './fenced.js';
 import { isPassive } from '../undo/effects.js';
+import { listPlacedActions } from '../undo/revert-choices.js';
 
 export interface ComparedRun {
   name: string;
@@ -27,6 +28,8 @@ export interface ComparedRun {
   includes?: ((position: string) => boolean) | undefined;
   /** Its rollback hooks have run. */
   isReverted?: boolean;
+  /** Has the parameters that retries have changed, and the objects that the run has created. */
+  stageStatuses?: readonly StageStatus[] | undefined;
 }
 
 /** An action of the drill. */
@@ -43,20 +46,53 @@ const UNKNOWN = 'drover-unknown';
 interface Write {
   /** Two writes overlap if each part is equal or unknown. */
   parts: [cluster: string, kind: string, namespace: string, name: string];
+  /** A request's body may or may not name its target. */
+  body?: string | undefined;
+  /** A write to a subresource leaves no mark, so an undo cannot see it. */
+  isUnmarked?: boolean;
   subject: string;
 }
 
-export function findOverlaps(drill: ComparedRun, real: ComparedRun): Overlap[] {
+export function findOverlaps(
+  drill: ComparedRun,
+  real: ComparedRun,
+  { ignoresBodies = false } = {},
+): Overlap[] {
   const used = listActions(real).flatMap(({ action, scope }) =>
     listWritesAndUndo(action, scope, real.snapshot),
   );
+  const onOwnObjects = listOnOwnObjects(drill.stageStatuses);
   return listActions(drill).flatMap(({ position, action, scope }) => {
+    const isGuarded =
+      onOwnObjects.has(position) && !hasCustomUndo(action) && action.resource?.operation !== 'Delete';
+    const atRisk = isGuarded ? used.filter(({ isUnmarked }) => isUnmarked) : used;
     const shared = listWritesAndUndo(action, scope, drill.snapshot).find((write) =>
-      used.some((other) => mayBeSame(write, other)),
+      atRisk.some((other) => mayBeSame(write, other) && (ignoresBodies || write.body === other.body)),
     );
     return shared === undefined ? [] : [{ position, action: action.name, subject: shared.subject }];
   });
 }
+
+/**
+ * The actions that have written only objects of the drill's own making. Their automatic undo goes by UIDs and marks, so
+ * it is safe beside a real run.
+ */
+function listOnOwnObjects(stages: readonly StageStatus[] = []): Set<string> {
+  const done = listPlacedActions(stages).filter(
+    ({ status }) => status.type === 'KubernetesResource' && status.phase === 'Succeeded',
+  );
+  const created = new Set(done.flatMap(({ status }) => status.outputs?.created ?? []).map(({ uid }) => uid));
+  return new Set(
+    done
+      .filter(({ status: { outputs } }) =>
+        (outputs?.resourceRefs ?? outputs?.created)?.every(({ uid }) => created.has(uid)),
+      )
+      .map(({ position }) => position),
+  );
+}
+
+export const hasCustomUndo = (action: Action): boolean =>
+  rollbackOf(action) !== undefined || isRollbackHook(action);
 
 const mayBeSame = (a: Write, b: Write): boolean =>
   a.parts.every((part, index) => part === b.parts[index] || part === UNKNOWN || b.parts[index] === UNKNOWN);
@@ -66,6 +102,7 @@ function listActions({
   snapshot,
   includes,
   isReverted,
+  stageStatuses,
 }: ComparedRun): { position: string; action: Action; scope: RenderScope }[] {
   const { plan, mode } = snapshot;
   const names = {
@@ -77,14 +114,18 @@ function listActions({
   return plan.spec.stages.flatMap(({ workflows, when }, stage) =>
     workflows.flatMap((reference, workflow) => {
       if (hasNoItems(reference) || isNeverTrue(when, snapshot)) return [];
-      const scope = { ...names, params: parametersAt(snapshot, { stage, workflow }).values, outputs: {} };
+      const variants = [parametersAt(snapshot, { stage, workflow }).values];
+      for (const { params } of stageStatuses?.[stage]?.workflowExecutions?.[workflow]?.paramOverrides ?? [])
+        variants.push({ ...variants.at(-1), ...(params as Record<string, Scalar>) });
       const own = (workflowSpecOf(snapshot, reference)?.actions ?? [])
-        .map((action, index) => ({ position: positionOf({ stage, workflow, action: index }), action, scope }))
+        .map((action, index) => ({ position: positionOf({ stage, workflow, action: index }), action }))
         .filter(({ action }) => mayRun(action, snapshot));
       const included = own.filter(({ position }) => includes?.(position) !== false);
       // A rollback hook undoes something of its whole workflow.
       const hasHooks = included.length > 0 && isReverted !== true;
-      return own.filter((one) => included.includes(one) || (hasHooks && isRollbackHook(one.action)));
+      return own
+        .filter((one) => included.includes(one) || (hasHooks && isRollbackHook(one.action)))
+        .flatMap((one) => variants.map((params) => ({ ...one, scope: { ...names, params, outputs: {} } })));
     }),
   );
 }
@@ -115,7 +156,7 @@ function isNeverTrue(when: string | undefined, { mode, runMode }: Snapshot): boo
 function listWritesAndUndo(action: Action, scope: RenderScope, snapshot: Snapshot): Write[] {
   const rollback = rollbackOf(action);
   // A repeated request or Job takes nothing from the real run, but one that undoes it does.
-  const isUndone = rollback !== undefined || isRollbackHook(action);
+  const isUndone = hasCustomUndo(action);
   return [action, ...(rollback === undefined ? [] : [rollback])].flatMap((one) =>
     listWrites(one, scope, snapshot, isUndone),
   );
@@ -143,7 +184,11 @@ function listWrites(action: Action, scope: RenderScope, { plan }: Snapshot, isUn
       toPart(namespace || plan.namespace),
       toPart(name || UNKNOWN),
     ];
-    return { parts, subject: `${parts[1]} ${parts[2]}/${parts[3]}`.replaceAll(UNKNOWN, '*') };
+    return {
+      parts,
+      isUnmarked: action.resource?.subresource !== undefined,
+      subject: `${parts[1]} ${parts[2]}/${parts[3]}`.replaceAll(UNKNOWN, '*'),
+    };
   };
   if (action.resource !== undefined) {
     const documents = tryRender(action.resource.manifest, scope, renderDocuments);
@@ -159,11 +204,18 @@ function listWrites(action: Action, scope: RenderScope, { plan }: Snapshot, isUn
   if (!isUndone) return [];
   // Headers, limits and the name of the run do not make it another target.
   const { method = 'GET', url, body } = action.http ?? {};
-  const text = JSON.stringify(url === undefined ? block : { method, url, body }, (_, value: unknown) =>
-    typeof value === 'string' ? tryRender(value, { ...scope, executionName: UNKNOWN }, renderString) : value,
-  );
+  const toText = (fields: unknown): string =>
+    JSON.stringify(fields, (_, value: unknown) =>
+      typeof value === 'string'
+        ? tryRender(value, { ...scope, executionName: UNKNOWN }, renderString)
+        : value,
+    );
   return [
-    { parts: [cluster, action.type, '', text], subject: `the target of the same ${action.type} action` },
+    {
+      parts: [cluster, action.type, '', toText(url === undefined ? block : { method, url })],
+      body: toText({ body }),
+      subject: `the target of the same ${action.type} action`,
+    },
   ];
 }
 

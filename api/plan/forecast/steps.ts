@@ -51,11 +51,19 @@ export function predictSteps(
   const affected: AffectedStep[] = [];
   const durations = new Map<string, number>();
   for (const { steps } of plan.workflows.filter(({ isSkipped }) => !isSkipped)) {
-    const withoutOutputs = new Set<string>();
+    const withoutOutputs = new Set(
+      steps.flatMap(({ input }) => (input.skip === undefined ? [] : input.name)),
+    );
     for (const step of steps.filter(({ input }) => input.skip === undefined)) {
       const { at, input } = step;
-      const { fate, usualMs = 0, inner = [] } = predictStep(step, withoutOutputs, plan.snapshot, outage);
+      const {
+        fate,
+        usualMs = 0,
+        inner = [],
+        isSkipped,
+      } = predictStep(step, withoutOutputs, plan.snapshot, outage);
       durations.set(at, fate?.ms ?? usualMs);
+      if (isSkipped) withoutOutputs.add(input.name);
       if (fate === undefined) continue;
       if (fate.result !== 'Delayed' && fate.result !== 'Unknown') withoutOutputs.add(input.name);
       affected.push(
@@ -84,6 +92,7 @@ interface Prediction {
   /** Absent if the outage does not affect the step. */
   fate?: Fate | undefined;
   usualMs?: number;
+  isSkipped?: true;
   inner?: AffectedStep[];
 }
 
@@ -101,6 +110,7 @@ function predictStep(
   const waitedMs = atSite?.ms ?? 0;
   if (reading.kind === 'skipped')
     return {
+      isSkipped: true,
       fate:
         reading.source === undefined
           ? atSite
@@ -178,6 +188,21 @@ function predictNested(input: ActionInput, nested: SurveyedPlan, outage: Outage)
         input.emergency ? timeoutMs + EMERGENCY_OVERRUN_MS : ms,
       ),
     };
-  if (results.has('Fails')) return { inner, fate: failure(input, runs, ms) };
+  if (results.has('Fails')) return { inner, fate: predictNestedFailure(input, nested, { ms, timeoutMs }) };
   return { inner, fate: { result: results.has('Unknown') ? 'Unknown' : 'Delayed', message: runs, ms } };
+}
+
+/** A pause has no limit, and a rollback waits for dead targets with the normal ones. */
+function predictNestedFailure(
+  input: ActionInput,
+  { snapshot: { plan } }: SurveyedPlan,
+  { ms, timeoutMs }: { ms: number; timeoutMs: number },
+): Fate {
+  const { onFailure = 'Stop' } = plan.spec;
+  const fate = failure(input, `runs plan "${plan.name}"`, ms);
+  if (onFailure === 'Stop' || stopsRun(fate)) return fate;
+  const message = `${fate.message}, which fails and then ${onFailure === 'Pause' ? 'waits for a user' : 'rolls back'}`;
+  return timeoutMs === Infinity
+    ? { result: 'Unknown', message: `${message}; set emergency.timeout`, ms }
+    : { ...fate, message, ms: timeoutMs + EMERGENCY_OVERRUN_MS };
 }

@@ -19,20 +19,30 @@ export function findRecovery(
   if (!needed.every(hasEndedWithoutFailure) || !Number.isFinite(at)) return { kind: 'incomplete' };
   if (conditions.some(({ type }) => type === 'RolledBack')) return { kind: 'rolledBack' };
   const earlier = stages.filter((stage) => endOf(stage) <= at);
-  if (!listActions(needed).some(({ phase, type }) => phase === 'Succeeded' && type !== 'Notify')) {
-    // A stage that did not run, or only sent a message, shows nothing, so the stages before it must.
+  if (!listActions(needed).some(showsRecovery)) {
+    // This stage shows nothing, so the stages before it must.
     if (earlier.some(({ phase }) => phase === 'Failed')) return { kind: 'incomplete' };
     if (listActions(needed).some(({ reason }) => HIDDEN_FAILURES.has(reason))) return { kind: 'nothingRan' };
   }
   return hasDoneWork(earlier) ? { kind: 'recovered', at } : { kind: 'nothingRan' };
 }
 
+const showsRecovery = ({ phase, type, reason, message = '' }: ActionStatus): boolean =>
+  phase === 'Succeeded' &&
+  reason !== 'NoEvidence' &&
+  type !== 'Notify' &&
+  // Only its message tells a timer from a Wait for an object.
+  !(type === 'Wait' && message.startsWith('waited '));
+
 /** Waits, approvals and messages count only if no other action was left out. */
 export function hasDoneWork(stages: readonly StageStatus[]): boolean {
   const actions = listActions(stages).filter(({ reason }) => reason !== 'OtherMode');
   const active = actions.filter((action) => !isPassive(action));
   return (active.length > 0 ? active : actions).some(
-    ({ phase, outputs }) => phase === 'Succeeded' && outputs?.planExecutionRef?.ranNothing !== true,
+    ({ phase, outputs }) =>
+      phase === 'Succeeded' &&
+      outputs?.planExecutionRef?.ranNothing !== true &&
+      outputs?.resourceRefs?.length !== 0,
   );
 }
 

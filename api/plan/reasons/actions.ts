@@ -107,7 +107,7 @@ export const NETWORK_ACTIONS: ReasonGroup = {
     TooManyRedirects: ['The endpoint redirected the request too often.', 'Use the final URL in the action.'],
     Unreachable: [
       'A host, a target cluster or the workers of a site did not answer.',
-      'Check the address, DNS and network policies. To go on without it, skip the action with `--force`.',
+      'Check the address, DNS and network policies. To go on without it, skip the action with `--force`, or stop an undo with `drover cancel --force`.',
     ],
   },
 };

@@ -24,7 +24,11 @@ const paramValues = (text: string) => z.looseObject({}).meta(PRESERVE).describe(
 export const interventionSchema = z
   .object({
     id: z.string().describe('ID of the request.'),
-    verb: z.string().describe('pause, resume, retry, skip, abort, clean-up, force-cancel or preempt.'),
+    verb: z
+      .string()
+      .describe(
+        'pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, or a late approve or reject.',
+      ),
     at: z.string().optional().describe('Position of the workflow or action, such as 1/0/2.'),
     user: z.string().describe('Who requested it.'),
     verified: z.boolean().describe('Whether admission authenticated the user.'),

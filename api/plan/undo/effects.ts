@@ -31,6 +31,15 @@ export function listEffectPositions(
 export const listUnobservedPositions = ({ stageStatuses, undone }: DRPlanExecutionStatus = {}): string[] =>
   listEffectPositions(stageStatuses, undone, (action) => isUnobserved(action) && !isPassive(action));
 
+/** Whether `undoUnknown` may find more to undo, in the run or in a nested run that had not finished. */
+export const mayHaveUnobserved = (status: DRPlanExecutionStatus = {}): boolean =>
+  listUnobservedPositions(status).length > 0 ||
+  listEffectPositions(
+    status.stageStatuses,
+    status.undone,
+    (action) => action.type === 'Plan' && action.phase !== 'Succeeded' && mayHaveEffect(action),
+  ).length > 0;
+
 /** Whether the action's type changes nothing. */
 export const isPassive = ({ type }: Pick<ActionStatus, 'type'>): boolean =>
   type === 'Wait' || type === 'Approval' || type === 'Notify';

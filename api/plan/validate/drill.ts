@@ -10,7 +10,7 @@ import { collectActionReferences } from '../template/references.js';
 import { hasValueFrom } from '../template/value-from.js';
 import type { Action, DrillFence, DrillSpec } from '../types.js';
 import { checkReferable, isLabel } from './names.js';
-import { findOverlaps } from '../drill/overlap.js';
+import { findOverlaps, type Overlap } from '../drill/overlap.js';
 import type { Snapshot } from '../snapshot/snapshot-types.js';
 
 const PATH = 'spec.drill';
@@ -109,11 +109,18 @@ export function warnAboutOverlap(
   snapshotOf: (runMode: 'Drill' | 'Planned' | 'Emergency') => Snapshot,
 ): Problem[] {
   const drill = { name: 'drill', snapshot: snapshotOf('Drill') };
-  const [first] = (['Planned', 'Emergency'] as const)
-    .flatMap((runMode) => findOverlaps(drill, { name: 'real', snapshot: snapshotOf(runMode) }))
-    // The parameters of such an action come from its execution.
-    .filter(({ subject }) => !subject.startsWith('*'));
-  if (first === undefined) return [];
-  const message = `lets action "${first.action}" change ${first.subject}, as a real run does; a drill skips it or leaves it behind while a real run is in effect; separate them with drill.params`;
+  const reals = [snapshotOf('Planned'), snapshotOf('Emergency')];
+  const findFirst = (ignoresBodies: boolean): Overlap | undefined =>
+    reals
+      .flatMap((snapshot) => findOverlaps(drill, { name: 'real', snapshot }, { ignoresBodies }))
+      // The parameters of such an action come from its execution.
+      .find(({ subject }) => !subject.startsWith('*'));
+  const possible = findFirst(true);
+  if (possible === undefined) return [];
+  const first = findFirst(false);
+  const message =
+    first === undefined
+      ? `lets action "${possible.action}" and its rollback use the URL of a real run; unless their bodies name another target, a drill undoes that run`
+      : `lets action "${first.action}" change ${first.subject}, as a real run does; a drill skips it or leaves it behind while a real run is in effect; separate them with drill.params`;
   return [warning(PATH, 'DrillOverlap', message)];
 }

@@ -44,7 +44,12 @@ import { validateSpecLeniently } from './lenient-spec.js';
 import type { LenientSpecSchema } from './lenient-spec.js';
 import { checkRenderedNames } from './rendered-names.js';
 import { checkComparisons, validateWorkflow } from './workflow.js';
-import { listCopyLevels, resolveForEachItems, warnAboutSingleMatch } from '../template/for-each.js';
+import {
+  listCopyLevels,
+  resolveForEachItems,
+  warnAboutPassedMatch,
+  warnAboutSingleMatch,
+} from '../template/for-each.js';
 import { planKeptValues } from '../snapshot/kept-values.js';
 import { checkDrill, warnAboutOverlap } from './drill.js';
 import { checkChangeableParams } from './steering.js';
@@ -260,6 +265,7 @@ class PlanCheck {
     // A plan that is too large is rejected anyway, and checking each copy would take long.
     const checked = copies.length * actions.length > MAX_ACTIONS ? copies.slice(0, 1) : copies;
     for (const copy of checked) this.#checkCopy({ use, path, key }, workflow, copy);
+    this.#problems.push(...warnAboutPassedMatch(actions, levels, path));
     return copies.map(() => actions);
   }
 

@@ -2,6 +2,7 @@
 import type { ViewProblem } from '../../core/view-model.js';
 import { describeTarget } from '../outage.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';
+import { positionOf } from '../undo/undo.js';
 
 export function listOutageProblems({
   unreachable = [],
@@ -39,4 +40,21 @@ export function describeAbandoned(record: Preemption | undefined): string | unde
     );
   const hasMore = incomplete || abandoned.length > MAX_NAMED;
   return [...names, ...(hasMore ? ["more in the preempted run's status"] : [])].join(', ') || undefined;
+}
+
+/** Names the actions whose writes may have arrived, and have not been undone. */
+export function describeUnknownEffects({
+  stageStatuses = [],
+  undone = [],
+}: DRPlanExecutionStatus): string | undefined {
+  const names = stageStatuses.flatMap(({ workflowExecutions = [] }, stage) =>
+    workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
+      actionStatuses.flatMap(({ name, effect }, action) => {
+        const at = positionOf({ stage, workflow, action });
+        return effect === 'Unknown' && !undone.includes(at) ? `"${name}" (${at})` : [];
+      }),
+    ),
+  );
+  const more = names.length > MAX_NAMED ? [`${names.length - MAX_NAMED} more`] : [];
+  return [...names.slice(0, MAX_NAMED), ...more].join(', ') || undefined;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createTriggerTestWorld, unreachableError } from '../testing/triggers.js';
 import type { TriggerTestWorld } from '../testing/triggers.js';
-import type { AlertGroup } from './alerts.js';
+import { parseAlertGroup, type AlertGroup } from './alerts.js';
 import { createRateLimit } from './rate-limit.js';
 import { receiveAlarm } from './receive.js';
 
@@ -235,4 +235,13 @@ it('limits the requests of each sender separately [O8.3]', () => {
   expect([countAllowed('a'), countAllowed('b')]).toEqual([20, 20]);
   clock.now = 500;
   expect(countAllowed('a')).toBe(10);
+});
+
+it.each([
+  ['1', true],
+  ['4', true],
+  ['3', false],
+])('reads a body of version %s: %s', (version, ok) => {
+  const body = { version, groupKey: 'sites', status: 'firing', alerts: [alert(7, { site: 'b' })], orgId: 1 };
+  expect(parseAlertGroup(JSON.stringify(body)).ok).toBe(ok);
 });

@@ -1,14 +1,15 @@
 import { findOverlaps, type ComparedRun } from '../../../api/plan/drill/overlap.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
-import type { DRPlan } from '../../../api/plan/types.js';
+import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { readComparedRun } from './real-runs.js';
+import { API_VERSION } from '../../../api/core/group.js';
 
 /** Delay before checking that a drill has reported the cancel, or that a run which was still starting now runs. */
 const RECHECK_MS = { accepted: 5000, notRunning: 500 };
 
-type Deps = Pick<DrDeps, 'caches' | 'cluster' | 'runs' | 'snapshots'>;
+type Deps = Pick<DrDeps, 'caches' | 'cluster' | 'events' | 'kube' | 'runs' | 'snapshots'>;
 
 /**
  * Cancels a fenced drill while a real run holds the plan, and names the actions that its clean-up must leave (O4.6).
@@ -40,6 +41,14 @@ export async function preemptDrill(
   // A revert of leftovers only cleans up, as a cancelled drill would.
   const isCleaningUp = drill.spec.operationType === 'Revert' || drill.status.cancelRequest !== undefined;
   if (isCleaningUp && leave.length === 0) return undefined;
+  if (starting && holder && leave.length > 0 && drill.status.waitingFor !== 'Hold')
+    deps.events.record(holder, {
+      type: 'Warning',
+      reason: 'DrillOverlap',
+      action: 'Execute',
+      message: `drill "${name}" uses the same targets and is being stopped; a request that it has already sent can arrive after this run's, so check them afterwards`,
+      key: uid,
+    });
   const sent = await runs.signalCancel(runWorkflowId({ cluster, namespace, name, uid }), {
     via: 'Preemption',
     reason: `execution "${realName}" of the same plan has started`,
@@ -56,8 +65,22 @@ async function listPositionsToLeave(
 ): Promise<string[]> {
   const own = await readComparedRun(deps, drill);
   const actions = listPlacedActions(drill.status?.stageStatuses ?? []);
-  const shared = own && real && new Set(findOverlaps(own, real).map(({ position }) => position));
   const isRevert = drill.spec.operationType === 'Revert';
+  const target = {
+    apiVersion: API_VERSION,
+    kind: 'DRPlanExecution',
+    namespace: drill.metadata.namespace,
+    name: drill.spec.revertExecutionRef ?? '',
+  };
+  const executed = isRevert ? await deps.kube.get<DRPlanExecution>(target) : drill;
+  const shared =
+    own &&
+    real &&
+    new Set(
+      findOverlaps({ ...own, stageStatuses: executed?.status?.stageStatuses }, real).map(
+        ({ position }) => position,
+      ),
+    );
   return actions
     .filter(
       ({ position, status }) => shared?.has(position) !== false && !(isRevert && status.phase === 'Skipped'),

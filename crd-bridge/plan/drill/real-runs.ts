@@ -1,8 +1,9 @@
 /** Keeps a fenced drill, and the revert of one, away from what the real runs of its plan have in effect (O4.10). */
-import { API_VERSION } from '../../../api/core/group.js';
+import { ANNOTATIONS, API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { findOverlaps } from '../../../api/plan/drill/overlap.js';
+import { findOverlaps, hasCustomUndo } from '../../../api/plan/drill/overlap.js';
 import type { ComparedRun, Overlap } from '../../../api/plan/drill/overlap.js';
+import { readNesting } from '../../../api/plan/order/nesting.js';
 import type { StageInput } from '../../../api/plan/snapshot/run.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { listEffectPositions } from '../../../api/plan/undo/effects.js';
@@ -10,8 +11,14 @@ import { positionOf } from '../../../api/plan/undo/undo.js';
 import { KubeError } from '../../../kube/error.js';
 import { rejectStart } from '../start/start-rejected.js';
 import type { RunWork } from '../start/work.js';
-import type { DrDeps } from '../types.js';
+import type { CachedExecution, DrDeps } from '../types.js';
 import { isFencedDrill } from './result.js';
+import { workflowSpecOf } from '../../../api/plan/snapshot/references.js';
+import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
+import type { StartDecision } from '../../core/kind.js';
+import { holdExecutionAndRequeue } from '../start/hold.js';
+
+const OUTER_RUN_POLL_MS = 1_000;
 
 type Deps = Pick<DrDeps, 'caches' | 'kube' | 'snapshots'>;
 
@@ -28,7 +35,13 @@ export async function avoidRealRuns(
   work: RunWork,
 ): Promise<RunWork | undefined> {
   const inUse = new Map<string, string>();
-  for (const real of await listRealRuns(deps, plan)) {
+  for (const deleted of presumeDeletedRuns(deps, plan, drill))
+    for (const { position, subject } of findOverlaps(drill, deleted))
+      inUse.set(
+        position,
+        `${subject} may be in use by execution "${deleted.name}", which was deleted without a revert`,
+      );
+  for (const real of await listRealRuns(deps, plan, drill.name)) {
     // A drill itself is refused when it tries to take the lock.
     if (real.status?.snapshotRef === undefined) return work.target === undefined ? work : undefined;
     for (const { position, subject } of await compare(deps, drill, real))
@@ -53,22 +66,82 @@ export async function avoidRealRuns(
   };
 }
 
+/**
+ * A real run of an outer plan may be about to run this plan too. The clean-up of a nested drill waits for it, unless all
+ * of its steps would notice that run's marks.
+ */
+export async function awaitOuterRealRun(
+  deps: DrDeps,
+  revert: CachedExecution,
+  snapshot: Snapshot,
+): Promise<StartDecision | undefined> {
+  const real = listOuterPlans(revert)
+    .map((name) => deps.caches.plans.get(revert.metadata.namespace, name)?.status)
+    .find(
+      (status) => status?.currentDrill !== undefined && status.currentExecution !== undefined,
+    )?.currentExecution;
+  const actions = snapshot.plan.spec.stages
+    .flatMap(({ workflows }) => workflows)
+    .flatMap((use) => workflowSpecOf(snapshot, use)?.actions ?? []);
+  if (
+    real === undefined ||
+    !actions.some((action) => hasCustomUndo(action) || action.resource?.subresource !== undefined)
+  )
+    return undefined;
+  return holdExecutionAndRequeue(deps, OUTER_RUN_POLL_MS, revert, {
+    reason: 'InUseByRealRun',
+    message: `waiting for the end of execution "${real.name ?? ''}", because this clean-up could undo its work`,
+  });
+}
+
+/** The parameters of a deleted run are lost, so it is taken to have had those of the drill without `drill.params`. */
+function presumeDeletedRuns(
+  { caches }: Deps,
+  { metadata, status }: DRPlan,
+  { snapshot }: ComparedRun,
+): ComparedRun[] {
+  const history = status?.phase === 'Executed' ? (status.executionHistory ?? []) : [];
+  const revertAt = history.findIndex(
+    ({ operationType, phase }) => operationType === 'Revert' && phase === 'Succeeded',
+  );
+  const unreverted = history
+    .slice(0, revertAt < 0 ? undefined : revertAt)
+    .filter(({ phase }) => phase === 'Succeeded');
+  const deleted = [...unreverted, status?.executedBy].find(
+    (run) =>
+      run !== undefined && caches.executions.get(metadata.namespace, run.name)?.metadata.uid !== run.uid,
+  );
+  if (deleted === undefined) return [];
+  const ofDrill = new Set(snapshot.plan.spec.drill?.params?.map(({ name }) => name));
+  const params = snapshot.params.filter(({ name }) => !ofDrill.has(name));
+  return (['Planned', 'Emergency'] as const).map((runMode) => ({
+    name: deleted.name,
+    snapshot: { ...snapshot, runMode, params },
+  }));
+}
+
+const listOuterPlans = (execution: DRPlanExecution | undefined): string[] =>
+  readNesting(execution?.metadata.annotations?.[ANNOTATIONS.nestedIn])?.plans ?? [];
+
+/** Includes the runs of the plans that the drill is nested in, and the runs that are nested in any of these. */
 async function listRealRuns(
   { caches, kube }: Deps,
   { metadata: { name: plan, namespace } }: DRPlan,
+  drill: string,
 ): Promise<DRPlanExecution[]> {
+  const plans = new Set([plan, ...listOuterPlans(caches.executions.get(namespace, drill))]);
   const holder = caches.plans.get(namespace, plan)?.status?.currentExecution?.uid;
   const cached = caches.executions
     .list()
     .filter(
       ({ metadata, spec, status, stub }) =>
         metadata.namespace === namespace &&
-        spec.planRef === plan &&
         spec.operationType === 'Execute' &&
         spec.runMode !== 'Preview' &&
         !isFencedDrill(status) &&
         (stub?.hasEffects ?? (status?.temporal !== undefined || metadata.uid === holder)),
-    );
+    )
+    .filter((run) => [run.spec.planRef, ...listOuterPlans(run)].some((name) => plans.has(name)));
   // The cache drops the stages of finished executions.
   const live = await Promise.all(
     cached.map(({ metadata: { name } }) =>
@@ -101,6 +174,7 @@ export async function readComparedRun(
       name,
       snapshot,
       includes: effects && ((position) => effects.has(position)),
+      stageStatuses: status.stageStatuses,
       isReverted: status.revertedBy !== undefined,
     };
   } catch (error) {

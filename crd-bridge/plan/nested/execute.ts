@@ -8,8 +8,8 @@ import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/
 import { checkName } from '../../../api/plan/validate/names.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
-import { isNestedExecutionOf, executionNameTaken, buildNesting } from './objects.js';
-import type { NestedObjects } from './objects.js';
+import { isNestedExecutionOf, executionNameTaken, buildNesting, readStopOptions } from './objects.js';
+import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';
 
 /**
@@ -65,23 +65,16 @@ export async function pollNestedExecute(
   return 'reason' in created ? nestedFailedState(created) : nestedWaitingState(created);
 }
 
-/** Whether a poll should cancel the nested execution, and whether it should also abort a rollback in progress. */
-type StopOptions = ReturnType<typeof readStopOptions>;
-const readStopOptions = ({ stop, force }: NestedTask): { stop: boolean; force: boolean } => ({
-  stop: stop === true,
-  force: stop === true && force === true,
-});
-
 /** Cancels the execution if requested, and reports its state. */
 async function followExecution(
   objects: NestedObjects,
   run: RunIdentity,
   execution: DRPlanExecution,
-  { stop, force }: StopOptions,
+  stopOptions: StopOptions,
 ): Promise<NestedState> {
   if (isTerminalExecution(execution.status?.phase))
     return { kind: 'ended', outcome: nestedExecuteOutcome(execution) };
-  if (stop) await objects.cancel(run, execution, { force });
+  if (stopOptions.stop) await objects.cancel(run, execution, stopOptions);
   return nestedWaitingState(execution);
 }
 

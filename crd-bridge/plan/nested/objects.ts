@@ -15,6 +15,7 @@ import type { KubeObject } from '../../../kube/object.js';
 import type { TraceContext } from '../../../api/core/trace-context.js';
 import type { CancelRequest } from '../../../workflows/core/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
+import type { NestedTask } from '../../../workflows/plan/contract-bridge.js';
 import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
 import { findPlan } from '../start/find-plan.js';
@@ -38,6 +39,14 @@ export interface NestedRequest extends NestedSpec {
   key: string;
 }
 
+export type StopOptions = Record<keyof Pick<NestedTask, 'stop' | 'force' | 'abandon'>, boolean>;
+
+export const readStopOptions = ({ stop, force, abandon }: NestedTask): StopOptions => ({
+  stop: stop === true,
+  force: stop === true && force === true,
+  abandon: abandon === true,
+});
+
 /**
  * Access to nested executions. Reads bypass the cache, which may not yet contain an execution that was just created.
  */
@@ -47,13 +56,9 @@ export interface NestedObjects {
   create(task: ActionTask, request: NestedRequest): Promise<CachedExecution | Refusal>;
   adaptToDrill(request: Parameters<typeof adaptToDrill>[1]): Promise<NestedSpec>;
   /** Requests cancellation. Idempotent. With `force`, a rollback in progress is aborted too. */
-  cancel(run: RunIdentity, execution: CachedExecution, options: { force: boolean }): Promise<void>;
+  cancel(run: RunIdentity, execution: CachedExecution, options: StopOptions): Promise<void>;
   /** Whether the run of a deleted execution is still open. With `stop`, also signals the run to cancel. */
-  isOpen(
-    run: RunIdentity,
-    execution: { name: string; uid: string },
-    options: { stop: boolean; force: boolean },
-  ): Promise<boolean>;
+  isOpen(run: RunIdentity, execution: { name: string; uid: string }, options: StopOptions): Promise<boolean>;
   /** Whether a run that the parent has preempted made the plan Executed. */
   wasExecutedByPreempted(parent: DRPlanExecution, plan: string): boolean;
   /** Returns the UID that the plan's history records for an execution with this name. */
@@ -113,7 +118,10 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
         };
       }
     },
-    async cancel(run, execution, { force }) {
+    async cancel(run, execution, options) {
+      // The signal comes first, because the annotation's ordinary cancel can start a rollback.
+      if (options.force)
+        await runs.signalCancel(workflowIdOf(run, execution.metadata), buildCancelRequest(run, options));
       await deps.writer.metadata(caches.executions, refOf(execution), ({ metadata, status }) => {
         const { annotations } = metadata;
         if (parseCancelAnnotation(annotations) !== undefined || isTerminalExecution(status?.phase))
@@ -126,14 +134,12 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
           },
         };
       });
-      // An earlier cancel keeps its annotation.
-      if (force)
-        await runs.signalCancel(workflowIdOf(run, execution.metadata), buildCancelRequest(run, force));
     },
-    async isOpen(run, execution, { stop, force }) {
+    async isOpen(run, execution, options) {
       const workflowId = workflowIdOf(run, execution);
       if ((await runs.describe(workflowId))?.state !== 'Running') return false;
-      if (stop) await runs.signalCancel(workflowId, { ...buildCancelRequest(run, force), via: 'Delete' });
+      if (options.stop)
+        await runs.signalCancel(workflowId, { ...buildCancelRequest(run, options), via: 'Delete' });
       return true;
     },
     wasExecutedByPreempted: (parent, plan) =>
@@ -148,11 +154,15 @@ export function createNestedObjects(deps: NestedDeps): NestedObjects {
   };
 }
 
-const buildCancelRequest = ({ namespace, name }: RunIdentity, force: boolean): CancelRequest => ({
+const buildCancelRequest = (
+  { namespace, name }: RunIdentity,
+  { force, abandon }: StopOptions,
+): CancelRequest => ({
   reason: `parent execution "${name}" was stopped`,
   requestedBy: `DRPlanExecution ${namespace}/${name}`,
   via: 'Signal',
   ...(force && { force }),
+  ...(abandon && { preempt: true }),
 });
 
 const executionGone = ({ name }: RunIdentity): Refusal => ({

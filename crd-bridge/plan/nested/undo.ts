@@ -1,4 +1,4 @@
-import { hasEffects, listUnobservedPositions } from '../../../api/plan/undo/effects.js';
+import { hasEffects, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
@@ -6,7 +6,7 @@ import { undoneUid } from '../../../workflows/plan/contract.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
 import { findCondition } from '../../core/conditions.js';
 import type { CachedExecution } from '../types.js';
-import { isNestedExecutionOf, executionNameTaken } from './objects.js';
+import { isNestedExecutionOf, executionNameTaken, readStopOptions } from './objects.js';
 import type { NestedObjects } from './objects.js';
 import {
   nestedFailedState,
@@ -49,7 +49,7 @@ const lastRound = ({ task }: NestedTask): number => task.forward?.round ?? 0;
 
 async function undoRound(objects: NestedObjects, request: NestedTask, round: number): Promise<UndoResult> {
   const { task, stop = false } = request;
-  const force = stop && request.force === true;
+  const stopOptions = readStopOptions(request);
   const { run, at, forward } = task;
   const undone = run.target ?? { name: run.name, uid: run.uid };
   const key = idempotencyKey({ uid: undoneUid(run), at, direction: 'forward', round });
@@ -69,7 +69,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
     return { kind: 'gone', message };
   }
   if (!isTerminalExecution(nested.status?.phase)) {
-    await objects.cancel(run, nested, { force });
+    await objects.cancel(run, nested, stopOptions);
     return { kind: 'state', state: nestedWaitingState(nested) };
   }
   const own = await findRevert(objects, request, round);
@@ -91,7 +91,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
     };
   }
   if (!isTerminalExecution(own.revert.status?.phase)) {
-    if (stop) await objects.cancel(run, own.revert, { force });
+    if (stop) await objects.cancel(run, own.revert, stopOptions);
     return { kind: 'state', state: nestedWaitingState(own.revert) };
   }
   return evaluateRevert(nested, own.revert);
@@ -100,7 +100,7 @@ async function undoRound(objects: NestedObjects, request: NestedTask, round: num
 /** Returns the result for an execution that needs no revert. */
 function findEarlierUndo(nested: DRPlanExecution, { task }: NestedTask): UndoResult | undefined {
   const { status } = nested;
-  if (task.run.target?.undoUnknown === true && listUnobservedPositions(status).length > 0) return undefined;
+  if (task.run.target?.undoUnknown === true && mayHaveUnobserved(status)) return undefined;
   const subject = formatNestedExecution(nested);
   if (cleanUpReasonOf(status) === 'RequestsNotUndone')
     return { kind: 'irreversible', message: `${subject} sent requests without a rollback` };

@@ -16,6 +16,7 @@ import { listObjectiveEvents } from './events.js';
 import { withObjectives } from './measuring-writer.js';
 import { projectObjectives } from './projection.js';
 import { readObjectiveTargets } from './targets.js';
+import { findRecovery } from '../../../api/plan/objectives/recovery.js';
 
 const T0 = Date.parse('2026-03-01T02:00:00Z');
 const at = (seconds: number): string => new Date(T0 + seconds * 1000).toISOString();
@@ -84,6 +85,20 @@ describe('the clock [O6.1]', () => {
     expect(ended({ reason: 'DependencyFailed' })).toBe('False NotRecovered');
     expect(ended({ reason: 'Cancelled', startTime: at(8) })).toBe('False NotRecovered');
   });
+});
+
+it('a timer after a failed stage shows no recovery [O6.1]', () => {
+  const after = (message: string) => {
+    const workflowExecutions = [
+      { actionStatuses: [{ name: 'w', type: 'Wait', phase: 'Succeeded', message }] },
+    ];
+    const stageStatuses = [
+      { ...stage('a', 0, 8), phase: 'Failed' },
+      { ...stage('b', 8, 9), workflowExecutions },
+    ];
+    return findRecovery({ stageStatuses } as never, 'b').kind;
+  };
+  expect([after('waited 1s'), after('Deployment a/b: ready')]).toEqual(['incomplete', 'recovered']);
 });
 
 describe('status.objectives [O6.2]', () => {

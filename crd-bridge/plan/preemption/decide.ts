@@ -4,7 +4,7 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { isInOtherTemporal } from '../../core/temporal-identity.js';
 import { findHistoryEntry } from '../lock/history.js';
 import type { DrDeps } from '../types.js';
-import { listSuperseded } from './family.js';
+import { findWaitingRoot, listSuperseded } from './family.js';
 
 /** Two users who preempt within this time are taken not to know of each other. */
 const AT_ONCE_MS = 10_000;
@@ -26,7 +26,7 @@ export function decidePreemption(
     return { kind: 'notRequested' };
   const cached = caches.executions.get(metadata.namespace, name);
   const holder = cached?.metadata.uid === uid ? cached : undefined;
-  const isCovered = listSuperseded(caches, execution).includes(uid ?? '');
+  const isCovered = execution.spec.preempt !== true && listSuperseded(caches, execution).includes(uid ?? '');
   if (execution.spec.preempt !== true && !isCovered) return { kind: 'notRequested' };
 
   const refuse = (why: string): PreemptionDecision => ({
@@ -42,6 +42,11 @@ export function decidePreemption(
   if (isInOtherTemporal(entry.temporal, temporal))
     return refuse(
       `its run is in another Temporal, so it cannot be stopped; if that is lost, run "drover cancel ${name} --temporal-lost"`,
+    );
+  const outer = isCovered ? undefined : holder && findWaitingRoot(caches.executions, holder);
+  if (outer !== undefined)
+    return refuse(
+      `it is part of execution "${outer.metadata.name}", which would then fail and may roll back; preempt plan "${outer.spec.planRef}" instead, or first run "drover cancel ${outer.metadata.name} --force"`,
     );
   const requestedAt =
     Date.parse(execution.status?.approval?.decisionTime ?? execution.metadata.creationTimestamp ?? '') ||

@@ -32,9 +32,31 @@ export const listOpenParts = (executions: Executions, uid: string): CachedExecut
     .list()
     .filter((one) => !isTerminalExecution(one.status?.phase) && isPartOf(executions, one, uid));
 
+/** Finds the outermost execution, if it would react to the end of a nested one, for example with a rollback. */
+export function findWaitingRoot(
+  executions: Executions,
+  nested: DRPlanExecution,
+): DRPlanExecution | undefined {
+  let inner = nested;
+  for (const { name, uid } of listLineage(executions, nested).slice(1)) {
+    const parent = executions.get(nested.metadata.namespace, name);
+    if (parent === undefined || parent.metadata.uid !== uid || !waitsFor(parent, inner)) return undefined;
+    inner = parent;
+  }
+  return inner === nested ? undefined : inner;
+}
+
+function waitsFor({ status }: DRPlanExecution, { metadata }: DRPlanExecution): boolean {
+  const isGivenUp = (status?.stageStatuses ?? [])
+    .flatMap(({ workflowExecutions = [] }) => workflowExecutions)
+    .flatMap(({ actionStatuses = [] }) => actionStatuses)
+    .some(({ phase, outputs }) => phase !== 'Running' && outputs?.planExecutionRef?.name === metadata.name);
+  return !isGivenUp && status?.preemptedBy === undefined && !isTerminalExecution(status?.phase);
+}
+
 /**
- * Lists the runs of a plan that an execution replaces, because it preempts or is nested in a run that does: the preempted
- * runs and their nested runs. Those of earlier preemptions count too, because the run that took over may have failed.
+ * Lists the runs of a plan that an execution replaces, because it preempts or is nested in a run that does: all earlier
+ * runs of the preempted plan, and their nested runs. A run that has ended can have left a nested run open or Executed.
  *
  * @returns their UIDs
  */
@@ -46,11 +68,10 @@ export function listSuperseded(
   const { namespace } = execution.metadata;
   const historyOf = (plan: string): ExecutionRecord[] =>
     plans.get(namespace, plan)?.status?.executionHistory ?? [];
-  const preempted = listLineage(executions, execution).flatMap(({ name }) => {
+  const preempted = listLineage(executions, execution).flatMap(({ name, uid: own = '' }) => {
     const { spec } = executions.get(namespace, name) ?? {};
-    return spec?.preempt === true
-      ? historyOf(spec.planRef).flatMap(({ uid = '', preemptedBy }) => (preemptedBy ? uid : []))
-      : [];
+    const newestFirst = spec?.preempt === true ? historyOf(spec.planRef).map(({ uid = '' }) => uid) : [];
+    return newestFirst.slice(newestFirst.indexOf(own) + 1);
   });
   return historyOf(planName).flatMap(({ name, uid = '' }) => {
     const run = executions.get(namespace, name);
@@ -60,4 +81,24 @@ export function listSuperseded(
       ? uid
       : [];
   });
+}
+
+/** Those of them whose work it continues, so that a Create accepts their objects. Any other run's would be stale. */
+export function listContinued(caches: DrDeps['caches'], execution: DRPlanExecution): string[] {
+  const { executions, plans } = caches;
+  const { namespace } = execution.metadata;
+  const wasPreempted = ({ name }: { name: string }): boolean =>
+    plans
+      .get(namespace, executions.get(namespace, name)?.spec.planRef ?? execution.spec.planRef)
+      // A later success has settled the incident.
+      ?.status?.executionHistory?.find((entry) => entry.name === name || entry.phase === 'Succeeded')
+      ?.preemptedBy !== undefined;
+  const superseded = listSuperseded(caches, execution);
+  return (plans.get(namespace, execution.spec.planRef)?.status?.executionHistory ?? []).flatMap(
+    ({ name, uid = '' }) => {
+      const run = executions.get(namespace, name);
+      if (!superseded.includes(uid) || run?.status?.revertedBy !== undefined) return [];
+      return (run === undefined ? [{ name }] : listLineage(executions, run)).some(wasPreempted) ? uid : [];
+    },
+  );
 }

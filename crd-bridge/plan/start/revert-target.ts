@@ -5,7 +5,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, ExecutionRecord } from '../../../api/plan/types.js';
 import type { CachedExecution } from '../types.js';
 import { hasDrillLeftovers, isFencedDrill } from '../drill/result.js';
-import { listUnobservedPositions } from '../../../api/plan/undo/effects.js';
+import { listUnobservedPositions, mayHaveUnobserved } from '../../../api/plan/undo/effects.js';
 import { formatActions, listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
 
 /** Checks the rules that need only the two objects. The caller must determine what is left to undo. */
@@ -51,7 +51,7 @@ export function checkRevertTarget(
       message: `spec.runMode is Drill, but execution "${name}" was a real run, so its revert would change the real targets; remove spec.runMode`,
     };
   }
-  const hasDoubts = revert.spec.undoUnknown === true && listUnobservedPositions(status).length > 0;
+  const hasDoubts = revert.spec.undoUnknown === true && mayHaveUnobserved(status);
   if (status?.revertedBy !== undefined && !hasDoubts) {
     return {
       reason: 'AlreadyReverted',

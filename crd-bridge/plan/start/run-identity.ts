@@ -3,7 +3,7 @@ import { readNesting } from '../../../api/plan/order/nesting.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
-import { listSuperseded } from '../preemption/family.js';
+import { listContinued } from '../preemption/family.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { RunWork } from './work.js';
 import { listUncleanedDrills } from '../drill/preempt.js';
@@ -33,7 +33,7 @@ export function buildRunIdentity(
   const requester =
     settings.answers.verified && isAdmitted(namespace) ? annotations?.[ANNOTATIONS.requestedBy] : undefined;
   const nesting = readNesting(annotations?.[ANNOTATIONS.nestedIn]);
-  const supersedes = listSuperseded(caches, execution);
+  const supersedes = listContinued(caches, execution);
   const drills = work.fence === undefined ? listUncleanedDrills(plan) : [];
   return {
     cluster,

@@ -45,7 +45,7 @@ import { areWorkflowsOutdated, checkRunInputSize, findWorkSource, compileWork } 
 import { checkRunMode } from './run-mode-checks.js';
 import { createPreemptionStopper, type PreemptionStopper } from '../preemption/stop.js';
 import { preemptDrill } from '../drill/preempt.js';
-import { avoidRealRuns } from '../drill/real-runs.js';
+import { avoidRealRuns, awaitOuterRealRun } from '../drill/real-runs.js';
 
 /** Takes a new execution from its creation to the start of its run. */
 export interface ExecutionStarts {
@@ -212,11 +212,16 @@ async function lockAndPrepare(
   const located = deps.snapshots.locate(snapshot);
   if (!located.ok) throw new StartRejectedError(located.refusal);
   const compiled = compileWork(snapshot, target, execution.spec);
-  const own = { name: (target ?? execution).metadata.name, snapshot };
-  const work =
-    compiled.fence === undefined || existingMemo !== undefined
-      ? compiled
-      : await avoidRealRuns(deps, plan, own, compiled);
+  const own = {
+    name: (target ?? execution).metadata.name,
+    snapshot,
+    stageStatuses: target?.status?.stageStatuses,
+  };
+  const mustYield = compiled.fence !== undefined && existingMemo === undefined;
+  const waiting =
+    mustYield && target !== undefined ? await awaitOuterRealRun(deps, execution, snapshot) : undefined;
+  if (waiting !== undefined) return waiting;
+  const work = mustYield ? await avoidRealRuns(deps, plan, own, compiled) : compiled;
   if (work === undefined) return { kind: 'wait', ms: REAL_START_POLL_MS };
   throwIfRejected(checkRunInputSize(work));
   const [stamped, outdated] = await Promise.all([

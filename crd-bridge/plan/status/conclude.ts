@@ -19,6 +19,7 @@ import { assertNoNewRequests, withUnansweredRequests } from '../steering/records
 import { toExecutionEnd } from './finish-run.js';
 import { shareAbandonedActions } from '../preemption/abandoned.js';
 import { withVerifiedCancel, type CancelTrust } from '../steering/cancel.js';
+import { withLateAnswers } from './late-answers.js';
 
 export type ConcludeDeps = Pick<
   DrDeps,
@@ -59,7 +60,7 @@ export async function concludeExecution(
       if (status === undefined || isTerminalExecution(status.phase)) return undefined;
       assertNoNewRequests(execution, metadata);
       const next = applyFinish(status, answered);
-      return next && withVerifiedCancel(deps, { metadata, status }, next);
+      return next && withVerifiedCancel(deps, { metadata, status }, withLateAnswers(deps, metadata, next));
     },
     // Only the live object, not the cache, shows whether the run has written its final status after all.
     { live: true, smaller: smallestStatus },

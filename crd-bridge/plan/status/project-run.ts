@@ -10,6 +10,7 @@ import { findChangedStopUnconfirmed, STOP_UNCONFIRMED } from './stop-unconfirmed
 import { recordProgressEvents } from './failure-events.js';
 import { shareAbandonedActions } from '../preemption/abandoned.js';
 import { withVerifiedCancel } from '../steering/cancel.js';
+import { withLateAnswers } from './late-answers.js';
 
 /** Writes a projection of the execution's status and records events for failed actions. */
 export async function projectRun(
@@ -34,7 +35,7 @@ export async function projectRun(
         throw new NotRecordedError(`the start of run ${run.namespace}/${run.name} is not recorded yet`);
       }
       const next = apply(status, metadata);
-      return next && withVerifiedCancel(deps, { metadata, status }, next);
+      return next && withVerifiedCancel(deps, { metadata, status }, withLateAnswers(deps, metadata, next));
     },
     { smaller: smallestStatus },
   );

@@ -173,7 +173,7 @@ export async function serveSampleConsole(initial: object[], settings: Partial<Co
     hooks,
     requests,
     link: (path?: string) => createSignInLink({ url: running.url, key: KEY, path, now: settings.now?.() }),
-    writes: () => requests.filter(({ method, url }) => method !== 'GET' && !url.includes('selfsubject')),
+    writes: () => requests.filter(({ method, url }) => method !== 'GET' && !/selfsubject|dryRun/.test(url)),
     watchCount: () => watchers.size,
     /** Replaces the object that has this UID. */
     update(changed: object) {

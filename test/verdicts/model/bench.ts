@@ -104,11 +104,12 @@ export async function takeBackup({ stack: { kube, namespace }, executionsOf }: B
 /** Deletes the objects of one case, and restores the backup in their place. */
 export async function replaceWithBackup(bench: Bench, id: string, backup: Record<string, object[]>) {
   const { kube, namespace } = bench.stack;
+  const { drplans, ...others } = await takeBackup(bench, id);
   for (const {
     apiVersion,
     kind,
     metadata: { name },
-  } of Object.values(await takeBackup(bench, id)).flat()) {
+  } of [...Object.values(others).flat(), ...drplans.toReversed()]) {
     const key = { apiVersion, kind, namespace, name };
     // Admission protects a run that is still in effect.
     await kube

@@ -86,7 +86,9 @@ async function playHistory(generated: Case, id: string, bench: Bench, targets: T
     for (const original of backup.drplanexecutions)
       copies.push({ ...original, status: (await stack.ended(original)).status });
   }
-  for (const root of roots.toReversed()) {
+  // A drill that shares rollback hooks with a real run can be reverted only after it.
+  const drills = roots.slice(1).filter(({ spec }) => spec.runMode === 'Drill');
+  for (const root of [...roots.toReversed(), ...drills]) {
     for (let count = 0; count < MAX_REVERTS; count += 1) {
       const revert = await stack
         .revert(root, { undoUnknown: (backup && generated.undoUnknown) || undefined })

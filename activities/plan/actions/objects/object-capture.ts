@@ -9,17 +9,20 @@ import { getObjectIfServed } from '../../objects/objects.js';
 import { checkPriorStateSize } from '../../objects/prior-store.js';
 import type { PriorDocument } from '../../objects/prior.js';
 import { readSubresourcePart } from './subresource.js';
+import { isCreatedByDrill } from './drill-objects.js';
 
 /** Reads the current state of the tasks' objects, in the form in which it is recorded. */
 export async function readPriorDocuments(
   tasks: readonly ObjectTask[],
-  { kube, manager, signal }: Pick<Attempt, 'kube' | 'manager' | 'signal'>,
+  { kube, manager, signal, task }: Pick<Attempt, 'kube' | 'manager' | 'signal' | 'task'>,
 ): Promise<PriorDocument[]> {
   const documents: PriorDocument[] = [];
   for (const { object, operation, patchType, selected, subresource } of tasks) {
     const key = keyOf(object);
     const { apiVersion, kind } = key;
-    const found = selected?.object ?? (await getObjectIfServed(kube, key, signal));
+    const live = selected?.object ?? (await getObjectIfServed(kube, key, signal));
+    const mayCreate = operation === 'Apply' && selected === undefined && subresource === undefined;
+    const found = mayCreate && live && isCreatedByDrill(live, { task }) ? undefined : live;
     const value =
       subresource && found && (await readSubresourcePart(kube, key, { subresource, signal }, found));
     documents.push({

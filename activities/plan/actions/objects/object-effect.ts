@@ -22,7 +22,8 @@ import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } fro
 import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
 import { partOf, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
-import { idempotencyKey } from '../../../../api/plan/naming.js';
+import { releaseDrillClaim } from './drill-claim.js';
+import { isCreatedByDrill, withDrillMark } from './drill-objects.js';
 
 /** The result of one operation. `KubeError`s are thrown instead. */
 export type ObjectEffect =
@@ -125,7 +126,7 @@ function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Prom
     case 'Create':
       return create(task, attempt, bounds);
     case 'Apply':
-      return apply(task, attempt);
+      return apply(task, attempt, bounds);
     case 'Patch':
       return patch(task, attempt);
     case 'Replace':
@@ -145,15 +146,8 @@ export function checkCreateCollision(
   attempt: Attempt,
 ): ObjectEffect | undefined {
   const key = keyOf(wanted);
-  if (found.metadata.deletionTimestamp !== undefined) {
-    return {
-      kind: 'retry',
-      reason: 'StillTerminating',
-      message: `${describeKey(key)} is still being deleted${describeFinalizers(found)}; it can be created when it is gone`,
-      effect: 'None',
-    };
-  }
-  if (isMarkedBy(found, attempt.key) || isOfDrill(found, attempt)) return undefined;
+  if (found.metadata.deletionTimestamp !== undefined) return stillTerminating(found, 'None');
+  if (isMarkedBy(found, attempt.key) || isCreatedByDrill(found, attempt)) return undefined;
   const isOfPreempted = attempt.task.run.supersedes?.includes(
     found.metadata.labels?.[LABELS.execution] ?? '',
   );
@@ -164,14 +158,6 @@ export function checkCreateCollision(
     message: `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
     effect: 'None',
   };
-}
-
-/** Only what this same action created in a drill. Another action may have marked an object that it merely changed. */
-function isOfDrill({ metadata }: KubeObject, { task: { run, at } }: Attempt): boolean {
-  const key = metadata.annotations?.[ANNOTATIONS.key]?.replace(/\d+$/, '0');
-  return (
-    run.drills?.some((uid) => key === idempotencyKey({ uid, at, direction: 'forward', round: 0 })) === true
-  );
 }
 
 /**
@@ -195,7 +181,10 @@ async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   const key = keyOf(object);
   attempt.beforeEffect();
   try {
-    const stored = await kube.create(withMarks(object, attempt), writeOptions(task, attempt));
+    const stored = await kube.create(
+      withMarks(withDrillMark(object, attempt), attempt),
+      writeOptions(task, attempt),
+    );
     return done(key, stored, { created: true, notes: reviewNotes(task, attempt, stored) });
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
@@ -209,21 +198,36 @@ async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
       effect: 'None',
     };
   }
-  if (isOfDrill(found, attempt)) {
-    // The drill's object has the drill's status and data, which a later Wait would take for this run's.
-    const removed = await remove({ ...task, prior: undefined }, attempt, bounds, found.metadata.uid);
-    return removed.kind === 'done' ? create(task, attempt, bounds) : removed;
-  }
+  if (isCreatedByDrill(found, attempt)) return replaceDrillObject(found, task, attempt, bounds);
   const created = isMarkedBy(found, attempt.key);
   const note = `already created by ${created ? 'an earlier attempt' : 'the preempted run'}`;
   return checkCreateCollision(found, object, attempt) ?? done(key, found, { created, notes: [note] });
 }
 
-async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
+async function replaceDrillObject(
+  found: KubeObject,
+  task: ObjectTask,
+  attempt: Attempt,
+  bounds: EffectBounds,
+): Promise<ObjectEffect> {
+  const refusal = await releaseDrillClaim(found, attempt);
+  if ((found.metadata.finalizers ?? []).length > 0)
+    attempt.reportProgress(
+      `waiting until ${describeKey(keyOf(task.object))}, which a drill created, is deleted${describeFinalizers(found)}; delete what still uses it${refusal === undefined ? '' : ` (${refusal})`}`,
+    );
+  const removed = await remove({ ...task, prior: undefined }, attempt, bounds, found.metadata.uid);
+  return removed.kind === 'done' ? operate(task, attempt, bounds) : removed;
+}
+
+async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Promise<ObjectEffect> {
   const { kube, manager } = attempt;
   const key = keyOf(task.object);
   const before = await stateBefore(task, key, attempt);
-  const body = withMarks(withoutManagedFields(task.object), attempt);
+  const mayCreate = !task.prior?.object && task.selected === undefined;
+  if (mayCreate && before.object !== undefined && isCreatedByDrill(before.object, attempt))
+    return replaceDrillObject(before.object, task, attempt, bounds);
+  const wanted = withoutManagedFields(task.object);
+  const body = withMarks(before.existed ? wanted : withDrillMark(wanted, attempt), attempt);
   const send = (force: boolean): Promise<Written> =>
     writeWithPrecondition(task, (pin) =>
       kube.patch(key, withResourceVersion(body, pin), {
@@ -252,6 +256,9 @@ async function apply(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
     written = await send(true);
     if (others.length > 0) note = `took ownership from other managers: ${describeConflicts(others)}`;
   }
+  // The clean-up of a drill has deleted it, and only a finalizer keeps it.
+  if (attempt.task.run.drills !== undefined && written.stored.metadata.deletionTimestamp !== undefined)
+    return stillTerminating(written.stored, 'Done');
   const removed = findRemovedFields(before.object, written.stored, manager);
   return done(key, written.stored, {
     created: !before.existed,
@@ -420,6 +427,13 @@ function done(
     ...(notes.length > 0 && { note: `${describeKey(key)}: ${notes.join('; ')}` }),
   };
 }
+
+const stillTerminating = (object: KubeObject, effect: 'Done' | 'None'): ObjectEffect => ({
+  kind: 'retry',
+  reason: 'StillTerminating',
+  message: `${describeKey(keyOf(object))} is still being deleted${describeFinalizers(object)}; it can be created when it is gone`,
+  effect,
+});
 
 function notFoundEffect(key: ObjectKey, verb: string, instead: string): ObjectEffect {
   return {

@@ -3,12 +3,13 @@ import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { isMarkedBy } from '../../objects/marks.js';
+import { isMarkedBy, isMarkedSince } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import {
   isDeepSubset,
   isSameKey,
   getObjectIfServed,
+  matchesManifest,
   referenceTo,
   withoutServerFields,
 } from '../../objects/objects.js';
@@ -136,6 +137,17 @@ async function settleTask(
       ? { ...done, after: { ...after, part }, created: false }
       : notDone(true);
   }
-  if (!isMarkedBy(current, mark)) return notDone(false);
+  if (!isMarkedBy(current, mark)) return notDone(mayHaveLostMark(object, prior?.object, current));
   return { ...done, after, created: operation === 'Create' || prior?.object === null };
+}
+
+/** A later write can replace or remove the mark. `before` is undefined if nothing was recorded. */
+function mayHaveLostMark(
+  wanted: KubeObject,
+  before: KubeObject | null | undefined,
+  current: KubeObject,
+): boolean {
+  if (isMarkedSince(current, before)) return true;
+  if (before === undefined || !matchesManifest(wanted, current)) return false;
+  return before === null || !matchesManifest(wanted, before);
 }

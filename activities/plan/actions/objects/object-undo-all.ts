@@ -1,10 +1,10 @@
-import { LABELS } from '../../../../api/core/group.js';
+import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
 import { describeKey } from '../../../../kube/object.js';
 import { idempotencyKey } from '../../../../api/plan/naming.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { isMarkedBy } from '../../objects/marks.js';
+import { isMarkedBy, isMarkedSince } from '../../objects/marks.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { isSameKey, keyFromReference, getObjectIfServed } from '../../objects/objects.js';
 import type { PriorState } from '../../objects/prior.js';
@@ -12,6 +12,7 @@ import { refusalResult, undoneOwner } from './object-action.js';
 import type { EffectBounds } from './object-effect.js';
 import { objectErrorToResult } from './object-errors.js';
 import { deleteCreatedObject, restoreObject } from './object-undo.js';
+import { isEffectUnknown, leaveToOtherRun, unmarkedEffect } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
 import { restoreFieldOwners } from './owner-restore.js';
 import { findDeletedByOthers } from './selected-deletions.js';
@@ -43,10 +44,9 @@ export async function undoObjectTasks(attempt: Attempt, options: UndoOptions): P
     finalizerWaitMs: options.bounds.finalizerWaitMs,
     beforeDelete: options.beforeDelete,
   };
-  const created = await findCreatedObjects(recorded.state, context, options);
   const steps: Step[] = [
     ...buildRestoreSteps(await withDeletedByOthers(recorded.state, attempt), context, options),
-    ...created.map((one) => () => deleteCreatedObject(one, context)),
+    ...(await buildDeleteSteps(recorded.state, context, options)),
   ];
   const isRecordMissing =
     recorded.state === undefined && !forwardSucceeded(attempt) && task.run.target?.origin !== undefined;
@@ -128,19 +128,25 @@ export async function loadRecordedState(
 }
 
 /**
- * Lists the objects that the forward run created: those it reported and, if its report may be incomplete, those with
- * its mark.
+ * Builds the steps that delete what the forward run created: the objects it reported and, if its report may be
+ * incomplete, those with its mark.
  */
-async function findCreatedObjects(
+async function buildDeleteSteps(
   recorded: PriorState | undefined,
-  { attempt, forwardKey }: UndoContext,
+  context: UndoContext,
   options: UndoOptions,
-): Promise<{ key: ObjectKey; uid: string }[]> {
+): Promise<Step[]> {
+  const { attempt, forwardKey } = context;
   const created = (attempt.task.forward?.outputs?.created ?? []).flatMap((reference) => {
     const key = keyFromReference(reference);
     return key === undefined || reference.uid === undefined ? [] : [{ key, uid: reference.uid }];
   });
-  if (forwardSucceeded(attempt)) return created;
+  const steps = created.map(
+    (one): Step =>
+      () =>
+        deleteCreatedObject(one, context),
+  );
+  if (forwardSucceeded(attempt)) return steps;
   const isKnown = (key: ObjectKey): boolean => created.some((one) => isSameKey(one.key, key));
   // Objects created by a lost attempt have its mark. Any object recorded as absent is a candidate.
   const candidates = (recorded?.documents ?? [])
@@ -153,11 +159,30 @@ async function findCreatedObjects(
   }
   for (const key of candidates.filter((one) => !isKnown(one))) {
     const found = await getObjectIfServed(attempt.kube, key, attempt.signal);
-    if (found?.metadata.uid !== undefined && isMarkedBy(found, forwardKey)) {
-      created.push({ key, uid: found.metadata.uid });
-    }
+    const uid = found?.metadata.uid;
+    if (found === undefined || uid === undefined) continue;
+    if (isMarkedBy(found, forwardKey)) steps.push(() => deleteCreatedObject({ key, uid }, context));
+    else if (mayHaveCreated(found, recorded !== undefined, context))
+      steps.push(() =>
+        Promise.resolve(
+          leaveToOtherRun(found, undefined, context) ?? unmarkedEffect(key, 'created', context),
+        ),
+      );
   }
-  return created;
+  return steps;
+}
+
+/** A Create records nothing, so an object without its mark may be a hook's leftover. A drill's is recorded as absent. */
+function mayHaveCreated(found: KubeObject, wasAbsent: boolean, context: UndoContext): boolean {
+  if (
+    found.metadata.annotations?.[ANNOTATIONS.createdByDrill] !== undefined &&
+    context.attempt.task.run.fence === undefined
+  )
+    return false;
+  if (wasAbsent) return isEffectUnknown(context) || isMarkedSince(found, null);
+  const isOfDrover =
+    found.metadata.managedFields?.some(({ manager }) => manager?.split('/', 1)[0] === FIELD_MANAGER) === true;
+  return isEffectUnknown(context) && isOfDrover && context.attempt.action.hookCleanup?.beforeCreate !== true;
 }
 
 /** Builds the steps that restore objects to their recorded state. */

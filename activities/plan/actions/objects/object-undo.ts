@@ -2,12 +2,12 @@
  * The automatic undo for one object. It deletes what the action created and restores what it changed, but never
  * overwrites later changes by others (S3.16, S5.47). Every step is idempotent.
  */
-import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { ANNOTATIONS, FIELD_MANAGER } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
 import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
-import { isMarkedBy, withMarksOf, withoutMarks } from '../../objects/marks.js';
+import { isMarkedBy, isMarkedSince, withMarksOf, withoutMarks } from '../../objects/marks.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
 import type { Deletion } from '../../objects/object-delete.js';
 import { waitUntilGone } from '../../objects/object-wait.js';
@@ -15,7 +15,7 @@ import { isDeepSubset, getObjectIfServed, withoutServerFields } from '../../obje
 import type { AfterDocument } from '../../objects/prior.js';
 import { restoreFieldOwners } from './owner-restore.js';
 import { findRecreatingController, findRenamingController } from './recreated.js';
-import { isMergeable, createJsonPatch, createMergePatch, planRestore } from './restore.js';
+import { isMergeable, createJsonPatch, createMergePatch, keepsAnyEffect, planRestore } from './restore.js';
 import { intendedResult, writtenFields } from './written-fields.js';
 import type { RecordedObject } from './written-fields.js';
 import { describeGoneObject } from './selected-effect.js';
@@ -24,13 +24,15 @@ import {
   changedSinceEffect,
   conflictEffect,
   deletedSinceEffect,
+  isEffectUnknown,
   isRecreatedByUndo,
   isSameObject,
+  leaveToOtherRun,
   mayOverwrite,
+  unmarkedEffect,
   WRITE_TRIES,
 } from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
-import { keyOf } from '../../../../kube/client.js';
 import { undoneUid } from '../../../../workflows/plan/contract.js';
 
 /**
@@ -53,22 +55,6 @@ export async function deleteCreatedObject(
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
     }
   }
-}
-
-/** A real run can start while a step of a drill's clean-up is already under way (O4.10). */
-function leaveToOtherRun(
-  current: KubeObject,
-  prior: KubeObject | undefined,
-  { attempt }: UndoContext,
-): UndoEffect | undefined {
-  const { run } = attempt.task;
-  const [writer, former] = [current, prior].map((object) => object?.metadata.labels?.[LABELS.execution]);
-  if (run.fence === undefined || [undefined, former, run.uid, undoneUid(run)].includes(writer))
-    return undefined;
-  return {
-    kind: 'skipped',
-    message: `${describeKey(keyOf(current))} is left as it is, because the execution with UID ${writer} has written it since`,
-  };
 }
 
 async function deleteVersion(
@@ -135,12 +121,25 @@ export async function restoreObject(
 ): Promise<UndoEffect> {
   if (await isSelectedAndGone(prior, after, context))
     return { kind: 'already', message: describeGoneObject(prior.key) };
+  if (await isReplacedSinceDrill(prior, context))
+    return { kind: 'already', message: `${describeKey(prior.key)}, as the drill created it, is gone` };
   const effect = await (prior.part === undefined
     ? restoreValues(prior, after, context)
     : restoreSubresource(prior, prior.part, after, context));
   if (effect.kind !== 'undone' && effect.kind !== 'already') return effect;
   const note = await restoreFieldOwners(prior, context.attempt);
   return note === undefined ? effect : { ...effect, message: `${effect.message}; ${note}` };
+}
+
+/** A real run replaces what a drill created, and with it the drill's later changes (O4.10). */
+async function isReplacedSinceDrill(prior: RecordedObject, context: UndoContext): Promise<boolean> {
+  const { kube, signal, task } = context.attempt;
+  const isOfDrill = (object: KubeObject | undefined): boolean =>
+    object?.metadata.annotations?.[ANNOTATIONS.createdByDrill] === undoneUid(task.run);
+  if (!isOfDrill(prior.object)) return false;
+  const current = await getObjectIfServed(kube, prior.key, signal);
+  if (current === undefined) return prior.operation !== 'Delete';
+  return current.metadata.uid !== prior.object.metadata.uid && !isOfDrill(current);
 }
 
 /** Objects with a label come and go, and one that is gone no longer has the action's effect (S8.13). */
@@ -170,12 +169,13 @@ async function restoreValues(
       if (current !== undefined) return await undoDeleteOfExisting(prior, current, context);
       return mayCreate ? await recreate(prior, context) : deletedSinceEffect(key, context);
     }
-    if (after === undefined && !isMarkedBy(current, context.forwardKey)) {
+    const isUnmarked = after === undefined && !isMarkedBy(current, context.forwardKey);
+    if (isUnmarked && !mayHaveLostMark(prior, current, context))
       return { kind: 'already', message: `${describeKey(key)} was not changed by the action` };
-    }
     const left = leaveToOtherRun(current, prior.object, context);
     if (left !== undefined) return left;
     const overwrite = mayOverwrite(prior, current, context);
+    if (isUnmarked && !overwrite) return unmarkedEffect(key, 'changed', context);
     const plan = planObjectRestore(prior, after, current, context.forwardKey, { overwrite });
     switch (plan.kind) {
       case 'nothing':
@@ -198,6 +198,16 @@ async function restoreValues(
     }
   }
 }
+
+const mayHaveLostMark = (prior: RecordedObject, current: KubeObject, context: UndoContext): boolean =>
+  (isEffectUnknown(context) || isMarkedSince(current, prior.object)) &&
+  isSameObject(prior, current, context) &&
+  keepsAnyEffect({
+    prior: comparable(prior.object),
+    after: comparable(intendedResult(prior, current)),
+    current: comparable(current),
+    mask: writtenFields(prior),
+  });
 
 export type ObjectRestore =
   | Exclude<ReturnType<typeof planRestore>, { kind: 'change' }>

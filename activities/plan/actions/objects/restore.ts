@@ -60,6 +60,13 @@ export function planRestore(states: RestoreStates): RestorePlan {
   };
 }
 
+/** Whether any field still has a value that the action gave it. */
+export const keepsAnyEffect = ({ prior, after, current, mask = true }: RestoreStates): boolean =>
+  !isDeepStrictEqual(
+    restore({ prior, after, current, mask }, [], { conflicts: [], exact: false, overwrite: false }),
+    current,
+  );
+
 /** The mask of the fields that a body specifies. Maps are traversed, and any other value is one field. */
 export function fieldMaskOf(body: Value): FieldMask {
   if (!isObject(body) || Object.keys(body).length === 0) return true;

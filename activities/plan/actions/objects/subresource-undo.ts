@@ -8,7 +8,13 @@ import { getObjectIfServed } from '../../objects/objects.js';
 import type { AfterDocument } from '../../objects/prior.js';
 import { applyMergePatch, createMergePatch, fieldMaskOf, planRestore } from './restore.js';
 import { partOf, readSubresourcePart } from './subresource.js';
-import { changedSinceEffect, deletedSinceEffect, mayOverwrite, WRITE_TRIES } from './undo-conflict.js';
+import {
+  changedSinceEffect,
+  deletedSinceEffect,
+  leaveToOtherRun,
+  mayOverwrite,
+  WRITE_TRIES,
+} from './undo-conflict.js';
 import type { UndoContext, UndoEffect } from './undo-conflict.js';
 import type { RecordedObject } from './written-fields.js';
 
@@ -45,6 +51,8 @@ export async function restoreSubresource(
     const object = await getObjectIfServed(kube, key, signal);
     const current = object && (await readSubresourcePart(kube, key, { subresource, signal }, object));
     if (object === undefined || current === undefined) return deletedSinceEffect(key, context);
+    const left = leaveToOtherRun(object, prior.object, context);
+    if (left !== undefined) return left;
     const plan = planRestore({
       prior: value,
       after: after?.part ?? applyMergePatch(value, intent),

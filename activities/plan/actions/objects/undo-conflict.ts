@@ -1,8 +1,10 @@
 /** Decides what an undo does with an object that another client has changed since the action (S8.19, S8.20). */
-import { FIELD_MANAGER } from '../../../../api/core/group.js';
+import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
 import { positionOf } from '../../../../api/plan/undo/undo.js';
+import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
+import { undoneUid } from '../../../../workflows/plan/contract.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { isMarkedBy } from '../../objects/marks.js';
 import { isMarkWrittenBy } from './managed-fields.js';
@@ -60,6 +62,24 @@ export function changedSinceEffect(
   const problem = `${describeKey(prior.key)} has since been ${how}: ${describeRestoreConflicts(conflicts, prior.key.kind === 'Secret')}`;
   return conflictEffect(problem, context, { canOverwrite: isSame, remedy: 'set these fields manually' });
 }
+
+/** Whether the response to a write of the action may have been lost. Another client can have removed its mark since. */
+export const isEffectUnknown = ({ attempt: { task } }: UndoContext): boolean =>
+  task.forward?.effect === 'Unknown';
+
+/** The result for an object that looks as if the action had written it, but lacks its mark. */
+export const unmarkedEffect = (
+  key: ObjectKey,
+  how: 'created' | 'changed',
+  context: UndoContext,
+): UndoEffect =>
+  conflictEffect(
+    `${describeKey(key)} may have been ${how} by the action, whose result is unknown, but lacks its mark`,
+    context,
+    how === 'created'
+      ? { canOverwrite: false, remedy: 'delete it, if the action created it,' }
+      : { canOverwrite: true, remedy: 'set its previous values manually' },
+  );
 
 export const deletedSinceEffect = (key: ObjectKey, context: UndoContext): UndoEffect =>
   conflictEffect(
@@ -128,4 +148,20 @@ function formatValue(value: unknown): string {
   if (value === undefined) return 'absent';
   const text = JSON.stringify(value);
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
+}
+
+/** A real run can start while a step of a drill's clean-up is already under way (O4.10). */
+export function leaveToOtherRun(
+  current: KubeObject,
+  prior: KubeObject | undefined,
+  { attempt }: UndoContext,
+): UndoEffect | undefined {
+  const { run } = attempt.task;
+  const [writer, former] = [current, prior].map((object) => object?.metadata.labels?.[LABELS.execution]);
+  if (run.fence === undefined || [undefined, former, run.uid, undoneUid(run)].includes(writer))
+    return undefined;
+  return {
+    kind: 'skipped',
+    message: `${describeKey(keyOf(current))} is left as it is, because the execution with UID ${writer} has written it since`,
+  };
 }

@@ -9,13 +9,16 @@ const textAt = (value: unknown, field: string): string | undefined =>
   isObject(value) && typeof value[field] === 'string' ? shortenValue(value[field]) : undefined;
 
 /** A Degraded Application can recover, so no state is terminal. */
-export function argoApplication({ status }: Reconciled): WaitResult {
+export function argoApplication({ status, operation: requested }: Reconciled): WaitResult {
   const health = textAt(status.health, 'status') ?? 'not reported yet';
   const operation = textAt(status.operationState, 'phase') ?? 'Succeeded';
   const sync = textAt(status.sync, 'status') ?? 'Synced';
   if (health !== 'Healthy') return waiting(`its health is ${health}`);
   if (operation === 'Running' || (operation !== 'Succeeded' && sync !== 'Synced'))
     return waiting(`the phase of its last sync is ${operation}`);
+  if (isObject(requested)) return waiting('a requested sync has not started');
+  if (operation !== 'Succeeded')
+    return { holds: true, doubt: `it is Healthy and Synced, but the phase of its last sync is ${operation}` };
   // A plan that suspends the sync leaves the Application out of sync on purpose.
   return sync === 'Synced' ? READY : { holds: true, doubt: `it is Healthy, but its sync status is ${sync}` };
 }
@@ -30,7 +33,7 @@ export function veleroOperation({ status }: Reconciled): WaitResult {
     : READY;
 }
 
-const GOOD_CONDITIONS = ['Available', 'Healthy', 'Succeeded', 'Complete', 'Completed', 'Programmed'];
+export const GOOD_CONDITIONS = ['Available', 'Healthy', 'Succeeded', 'Complete', 'Completed', 'Programmed'];
 const BAD_CONDITIONS = ['NotReady', 'Unavailable', 'Unhealthy', 'Degraded', 'Failed', 'Error'];
 const STATE_FIELDS = ['phase', 'state', 'status', 'health', 'ready', 'readyToUse'];
 const GOOD_STATE =
@@ -47,7 +50,6 @@ export function byCommonFields({ condition, status }: Reconciled): WaitResult {
     condition('Reconciling', 'True') ?? condition('Ready', 'False') ?? condition('Ready', 'Unknown');
   const failure = pending === undefined ? findState(status, BAD_STATE) : describeCondition(pending);
   if (failure !== undefined) return waiting(failure);
-  if (condition('Ready', 'True') !== undefined) return READY;
   const findAny = (types: readonly string[], value: string): Condition | undefined =>
     types.map((type) => condition(type, value)).find(Boolean);
   const against =
@@ -55,10 +57,16 @@ export function byCommonFields({ condition, status }: Reconciled): WaitResult {
     findAny(GOOD_CONDITIONS, 'False') ??
     findAny(GOOD_CONDITIONS, 'Unknown');
   const why = against === undefined ? findState(status, UNFINISHED_STATE) : describeCondition(against);
+  if (condition('Ready', 'True') !== undefined)
+    return why === undefined ? READY : { holds: true, doubt: `it is Ready, but ${why}` };
   if (why !== undefined) return waiting(why);
   const { replicas = 0, readyReplicas = replicas } = status;
   if (readyReplicas < replicas) return waiting(`${readyReplicas} of ${replicas} replicas are ready`);
-  return (findAny(GOOD_CONDITIONS, 'True') ?? findState(status, GOOD_STATE)) === undefined
+  if (findAny(GOOD_CONDITIONS, 'True') !== undefined) return READY;
+  // Controllers omit a count of zero, but not every kind has this field.
+  if (replicas > 0 && status.readyReplicas === undefined)
+    return { holds: true, doubt: `it reports none of its ${replicas} replicas as ready` };
+  return findState(status, GOOD_STATE) === undefined
     ? {
         holds: true,
         doubt: 'it exists, but its status has no evidence of readiness; use wait.condition to test a field',

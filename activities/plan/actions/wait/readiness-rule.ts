@@ -12,6 +12,8 @@ export interface Condition {
 
 /** The fields that the rules read. Kubernetes omits counts that are zero. */
 export interface Reconciled {
+  /** Argo CD's field for a requested sync. */
+  operation?: unknown;
   spec: {
     type?: string;
     replicas?: number;

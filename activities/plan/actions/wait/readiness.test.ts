@@ -51,6 +51,7 @@ const CASES: Record<string, [expected: string, status: object, spec?: object][]>
     ['waiting: status.phase is Failed', { phase: 'Failed', ...having(is('Ready', 'True')) }],
     ['waiting: Available is False', having(is('Available', 'False'))],
     [STALE, { observedGeneration: '1' }],
+    [STALE, having(is('Programmed', 'True', { observedGeneration: 1 }))],
   ],
   'v1 Service': [
     ['waiting: its load balancer has no address yet', { loadBalancer: {} }, { type: 'LoadBalancer' }],
@@ -138,6 +139,17 @@ describe.each(Object.entries(CASES))('readiness of %s [S8.15]', (type, cases) =>
 });
 
 describe('readiness of any kind [S8.15]', () => {
+  it.each([
+    [{ phase: 'Running', replicas: 3 }, 'it reports none of its 3 replicas as ready'],
+    [having(is('Ready', 'True'), is('Degraded', 'True')), 'it is Ready, but Degraded is True'],
+  ])('doubts a status that contradicts itself: %j', (status, doubt) => {
+    const object = { apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'one' }, status };
+    expect(evaluateReadiness(object, { ignoreGeneration: false, expectsStatus: true })).toEqual({
+      holds: true,
+      doubt,
+    });
+  });
+
   it('needs a status only if the kind has that subresource', () => {
     expect(evaluate(WIDGET, {})).toBe('waiting: it has no status yet');
     expect(evaluate('v1 ConfigMap', {}, { expectsStatus: false })).toBe('ready');

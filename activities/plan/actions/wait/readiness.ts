@@ -4,7 +4,7 @@
  */
 import { isObject } from '../../../../api/core/json.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { argoApplication, byCommonFields, veleroOperation } from './custom-readiness.js';
+import { argoApplication, byCommonFields, GOOD_CONDITIONS, veleroOperation } from './custom-readiness.js';
 import {
   describeCondition,
   READY,
@@ -13,7 +13,7 @@ import {
   type Condition,
   type Reconciled,
 } from './readiness-rule.js';
-import type { WaitResult } from './wait-condition.js';
+import { isOlderGeneration, type WaitResult } from './wait-condition.js';
 
 export interface ReadinessOptions {
   ignoreGeneration: boolean;
@@ -34,7 +34,7 @@ export function evaluateReadiness(object: KubeObject | null, options: ReadinessO
   // The controllers of workloads always report a generation, so its absence means that they have not started.
   const observed = [
     status?.observedGeneration ?? (group === 'apps' && rule !== undefined ? 0 : undefined),
-    ...(rule === undefined ? conditions.filter(isStandard).map((one) => one.observedGeneration) : []),
+    ...(rule === undefined ? listDecisive(conditions).map((one) => one.observedGeneration) : []),
   ];
   const stale = observed.find((one) => isOlderGeneration(one, metadata.generation));
   if (stale !== undefined && !options.ignoreGeneration)
@@ -42,15 +42,16 @@ export function evaluateReadiness(object: KubeObject | null, options: ReadinessO
   return (rule ?? byCommonFields)({
     spec: isObject(object.spec) ? object.spec : {},
     status: status ?? {},
+    operation: object.operation,
     condition: (type, value) => conditions.find((one) => one.type === type && one.status === value),
   });
 }
 
-/** Some controllers write the generation as text. Others write a hash, which cannot be compared. */
-const isOlderGeneration = (observed: unknown, generation = 0): boolean =>
-  /^\d+$/.test(String(observed)) && Number(observed) < generation;
-
-const isStandard = ({ type }: Condition): boolean => ['Ready', 'Reconciling', 'Stalled'].includes(type ?? '');
+/** The conditions on which the verdict for a custom resource rests. */
+function listDecisive(conditions: readonly Condition[]): Condition[] {
+  const types = conditions.some(({ type }) => type === 'Ready') ? ['Ready'] : GOOD_CONDITIONS;
+  return conditions.filter(({ type = '' }) => [...types, 'Reconciling', 'Stalled'].includes(type));
+}
 
 /** The first count that differs from what is wanted. */
 function byCounts(

@@ -30,7 +30,8 @@ describe.each<WaitAction>([
 
   it('does not include other conditions, or a generation that is not a number', () => {
     expect(evaluate(wait, { conditions: [entry('Other', 1), entry('Ready', 2)] })).toEqual({ holds: true });
-    expect(evaluate(wait, { observedGeneration: '1', conditions: [entry('Ready', '5f6d')] })).toEqual({
+    expect(evaluate(wait, { observedGeneration: '1', conditions: [entry('Ready', 2)] }).holds).toBe(false);
+    expect(evaluate(wait, { observedGeneration: '1f9c', conditions: [entry('Ready', '5f6d')] })).toEqual({
       holds: true,
     });
   });

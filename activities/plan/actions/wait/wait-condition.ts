@@ -114,12 +114,12 @@ interface Observed {
   type?: unknown;
 }
 
-/** Some controllers write a hash instead of a number, which cannot be compared. */
+/** Some controllers write the generation as text. Others write a hash, which cannot be compared. */
+export const isOlderGeneration = (observed: unknown, generation = 0): boolean =>
+  /^-?\d+$/.test(String(observed)) && Number(observed) < generation;
+
 const isBehind = (value: unknown, generation: number | undefined): value is Observed =>
-  isObject(value) &&
-  typeof value.observedGeneration === 'number' &&
-  generation !== undefined &&
-  value.observedGeneration < generation;
+  isObject(value) && generation !== undefined && isOlderGeneration(value.observedGeneration, generation);
 
 /** Reduces each stale entry of a `conditions` list to its type, and adds the entry to `stale`. */
 function maskStaleConditions(value: unknown, generation: number | undefined, stale: Observed[]): unknown {

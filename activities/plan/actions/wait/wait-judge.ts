@@ -135,6 +135,8 @@ function judgeAll(wait: WaitAction, { evaluate, fails, failure }: Tests): WaitJu
 function withGuardError(verdict: WaitVerdict, guards: readonly (WaitResult | undefined)[]): WaitVerdict {
   const why = guards.find((guard) => guard?.why !== undefined)?.why;
   if (verdict.kind !== 'met' || why === undefined) return verdict;
+  const held = guards.find((guard) => guard?.isHeld);
+  if (held !== undefined) return stillWaiting(`wait.failWhen matches, but ${held.why}`);
   const text = `wait.failWhen could not be evaluated: ${why}`;
   return isMissingFieldError(why) ? { ...verdict, note: text } : { ...verdict, doubt: text };
 }

@@ -84,10 +84,12 @@ async function inspect(attempt: Attempt, watches: WatchPool): Promise<PreflightF
     return acceptedFinding('it waits for a fixed time, and changes nothing');
   const watched = renderWatched(action.wait.for, attempt, watches);
   try {
-    const isEmpty = (await watched.read(signal)).length === 0;
+    const objects = await watched.read(signal);
+    const isEmpty = objects.length === 0;
+    const now = createWaitJudge(action.wait, attempt.scope, { expectsStatus: false }).judge(objects);
     return {
       ...acceptedFinding(`${watched.shown} can be read${isEmpty ? ', and does not exist now' : ''}`),
-      ...(isEmpty && { verdict: 'notChecked' }),
+      ...((isEmpty || now.kind !== 'met') && { verdict: 'notChecked' }),
     };
   } catch (error) {
     if (signal.aborted)

@@ -9,7 +9,7 @@ import { validateFileObjects } from './check.js';
 import { splitFieldPath } from './locate.js';
 import { selectDroverObjects } from './objects.js';
 import { findOverrideSourcesInFiles } from './override-sources.js';
-import { parseManifests } from './parse.js';
+import { findInvisibleCauses, parseManifests } from './parse.js';
 import type { LocatedProblem } from './locate-problem.js';
 import { readManifestSources, readStdin } from './sources.js';
 import { NO_EXTERNAL_OBJECTS } from './external-objects.js';
@@ -546,4 +546,13 @@ describe('kinds without custom validation rules', () => {
     expect(ofGroup('dr.bkbcs.tencent.com/v1alpha1', 'Lamp').faults).toHaveLength(1);
     expect([...ofGroup('lights.example.com/v1', 'Lamp').others]).toEqual([['Lamp', 1]]);
   });
+});
+
+it.each([
+  ['spec:\n\u00a0 a: 1\n', [{ line: 2, column: 1 }]],
+  ['a:\u00a01\n', [{ line: 1, column: 3 }]],
+  ['a: 1\rb: 2\r', [{ line: 1, column: 5 }]],
+  ['a: 10\u00a0km\r\nb: 2\r\n', []],
+])('locates the invisible characters that break %j', (text, positions) => {
+  expect(findInvisibleCauses({ file: 'a.yaml', text })).toMatchObject(positions);
 });

@@ -8,7 +8,7 @@ import {
   describePreflight,
 } from '../../../../api/plan/view/facts.js';
 import { describeUnreachable } from '../../../../api/plan/outage.js';
-import { describeAbandoned } from '../../../../api/plan/view/outage.js';
+import { describeAbandoned, describeUnknownEffects } from '../../../../api/plan/view/outage.js';
 import { describeAuditTrail, describeFindings } from './run-details.js';
 import { describeCondition } from './attention.js';
 import { executionTree } from './execution-tree.js';
@@ -103,8 +103,14 @@ export function describeExecution(execution: DRPlanExecution, options: DescribeO
   ];
 }
 
-const listOutageFields = ({ unreachable = [], preempted, preemptedBy }: DRPlanExecutionStatus): Field[] => [
+const listOutageFields = ({
+  unreachable = [],
+  preempted,
+  preemptedBy,
+  ...status
+}: DRPlanExecutionStatus): Field[] => [
   ...unreachable.map((target): Field => ['Unreachable', oneLine(describeUnreachable(target))]),
+  ['Unknown effect', oneLine(describeUnknownEffects(status) ?? '')],
   ['Preempted', preempted?.name],
   ['Preempted by', preemptedBy?.name],
   ...[preempted, preemptedBy].map((record): Field => [

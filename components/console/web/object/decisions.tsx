@@ -66,13 +66,12 @@ export const Decisions = (): ReactNode => (
 function Decision({ wait }: { wait: ViewWait }): ReactNode {
   const t = useText();
   const { view } = useObject();
-  const now = useNow(1000);
   return (
     <section className="decision waiting" aria-label={t.decisionNeeded}>
       <div>
         <h2>
           <StatusIcon tone="waiting" /> {t.decisionNeeded}
-          {wait.since !== undefined && <small>{t.waitingFor(formatElapsed(now - toMs(wait.since)))}</small>}
+          {wait.since !== undefined && <WaitingTime since={wait.since} />}
           {wait.until !== undefined && (
             <small>
               {t.until} <Time at={wait.until} />
@@ -96,12 +95,22 @@ function Decision({ wait }: { wait: ViewWait }): ReactNode {
   );
 }
 
-const ProblemText = ({ problem: { subject, reason, message } }: { problem: ViewProblem }): ReactNode => (
+function WaitingTime({ since }: { since: string }): ReactNode {
+  const t = useText();
+  return <small>{t.waitingFor(formatElapsed(useNow(1000) - toMs(since)))}</small>;
+}
+
+const ProblemText = ({
+  problem: { subject, reason, message, since },
+}: {
+  problem: ViewProblem;
+}): ReactNode => (
   <>
     <strong>
       <LongText text={`${subject}:`} />
     </strong>
-    {reason !== undefined && <code>{reason}</code>} <LongText text={message} />
+    {reason !== undefined && <code>{reason}</code>} <LongText text={message} />{' '}
+    {since !== undefined && reason === 'Unreachable' && <WaitingTime since={since} />}
   </>
 );
 

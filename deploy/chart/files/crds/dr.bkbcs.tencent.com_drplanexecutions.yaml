@@ -1777,7 +1777,7 @@ spec:
                         description: ID of the request.
                         type: string
                       verb:
-                        description: pause, resume, retry, skip, abort, clean-up, force-cancel or preempt.
+                        description: pause, resume, retry, skip, abort, clean-up, force-cancel, preempt, or a late approve or reject.
                         type: string
                       at:
                         description: Position of the workflow or action, such as 1/0/2.

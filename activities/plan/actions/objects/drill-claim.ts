@@ -1,0 +1,72 @@
+/**
+ * Frees a claim that a drill created, so that a real run can replace it (O4.10). Kubernetes keeps a claim while a pod
+ * mounts it, and the drill's clean-up may be waiting for the real run.
+ */
+import { LABELS } from '../../../../api/core/group.js';
+import { keyOf } from '../../../../kube/client.js';
+import { isConflict, KubeError } from '../../../../kube/error.js';
+import type { KubeObject } from '../../../../kube/object.js';
+import type { Attempt } from '../../attempt/handler.js';
+import { getObjectIfServed } from '../../objects/objects.js';
+import { isCreatedByDrill } from './drill-objects.js';
+
+const POD = { apiVersion: 'v1', kind: 'Pod' };
+/** Ends a cycle of owner references. */
+const MAX_OWNERS = 5;
+
+type Pod = KubeObject & { spec: { volumes?: { persistentVolumeClaim?: { claimName: string } }[] } };
+
+/** @returns why a user of the claim could not be found or deleted */
+export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Promise<string | undefined> {
+  if (claim.apiVersion !== 'v1' || claim.kind !== 'PersistentVolumeClaim') return undefined;
+  const { namespace = '', name } = claim.metadata;
+  try {
+    // From here on, no further pod is scheduled with it.
+    await deleteUnlessReplaced(claim, attempt);
+    const { items } = await attempt.kube.list<Pod>(POD, { namespace, signal: attempt.signal });
+    for (const pod of items)
+      if (pod.spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === name) === true)
+        await stopUser({ ...pod, ...POD }, attempt);
+    return undefined;
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 403) return error.message;
+    throw error;
+  }
+}
+
+/** A drill's workload must not start on the real data. This run's own only needs a new pod. Any other is left alone. */
+async function stopUser(pod: KubeObject, attempt: Attempt): Promise<void> {
+  const owners = await listControllers(pod, attempt);
+  // A controller can copy its marks to what it creates, so the outermost one decides.
+  const marked = [pod, ...owners].findLast(
+    ({ metadata }) => metadata.labels?.[LABELS.execution] !== undefined,
+  );
+  if (marked === undefined) return;
+  if (isCreatedByDrill(marked, attempt)) await deleteUnlessReplaced(marked, attempt);
+  else if (marked !== pod && marked.metadata.labels?.[LABELS.execution] === attempt.task.run.uid)
+    await deleteUnlessReplaced(pod, attempt);
+}
+
+/** Innermost first. */
+async function listControllers(pod: KubeObject, { kube, signal }: Attempt): Promise<KubeObject[]> {
+  const owners: KubeObject[] = [];
+  while (owners.length < MAX_OWNERS) {
+    const reference = (owners.at(-1) ?? pod).metadata.ownerReferences?.find(
+      ({ controller }) => controller === true,
+    );
+    const owner = reference && (await getObjectIfServed(kube, { ...keyOf(pod), ...reference }, signal));
+    if (owner === undefined || owner.metadata.uid !== reference?.uid) break;
+    owners.push(owner);
+  }
+  return owners;
+}
+
+async function deleteUnlessReplaced(object: KubeObject, attempt: Attempt): Promise<void> {
+  const { kube, signal } = attempt;
+  attempt.beforeEffect();
+  try {
+    await kube.delete(keyOf(object), { uid: object.metadata.uid, propagationPolicy: 'Background', signal });
+  } catch (error) {
+    if (!isConflict(error)) throw error;
+  }
+}
