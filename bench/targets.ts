@@ -168,6 +168,18 @@ export const BENCH_TARGETS: readonly BenchTarget[] = [
     sizes: { workspaces: 1000 },
   },
   {
+    scenario: 'terraform-repository',
+    figure: 'peak memory of the worker and its children',
+    must: { atMost: 1024 },
+    sizes: { megabytes: 500 },
+  },
+  {
+    scenario: 'terraform-repository',
+    figure: 'peak memory of the server',
+    must: { atMost: 256 },
+    sizes: { megabytes: 500 },
+  },
+  {
     scenario: 'terraform-large',
     figure: 'against the engine alone',
     must: { atMost: 1.25 },

@@ -25,6 +25,7 @@ import {
   text,
   valueType,
 } from '../runtime/options/types.js';
+import { DEFAULT_REPOSITORY_MIB, MAX_REPOSITORY_MIB } from '../api/terraform/bounds.js';
 
 /** Without a login, because settings are printed and logged. */
 const mirrorUrl = matching('url', 'an http or https URL without a login or query', /^https?:\/\/[^\s@?#]+$/);
@@ -162,6 +163,13 @@ const IAC = group('Terraform runs', {
   'iac-max-operations': optional(count({ max: 1000 }), {
     description: 'maximum number of concurrent plans and applies on this host',
     otherwise: '2 per CPU and at least 4, but at most 1 per 512 MiB of memory beyond the first 512 MiB',
+  }),
+  'iac-max-repository-mib': setting(count({ max: MAX_REPOSITORY_MIB }), String(DEFAULT_REPOSITORY_MIB), {
+    description: 'size in MiB up to which a run gets all files of a git repository',
+    see: 'terraform/version-control.md#files-of-a-run',
+  }),
+  'iac-git-proxy': setting(onOff, 'false', {
+    description: 'fetch git repositories and Git LFS content through --egress-proxy',
   }),
   'iac-pass-env': setting(listOf({ ...text, placeholder: 'name' }), '', {
     description:

@@ -35,7 +35,14 @@ export async function openIac(
   if (url === undefined || token === undefined) return undefined;
   const address = { url, ...(caFile !== undefined && { caFile }) };
   const server = await openIacServer(address, { kind: 'file', path: token });
-  const deps = { server, log, env, consoleUrl: config['console-url'] };
+  const deps = {
+    server,
+    log,
+    env,
+    consoleUrl: config['console-url'],
+    maxRepositoryMib: config['iac-max-repository-mib'],
+    isGitProxied: config['iac-git-proxy'],
+  };
   const { 'iac-work-dir': workDir, 'iac-cli-config': cliConfigFile } = config;
   const runsEngines = config['iac-local-execution'] || config['iac-pool'] !== undefined;
   if (!runsEngines || workDir === undefined) return { deps };

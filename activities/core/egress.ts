@@ -40,6 +40,9 @@ export interface EgressPolicy {
    * @throws EgressRefused, or a network error
    */
   connect(target: { host: string; port: number; signal: AbortSignal }): Promise<Socket>;
+  isProxied(host: string, port: number): boolean;
+  /** The same rules with direct connections. */
+  withoutProxy(): EgressPolicy;
 }
 
 export interface ConnectorOptions {
@@ -101,14 +104,18 @@ export function createEgressPolicy(
       );
     }
   };
+  const { proxy } = options;
+  const isProxied = (host: string, port: number): boolean =>
+    proxy !== undefined && !matchesNoProxy(proxy.except, { host, port });
   const tunnel: Tunnel = (host, port, signal) => {
-    const { proxy } = options;
-    if (proxy === undefined || matchesNoProxy(proxy.except, { host, port })) return undefined;
+    if (proxy === undefined || !isProxied(host, port)) return undefined;
     return listTunnelTargets(host, port).then((hosts) =>
       openTunnel(proxy.url, { hosts, port, timeoutMs: CONNECT_TIMEOUT_MS, signal }),
     );
   };
   return {
+    isProxied,
+    withoutProxy: () => createEgressPolicy({ ...options, proxy: undefined }, resolve),
     refuse(url) {
       const host = hostOf(url);
       if (url.protocol !== 'http:' && url.protocol !== 'https:') {

@@ -28,7 +28,7 @@ export type TerraformActivities = TfMainActivities &
 
 /** Creates the activities for the main task queue. */
 export function createTerraformActivities(
-  { server, env, log, consoleUrl }: TerraformDeps,
+  { server, env, log, consoleUrl, maxRepositoryMib, isGitProxied = false }: TerraformDeps,
   {
     kube,
     egress,
@@ -38,24 +38,37 @@ export function createTerraformActivities(
   }: Pick<CoreActivityDeps, 'kube' | 'egress' | 'controllerIdentity' | 'sealer' | 'traceRequest'>,
 ): TerraformActivities {
   const cluster = { kube, controllerIdentity, confirmIdentity: createIdentityCheck() };
+  const gitEgress = isGitProxied ? egress : egress.withoutProxy();
+  const taskServer = createTaskServer(server.requests);
   return {
     ...allWithHeartbeats(createServerActivities(server)),
     ...createJobActivities({ server, cluster, log }),
     ...allWithHeartbeats(
       createTaskActivities({
-        server: createTaskServer(server.requests),
+        server: taskServer,
         secrets: cluster,
         outgoing: { egress, traceRequest },
         consoleUrl,
       }),
     ),
-    ...createVcsActivities({ cluster, sealer, egress, traceRequest, env }),
+    ...createVcsActivities({
+      cluster,
+      sealer,
+      egress,
+      gitEgress,
+      traceRequest,
+      env,
+      server: taskServer,
+      consoleUrl,
+    }),
     tfDeliverInventory: (delivery) =>
       withHeartbeats(() =>
         deliverInventory({ server, secrets: cluster, outgoing: { egress, traceRequest } }, delivery),
       ),
     tfFetch: ({ run }) =>
-      withHeartbeats((signal) => fetchRunInputs({ server, cluster, egress, env }, run, signal)),
+      withHeartbeats((signal) =>
+        fetchRunInputs({ server, cluster, egress, gitEgress, env, maxRepositoryMib }, run, signal),
+      ),
   };
 }
 

@@ -9,4 +9,7 @@ export interface TerraformDeps {
   env: NodeJS.ProcessEnv;
   /** The origin of the web console. If absent, run tasks and notifications have no links. */
   consoleUrl?: string | undefined;
+  maxRepositoryMib?: number;
+  /** Whether git and Git LFS use the egress proxy. */
+  isGitProxied?: boolean;
 }

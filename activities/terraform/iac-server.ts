@@ -26,6 +26,7 @@ import {
   type ServerRequests,
   type ServerToken,
 } from '../../components/terraform/shared/server-requests.js';
+import type { EarlierRuns } from '../../api/terraform/source-notes.js';
 
 /** Every method may throw `ServerRefused` or `ServerUnavailable`. */
 export interface IacServer {
@@ -39,6 +40,8 @@ export interface IacServer {
   grant(run: string, turn: number): Promise<SlotView>;
   release(run: string, turn: number): Promise<SlotView>;
   snapshot(run: string): Promise<RunSnapshot | undefined>;
+  /** Returns undefined if the server is from release 0.2.0. */
+  earlierRuns(run: string): Promise<EarlierRuns | undefined>;
   /**
    * Stores the fetched archive. The first write wins.
    *
@@ -50,6 +53,8 @@ export interface IacServer {
   plan(run: string): Promise<StoredPlan | undefined>;
   /** Returns another workspace's outputs as JSON, or undefined if that workspace has no state. */
   remoteOutputs(run: string, dataName: string): Promise<Buffer | undefined>;
+  /** Returns the secrets that those outputs may contain, or undefined if the server is from release 0.2.0. */
+  remoteSecrets(run: string, dataName: string): Promise<{ secrets: string[] } | undefined>;
   prepare(operation: string, request: PrepareRequest): Promise<PreparedOperation>;
   /** Long-polls for a revision newer than `query.after`, for up to `query.wait` seconds. */
   operation(id: string, query?: Required<OperationQuery>): Promise<OperationView>;
@@ -102,6 +107,8 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
     grant: (run, turn) => requests.json('POST', runPath(run, 'slot'), { turn }),
     release: (run, turn) => requests.json('POST', runPath(run, 'release'), { turn }),
     snapshot: (run) => undefinedIfNotStored(requests.json<RunSnapshot>('GET', runPath(run, 'snapshot'))),
+    earlierRuns: (run) =>
+      undefinedIfNotStored(requests.json<EarlierRuns>('GET', runPath(run, 'earlier')), 'UnknownRequest'),
     async storeArchive(run, file) {
       const path = runPath(run, 'artefact/archive');
       const own = await fileDigest(file);
@@ -117,6 +124,14 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
     remoteOutputs: (run, dataName) =>
       undefinedIfNotStored(
         requests.bytes(runPath(run, `remote/${encodeURIComponent(dataName)}`), MAX_OUTPUTS_BYTES),
+      ),
+    remoteSecrets: (run, dataName) =>
+      undefinedIfNotStored(
+        requests.json<{ secrets: string[] }>(
+          'GET',
+          runPath(run, `remote-secrets/${encodeURIComponent(dataName)}`),
+        ),
+        'UnknownRequest',
       ),
     prepare: (id, request) => requests.json('POST', operationPath(id, '/prepare'), request),
     operation: (id, { after, wait } = { after: -1, wait: 0 }) =>
@@ -137,11 +152,11 @@ export async function openIacServer(address: ServerAddress, token: ServerToken):
   };
 }
 
-async function undefinedIfNotStored<T>(request: Promise<T>): Promise<T | undefined> {
+async function undefinedIfNotStored<T>(request: Promise<T>, reason = 'NotStored'): Promise<T | undefined> {
   try {
     return await request;
   } catch (error) {
-    if (error instanceof ServerRefused && error.reason === 'NotStored') return undefined;
+    if (error instanceof ServerRefused && error.reason === reason) return undefined;
     throw error;
   }
 }

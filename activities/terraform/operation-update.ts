@@ -34,7 +34,7 @@ export async function buildOperationUpdate(
     operation: operation.id,
     revision,
     state: record.state,
-    // Resource IDs are needed only for in-doubt resources. Status rows do not need them, and they may be long.
+    // Resource IDs may be long, so they are sent once, at the end.
     moves: moves.map(({ id: _, ...move }) => move),
     ...(hostId !== undefined && { host: nameOf(hostId) }),
     ...(step !== undefined && { step }),
@@ -79,7 +79,7 @@ async function buildEndUpdate(
     return { verdict: { kind: 'plan', verdict, ...made }, ...found };
   }
   const { state } = await server.slot(run);
-  const outputs = await readPublicOutputs(server, id);
+  const outputs = await readPublicOutputs(server, id, moves);
   // The runner's directory has not been inspected, so its last report is all that is known.
   const lost = result === undefined ? await findInDoubtResources(server, id, moves) : undefined;
   return {

@@ -1,4 +1,4 @@
-/** Reads the state outputs that are safe to publish (T5.5): not sensitive, free of secret values, and short. */
+/** Reads the state outputs and resource IDs that are safe to publish (T5.5): not sensitive, free of secret values, and short. */
 import { createReadStream } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -7,18 +7,55 @@ import { shortenAddress, type WithheldOutput } from '../../api/terraform/plan-fa
 import type { StateOutput } from '../../api/terraform/review.js';
 import { MAX_WITHHELD_OUTPUTS } from '../../api/terraform/schema/review.js';
 import { MAX_OUTPUT_BYTES } from '../../api/terraform/schema/run.js';
-import { readStateOutputs } from '../../api/terraform/state-outputs.js';
+import { readOutputTexts, readStateOutputs } from '../../api/terraform/state-outputs.js';
 import type { OperationEndUpdate } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
+import { createSecretRedactor, REDACTED } from '../../api/core/redact.js';
+import type { ResourceMove } from '../../api/terraform/operation-result.js';
+import { collectSecretValues } from '../../api/terraform/sensitive-values.js';
+import { listSensitiveTexts, readStateResources } from '../../api/terraform/state-resources.js';
 
-type PublicOutputs = Pick<OperationEndUpdate, 'outputs' | 'withheldOutputs'>;
+/** The ID of such a resource is its value, which is often a password or a key. */
+const RANDOM_VALUE = /(^|\.)random_\w+\./;
+
+type PublicOutputs = Pick<OperationEndUpdate, 'outputs' | 'withheldOutputs' | 'resourceIds'>;
 
 /** Returns the outputs of the latest final state, as JSON values keyed by name, and those that are withheld. */
-export const readPublicOutputs = (server: IacServer, operation: string): Promise<PublicOutputs | undefined> =>
+export const readPublicOutputs = (
+  server: IacServer,
+  operation: string,
+  moves: readonly ResourceMove[] = [],
+): Promise<PublicOutputs | undefined> =>
   withStateFile(server, operation, async (file) => {
     const variables = await server.variables(operation);
-    return fitOutputs(await readStateOutputs(createReadStream(file, { highWaterMark: 1 << 18 }), variables));
+    const read = (): AsyncIterable<Uint8Array> => createReadStream(file, { highWaterMark: 1 << 18 });
+    const outputs = await readStateOutputs(read(), variables);
+    const hidden = outputs.some((output) => 'withheld' in output)
+      ? (await readOutputTexts(read())).sensitive
+      : [];
+    const attributes = new Set<string>();
+    await readStateResources(
+      read(),
+      (resource) => listSensitiveTexts(resource).forEach((text) => attributes.add(text)),
+      { withData: true },
+    );
+    const shown = moves.filter(({ address, id = '' }) => !RANDOM_VALUE.test(address) && !attributes.has(id));
+    const resourceIds = maskResourceIds(shown, [...collectSecretValues(variables), ...hidden]);
+    return { ...fitOutputs(outputs), ...(Object.keys(resourceIds).length > 0 && { resourceIds }) };
   });
+
+/** An ID may be a part of a secret. A replacement has the ID of its new object. */
+function maskResourceIds(moves: readonly ResourceMove[], secrets: readonly string[]): Record<string, string> {
+  const { add, redact } = createSecretRedactor();
+  for (const secret of secrets) add(secret);
+  const mask = (id: string): string =>
+    secrets.some((secret) => secret.includes(id)) ? REDACTED : shortenAddress(redact(id));
+  return Object.fromEntries(
+    moves
+      .toSorted((one, other) => Number(one.action === 'create') - Number(other.action === 'create'))
+      .flatMap(({ address, id }) => (id ? [[shortenAddress(address), mask(id)]] : [])),
+  );
+}
 
 /**
  * Downloads the latest final state, if there is one, to a private temporary file that exists only while `read` runs.

@@ -1,14 +1,16 @@
-/** Sends one POST request to a user-configured service, subject to the egress policy and a timeout. */
+/** Sends one request to a user-configured service, subject to the egress policy and a timeout. */
 import type { Redactor } from '../../api/core/redact.js';
 import { cutText, printable } from '../../api/core/text.js';
 import { withBoundedSignal } from '../core/bounded-signal.js';
 import { sendHttpRequest, type OutboundDeps } from '../core/http-exchange.js';
 
 export interface ServicePostRequest {
+  /** POST by default. */
+  method?: string;
   url: URL;
   /** Keyed by lowercase name. */
   headers: Map<string, string>;
-  body: string;
+  body: string | undefined;
   timeoutMs: number;
 }
 
@@ -27,7 +29,7 @@ const QUOTED_CHARACTERS = 120;
  * the signal is aborted.
  */
 export async function postToService(
-  { url, headers, body, timeoutMs }: ServicePostRequest,
+  { method = 'POST', url, headers, body, timeoutMs }: ServicePostRequest,
   outgoing: OutboundDeps,
   { signal, redact }: { signal: AbortSignal; redact: Redactor },
 ): Promise<ServicePostResult> {
@@ -40,7 +42,7 @@ export async function postToService(
       message: `${host} is not allowed: ${redact(refused)}`,
     };
   const answer = await withBoundedSignal(signal, timeoutMs, (bounded) =>
-    sendHttpRequest({ method: 'POST', url, headers, body, insecure: false }, outgoing, bounded),
+    sendHttpRequest({ method, url, headers, body, insecure: false }, outgoing, bounded),
   );
   signal.throwIfAborted();
   switch (answer.kind) {

@@ -2,7 +2,7 @@
 import { consolePath } from '../../api/core/console-path.js';
 import { TERRAFORM_KIND_NAMES } from '../../api/terraform/kind-names.js';
 import type { OperationRecord } from '../../api/terraform/operation.js';
-import type { RunPin, StoredPlan } from '../../api/terraform/run-pin.js';
+import type { RunPin, RunSnapshot, StoredPlan } from '../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../api/terraform/run-vcs.js';
 import type { RunVcsStatus } from '../../api/terraform/schema/vcs.js';
 import type { TaskServer } from './tasks/task-server.js';
@@ -24,22 +24,37 @@ export async function readRunFacts(
   pin: RunPin,
   consoleUrl: string | undefined,
 ): Promise<RunFacts> {
-  const { run, specs, engine } = pin;
+  const { run } = pin;
   const [plan, planRecord, snapshot] = await Promise.all([
     server.plan(run),
     server.lastPlan(run),
     server.snapshot(run),
   ]);
+  return toRunFacts(pin, consoleUrl, { plan, planRecord, snapshot });
+}
+
+/** A queued run has none of the records. */
+export function toRunFacts(
+  pin: RunPin,
+  consoleUrl: string | undefined,
+  {
+    plan,
+    planRecord,
+    snapshot,
+  }: Partial<Pick<RunFacts, 'plan' | 'planRecord'> & { snapshot: RunSnapshot }> = {},
+): RunFacts {
+  const { specs, engine } = pin;
   const used = planRecord?.state === 'ended' ? planRecord.result.engine?.version : undefined;
   const engineVersion = used ?? (engine.version === 'latest' ? '' : engine.version);
-  const links = consoleUrl === undefined ? undefined : buildConsoleLinks(consoleUrl, pin);
+  const links = buildConsoleLinks(consoleUrl, pin);
   return { pin, plan, planRecord, vcs: describeRunVcs(specs, snapshot), engineVersion, links };
 }
 
-function buildConsoleLinks(
-  consoleUrl: string,
-  { namespace, runName, workspaceName }: RunPin,
+export function buildConsoleLinks(
+  consoleUrl: string | undefined,
+  { namespace, runName, workspaceName }: Pick<RunPin, 'namespace' | 'runName' | 'workspaceName'>,
 ): RunFacts['links'] {
+  if (consoleUrl === undefined) return undefined;
   const { TerraformRun, Workspace } = TERRAFORM_KIND_NAMES;
   return {
     run: consoleUrl + consolePath({ ...TerraformRun, namespace, name: runName }),

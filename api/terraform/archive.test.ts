@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkArchive, type ArchiveEntry } from './archive.js';
-import { MAX_ARCHIVE_BYTES, MAX_ARCHIVE_ENTRIES } from './bounds.js';
+import { checkArchive, DOWNLOAD_RULES, type ArchiveEntry } from './archive.js';
+import { MAX_DOWNLOAD_BYTES, MAX_DOWNLOAD_ENTRIES } from './bounds.js';
 
 const file = (path: string, size = 1): ArchiveEntry => ({ path, kind: 'file', size });
 const folder = (path: string): ArchiveEntry => ({ path, kind: 'folder', size: 0 });
@@ -38,12 +38,12 @@ describe('an archive is rejected [T5.2]', () => {
     ['with a hard link that escapes it', [hardlink('a', '../b')], 'which is not a file in the archive'],
     [
       'with too many entries',
-      Array.from({ length: MAX_ARCHIVE_ENTRIES + 1 }, (_, i) => file(String(i))),
+      Array.from({ length: MAX_DOWNLOAD_ENTRIES + 1 }, (_, i) => file(String(i))),
       'it has 10001 entries',
     ],
-    ['with too many bytes', [file('a', MAX_ARCHIVE_BYTES), file('b')], 'total more than 52428800 bytes'],
+    ['with too many bytes', [file('a', MAX_DOWNLOAD_BYTES), file('b')], 'total more than 52428800 bytes'],
   ] as [string, ArchiveEntry[], string][])('%s', (_, entries, message) => {
-    expect(checkArchive(entries)).toEqual({
+    expect(checkArchive(entries, DOWNLOAD_RULES)).toEqual({
       reason: 'InvalidArchive',
       message: expect.stringContaining(message),
     });

@@ -3,6 +3,8 @@ import type { Refusal } from '../core/refusal.js';
 import {
   MAX_ARCHIVE_BYTES,
   MAX_ARCHIVE_ENTRIES,
+  MAX_DOWNLOAD_BYTES,
+  MAX_DOWNLOAD_ENTRIES,
   MAX_PLAN_DIRECTORY_BYTES,
   MAX_PLAN_DIRECTORY_ENTRIES,
 } from './bounds.js';
@@ -40,11 +42,14 @@ const REMOVE_LINK = 'remove the link or, in a git repository, list it in .terraf
 /** Files and directories that engines generate. An archive may include them by mistake. */
 const ENGINE_GENERATED_NAMES = [
   /^\.terraform$/,
-  /^terraform\.tfstate(\..*)?$/,
+  /^terraform\.tfstate((\.\d+)?\.backup)?$/,
   /^errored\.tfstate$/,
   /^\.terraform\.tfstate\.lock\.info$/,
   /^\.?terraform\.tfstate\.d$/,
 ];
+
+export const isEngineGenerated = (path: string): boolean =>
+  path.split('/').some((name) => ENGINE_GENERATED_NAMES.some((own) => own.test(name)));
 
 /** What an archive may contain. No archive can write outside its directory. */
 export interface ArchiveRules {
@@ -60,6 +65,11 @@ export interface ArchiveRules {
 export const CONFIGURATION_RULES: ArchiveRules = {
   maxEntries: MAX_ARCHIVE_ENTRIES,
   maxBytes: MAX_ARCHIVE_BYTES,
+  isExactCopy: false,
+};
+export const DOWNLOAD_RULES: ArchiveRules = {
+  maxEntries: MAX_DOWNLOAD_ENTRIES,
+  maxBytes: MAX_DOWNLOAD_BYTES,
   isExactCopy: false,
 };
 export const PLAN_DIRECTORY_RULES: ArchiveRules = {
@@ -90,10 +100,7 @@ export function checkArchive(
     if (path === '') continue;
     bytes += entry.size;
     if (bytes > maxBytes) return refusal(`its files total more than ${maxBytes} bytes`);
-    if (
-      !isExactCopy &&
-      path.split('/').some((name) => ENGINE_GENERATED_NAMES.some((own) => own.test(name)))
-    ) {
+    if (!isExactCopy && isEngineGenerated(path)) {
       content.leftOut.push(path);
       continue;
     }

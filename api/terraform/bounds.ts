@@ -1,15 +1,22 @@
 /** Size limits for a run's data, in bytes unless stated otherwise (T1.6). */
 
-/** A configuration archive, as stored. */
-export const MAX_ARCHIVE_BYTES = 50 * 1024 ** 2;
-/** The number of files and directories in an archive. */
-export const MAX_ARCHIVE_ENTRIES = 10_000;
+/** An archive in `configuration.archive`, and the number of its files and directories. */
+export const MAX_DOWNLOAD_BYTES = 50 * 1024 ** 2;
+export const MAX_DOWNLOAD_ENTRIES = 10_000;
+/** The default and the maximum of the worker's `--iac-max-repository-mib`. */
+export const DEFAULT_REPOSITORY_MIB = 1024;
+export const MAX_REPOSITORY_MIB = 8192;
+/** Bounds the memory of the list of a repository's files. */
+export const MAX_REPOSITORY_FILES = 200_000;
+/** A run's configuration, as stored: the largest repository, with tar headers and the files that Drover adds. */
+export const MAX_ARCHIVE_BYTES = (MAX_REPOSITORY_MIB + 1024) * 1024 ** 2;
+export const MAX_ARCHIVE_ENTRIES = MAX_REPOSITORY_FILES + 100;
 export const MAX_STATE_BYTES = 256 * 1024 ** 2;
-/** Applies separately to the plan file, the plan's JSON and the plan's compressed working directory. */
+/** Applies separately to the plan file, the plan's JSON and what the plan adds to its working directory. */
 export const MAX_PLAN_BYTES = 256 * 1024 ** 2;
 /** The files in a plan's working directory, before compression and without providers. */
-export const MAX_PLAN_DIRECTORY_BYTES = 2 * 1024 ** 3;
-export const MAX_PLAN_DIRECTORY_ENTRIES = 200_000;
+export const MAX_PLAN_DIRECTORY_BYTES = MAX_ARCHIVE_BYTES + 2 * 1024 ** 3;
+export const MAX_PLAN_DIRECTORY_ENTRIES = 2 * MAX_ARCHIVE_ENTRIES;
 /** The outputs that a run reads from another workspace. */
 export const MAX_OUTPUTS_BYTES = 4 * 1024 ** 2;
 /** A provider lock file. */

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 import type { Redactor } from '../core/redact.js';
 import { redactAddress, type PlanFacts } from './plan-facts.js';
+import { withoutIgnored } from './drift-ignore.js';
+import type { EngineOptions } from './engine-options.js';
 
 /** Byte offsets in the plan JSON. `end` is exclusive. */
 export interface ByteRange {
@@ -26,14 +28,26 @@ const MAX_DRIFTED = 50;
 /** @param readText reads a part of the plan JSON */
 export async function findDrift(
   refreshed: readonly RefreshedResource[],
-  { readText, redact }: { readText: (range: ByteRange) => Promise<string>; redact: Redactor },
+  {
+    readText,
+    redact,
+    ignored,
+  }: {
+    ignored?: EngineOptions['driftIgnore'];
+    readText: (range: ByteRange) => Promise<string>;
+    redact: Redactor;
+  },
 ): Promise<FoundDrift> {
-  const digestOf = async (range: ByteRange | undefined): Promise<string> =>
-    sha256(range === undefined ? 'null' : replaceEmptyWithNull(await readText(range)));
+  const digestOf = async (address: string, range: ByteRange | undefined): Promise<string> =>
+    sha256(
+      range === undefined
+        ? 'null'
+        : replaceEmptyWithNull(withoutIgnored(await readText(range), address, ignored)),
+    );
   const drifted: { address: string; value: string }[] = [];
   for (const { address, before, after } of refreshed) {
-    const value = await digestOf(after);
-    if (value !== (await digestOf(before))) drifted.push({ address, value });
+    const value = await digestOf(address, after);
+    if (value !== (await digestOf(address, before))) drifted.push({ address, value });
   }
   return {
     drifted: drifted.slice(0, MAX_DRIFTED).map(({ address }) => redactAddress(address, redact)),

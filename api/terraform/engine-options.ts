@@ -14,6 +14,8 @@ export interface EngineOptions {
   logLevel?: EngineLogLevel;
   /** The plan updates only the state. Unlike a drift check, it can be applied. */
   refreshOnly?: true;
+  /** Only for a drift check. */
+  driftIgnore?: PinnedSpecs['workspace']['driftIgnore'];
 }
 
 /** Returns undefined if all settings have their defaults, so that earlier releases can execute the run. */
@@ -21,7 +23,13 @@ export function selectEngineOptions({
   workspace,
   run,
 }: Pick<PinnedSpecs, 'workspace' | 'run'>): EngineOptions | undefined {
-  const { overrideBackend, varFiles = [], terraformWorkspace = 'default', parallelism } = workspace;
+  const {
+    overrideBackend,
+    varFiles = [],
+    terraformWorkspace = 'default',
+    parallelism,
+    driftIgnore = [],
+  } = workspace;
   const logLevel = run.logLevel ?? workspace.logLevel;
   const options: EngineOptions = {
     ...(overrideBackend === true && { overrideBackend }),
@@ -30,6 +38,7 @@ export function selectEngineOptions({
     ...(parallelism !== undefined && { parallelism }),
     ...(logLevel !== undefined && { logLevel }),
     ...(run.refreshOnly === true && { refreshOnly: true }),
+    ...(run.type === 'drift_check' && driftIgnore.length > 0 && { driftIgnore }),
   };
   return Object.keys(options).length === 0 ? undefined : options;
 }
@@ -42,6 +51,7 @@ export const ENGINE_OPTION_NAMES = Object.keys({
   parallelism: true,
   logLevel: true,
   refreshOnly: true,
+  driftIgnore: true,
 } satisfies Record<keyof EngineOptions, true>);
 
 /**

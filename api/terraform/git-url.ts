@@ -45,3 +45,6 @@ export function isSameRepository(one: string, other: string): boolean {
   });
   return first !== undefined && first === second;
 }
+
+/** Returns the branch that `configuration.git.ref` names, if it names one. */
+export const toBranchName = (ref: string): string => ref.replace(/^refs\/heads\//, '');

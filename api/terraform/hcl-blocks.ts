@@ -35,7 +35,20 @@ export function findVariableNames(text: string): string[] {
   return scanner.variableNames;
 }
 
+export interface DataBlock {
+  /** `type.name`. */
+  address: string;
+  body: string;
+}
+
+export function findDataBlocks(text: string): DataBlock[] {
+  const scanner = new BlockScanner(text);
+  scanner.find();
+  return scanner.dataBlocks;
+}
+
 class BlockScanner {
+  readonly dataBlocks: DataBlock[] = [];
   readonly requiredVersions: string[] = [];
   readonly variableNames: string[] = [];
   readonly #text: string;
@@ -71,7 +84,6 @@ class BlockScanner {
   #body(inside: string | undefined): void {
     let header: string[] = [];
     let start = 0;
-    let quoted = '';
     while (this.#at < this.#text.length) {
       const character = this.#text[this.#at]!;
       if (character === ' ' || character === '\t' || character === '\r') {
@@ -85,19 +97,18 @@ class BlockScanner {
       } else if (character === '"') {
         const opening = this.#at;
         this.#quoted();
-        quoted = this.#text.slice(opening + 1, this.#at - 1);
+        const quoted = this.#text.slice(opening + 1, this.#at - 1);
         if (inside === 'terraform' && header.join('') === 'required_version=')
           this.requiredVersions.push(quoted);
-        header.push('"');
+        header.push(`"${quoted}`);
       } else if (character === '<' && this.#heredoc()) {
         header = [];
       } else if (character === '{' || character === '[' || character === '(') {
         this.#at += 1;
         const type = character === '{' && isHeader(header) ? header[0] : undefined;
         if (type !== undefined && inside === 'terraform') this.#found.push({ type, line: this.#line(start) });
-        const [, label = ''] = header;
-        if (type === 'variable' && this.#depth === 0) this.variableNames.push(label === '"' ? quoted : label);
-        this.#inner(this.#depth === 0 ? type : undefined);
+        if (type !== undefined && this.#depth === 0) this.#topLevelBlock(header);
+        else this.#inner(undefined);
         header = [];
       } else if (character === '}' || character === ']' || character === ')') {
         this.#at += 1;
@@ -108,6 +119,14 @@ class BlockScanner {
         header.push(this.#word() ?? character);
       }
     }
+  }
+
+  #topLevelBlock([type, ...written]: readonly string[]): void {
+    const [labels, start] = [written.map((label) => label.replace(/^"/, '')), this.#at];
+    this.#inner(type);
+    if (type === 'variable') this.variableNames.push(labels[0] ?? '');
+    if (type === 'data')
+      this.dataBlocks.push({ address: labels.join('.'), body: this.#text.slice(start, this.#at) });
   }
 
   #word(): string | undefined {

@@ -76,8 +76,11 @@ export type PlanArtifactName = (typeof PLAN_ARTIFACTS)[number];
 export interface Variable {
   key: string;
   value: string;
-  /** `git` marks the credentials for modules, which the engine does not receive as a variable (T23.3). */
-  variableType: 'terraform' | 'environment' | 'git';
+  /**
+   * The engine receives only the first two as variables. `git` marks the credentials for modules (T23.3), `remote` a
+   * sensitive output of another workspace, and `former` a secret of the last apply (T5.5).
+   */
+  variableType: 'terraform' | 'environment' | 'git' | 'remote' | 'former';
   /** `hcl` is an HCL expression, and `auto` depends on the declared type. Both are only for `terraform` variables. */
   valueFormat: 'string' | 'hcl' | 'auto';
   sensitive: boolean;

@@ -39,6 +39,10 @@ export interface PinnedSpecs {
   account?: string;
   /** The workspace's triggers, sorted by name. */
   triggers?: PinnedTrigger[];
+  /** A push started the run, so no user has chosen its commit. Absent in a pin of release 0.2.0. */
+  isPush?: boolean;
+  /** The workspace has followed its ref as a branch, so a tag must not stand in if that branch is deleted. */
+  isBranch?: boolean;
   requester?: { user: string; groups: string[] };
 }
 

@@ -3,7 +3,15 @@ import { RUN_REQUEST_VERBS, WORKSPACE_REQUEST_VERBS } from './annotations.js';
 import { TERRAFORM_GROUP } from './kind-names.js';
 
 /** The warnings that an approval can acknowledge. */
-export const ACKNOWLEDGEMENTS = ['WorkspaceChanged', 'InDoubt', 'EmptyState', 'CommitRemoved'] as const;
+export const ACKNOWLEDGEMENTS = [
+  'WorkspaceChanged',
+  'InDoubt',
+  'EmptyState',
+  'CommitRemoved',
+  'FilesOmitted',
+  'CheckoutChanged',
+  'DestroyLimit',
+] as const;
 /** One of {@link ACKNOWLEDGEMENTS}. */
 export type Acknowledgement = (typeof ACKNOWLEDGEMENTS)[number];
 
@@ -21,8 +29,7 @@ export type ParsedIacRequest = { kind: 'request'; request: IacRequest } | { kind
 
 /** The syntax of each verb's value. */
 const SYNTAX = {
-  approve:
-    'DIGEST [ack=WorkspaceChanged,InDoubt,EmptyState,CommitRemoved] [COMMENT], with at least 12 digits of the plan digest',
+  approve: `DIGEST [ack=${ACKNOWLEDGEMENTS.join(',')}] [COMMENT], with at least 12 digits of the plan digest`,
   reject: 'DIGEST [COMMENT], with at least 12 digits of the plan digest',
   override: 'TASK COMMENT: the run task, and why the run should continue',
   trigger: "NAME=on or NAME=off, where NAME is one of the run's triggers",

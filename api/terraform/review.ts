@@ -31,3 +31,9 @@ export type StateOutput =
 export interface WorkspaceOutputs {
   outputs: StateOutput[];
 }
+
+/** The response of `GET /runs/v1/<run>/plan-excerpt`, for workers: the beginning of the masked text. */
+export interface PlanExcerpt {
+  text: string;
+  isCut: boolean;
+}

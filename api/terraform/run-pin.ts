@@ -8,6 +8,7 @@
  * | `PUT artefact/<name>` | worker         | bytes of `archive` or `variables` -> digest and size              |
  * | `GET artefact/<name>` | bridge, worker | -> bytes                                                          |
  * | `GET remote/<name>`   | worker         | -> JSON outputs of another workspace, if the pin allows it        |
+ * | `GET earlier`         | worker         | -> `EarlierRuns`                                                  |
  * | `POST snapshot`       | worker         | {@link SnapshotRequest} -> {@link RunSnapshot}; the first wins    |
  * | `GET snapshot`        | bridge, worker | -> {@link RunSnapshot}; 404 `NotStored`                           |
  * | `GET plan`            | bridge, worker | -> {@link StoredPlan}; 404 `NotStored`                            |
@@ -28,6 +29,7 @@ import type { EngineOptions } from './engine-options.js';
 import type { PlanFacts } from './plan-facts.js';
 import type { Digest } from './operation-terms.js';
 import type { PinnedSpecs } from './pinned-specs.js';
+import type { SourceNotes } from './source-notes.js';
 
 /** The base path of runs. It is followed by `/<uid>/<request>`. */
 export const RUNS_PATH = '/runs/v1';
@@ -88,6 +90,7 @@ export interface PinnedRunTask {
   overridable: boolean;
   timeoutSeconds: number;
   maxRunSeconds: number;
+  payloadFormat?: 'standard' | 'iac_platform';
   /**
    * The key that signs requests. Without it, they are unsigned. It is read as {@link PinnedRunTask.serviceAccountName}.
    */
@@ -101,7 +104,8 @@ export interface PinnedTarget {
   name: string;
   namespace: string;
   notificationType: NotificationTargetSpec['notificationType'];
-  /** Either this or `endpointUrlFrom` is set. */
+  email?: NotificationTargetSpec['email'];
+  /** Without `email`, either this or `endpointUrlFrom` is set. */
   endpointUrl?: string;
   endpointUrlFrom?: PinnedKey;
   secretRef?: PinnedKey;
@@ -123,6 +127,7 @@ export interface SnapshotRequest {
   commit?: string;
   /** The subject of that commit. */
   commitMessage?: string;
+  notes?: SourceNotes;
 }
 
 /** The inputs of a run. The server adds the current state and the lock file of the last apply. */
@@ -135,6 +140,7 @@ export interface RunSnapshot {
   serial: number;
   commit?: string;
   commitMessage?: string;
+  notes?: SourceNotes;
   at: string;
 }
 

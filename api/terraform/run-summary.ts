@@ -46,6 +46,7 @@ export interface ChangeRow {
   address: string;
   /** Absent for a change to the state alone. */
   applyStatus?: string;
+  resourceId?: string | undefined;
 }
 
 /** The least reversible changes come first. */

@@ -20,7 +20,7 @@ export function findRepositoryUrl(specs: PinnedSpecs | undefined): string | unde
  */
 export function describeRunVcs(
   specs: PinnedSpecs | undefined,
-  snapshot: Pick<RunSnapshot, 'commit' | 'commitMessage'> | undefined,
+  snapshot: Pick<RunSnapshot, 'commit' | 'commitMessage' | 'notes'> | undefined,
 ): RunVcsStatus | undefined {
   const git = specs && gitSourceOf(specs);
   const commit = snapshot?.commit ?? specs?.run.vcs?.commit;
@@ -31,6 +31,7 @@ export function describeRunVcs(
   return {
     ...(specs.run.vcs ?? (isCommitRef ? {} : { branch: git.ref })),
     commit,
+    ...(snapshot?.notes?.isBehind === true && { isBehind: true }),
     ...(snapshot?.commitMessage !== undefined && { message: snapshot.commitMessage }),
     ...(provider !== undefined &&
       repository !== undefined && {

@@ -1,7 +1,8 @@
 /** The values that must not appear in plan text or in an inventory (T30.2, T31.2). */
 import { parseJson } from '../core/json.js';
 import { createSecretRedactor, REDACTED, type Redactor } from '../core/redact.js';
-import { JSON_STRING, listScalarTexts } from './json-values.js';
+import { JSON_STRING } from './json-values.js';
+import { listSecretParts } from './sensitive-values.js';
 
 export interface SecretMask {
   /** Adds a secret that is masked wherever it occurs, also encoded. Each one adds to the cost of masking. */
@@ -19,8 +20,6 @@ export interface SecretMask {
   mask: Redactor;
 }
 
-/** Shorter sensitive values, and shorter parts of a secret, are often ordinary words. */
-const MIN_PART_LENGTH = 8;
 /** The indentation and the change symbol of a line in a plan. */
 const LINE_PREFIX = /^\s*(?:[-+~] +)?/;
 
@@ -37,22 +36,13 @@ export function createSecretMask(): SecretMask {
   };
   return {
     addSecret(value) {
-      for (const text of [value, value.trim(), ...listParts(value)]) secrets.add(text);
+      for (const text of [value, value.trim(), ...listSecretParts(value)]) secrets.add(text);
     },
     addSensitiveValue(value) {
-      for (const text of listParts(value)) sensitive.add(text);
+      for (const text of listSecretParts(value)) sensitive.add(text);
     },
     maskSecrets: secrets.redact,
     maskSensitiveValues,
     mask: (text) => secrets.redact(maskSensitiveValues(text)),
   };
-}
-
-/** Engines print a multi-line string line by line, and a string that contains JSON field by field. */
-function listParts(value: string): string[] {
-  const fields = /^\s*[[{]/.test(value) ? listScalarTexts(parseJson(value)) : [];
-  return [value, ...fields]
-    .flatMap((text) => [text, ...text.split('\n')])
-    .map((text) => text.trim())
-    .filter((text) => text.length >= MIN_PART_LENGTH);
 }

@@ -1,17 +1,21 @@
 /** Decides which outputs of a state may be shown (T5.5, T30.7). */
 import { isObject } from '../core/json.js';
 import { createSecretRedactor } from '../core/redact.js';
-import { readJsonValues } from './json-values.js';
+import { listScalarTexts, parseJsonExactly, readJsonValues } from './json-values.js';
 import type { Variable } from './operation-terms.js';
 import type { StateOutput } from './review.js';
-import { collectSecretValues } from './variables.js';
+import { collectSecretValues, listOutputSecrets } from './sensitive-values.js';
 
 const PATHS = { value: ['outputs', '{}', 'value'], sensitive: ['outputs', '{}', 'sensitive'] } as const;
 
+interface RawOutput {
+  name: string;
+  json: string;
+  isSensitive: boolean;
+}
+
 /** Reads all outputs of a state, including the values of sensitive ones. */
-export async function readRawOutputs(
-  state: AsyncIterable<Uint8Array>,
-): Promise<{ name: string; json: string; isSensitive: boolean }[]> {
+async function readRawOutputs(state: AsyncIterable<Uint8Array>): Promise<RawOutput[]> {
   const values = new Map<string, string>();
   // If the key appears twice, the output is sensitive when either value marks it so.
   const sensitive = new Set<string>();
@@ -22,22 +26,60 @@ export async function readRawOutputs(
   return [...values].map(([name, json]) => ({ name, json, isSensitive: sensitive.has(name) }));
 }
 
+/** The strings and numbers in the outputs of a state. */
+export type OutputTexts = Record<'sensitive' | 'plain', string[]>;
+
+export const readOutputTexts = async (state: AsyncIterable<Uint8Array>): Promise<OutputTexts> =>
+  listOutputTexts(await readRawOutputs(state));
+
 /**
- * Reads the outputs of a state. An output that contains the value of a secret variable is withheld, even if the
+ * Sorts the texts for a workspace that reads these outputs: it hides what their owner hides, and nothing that their
+ * owner shows.
+ *
+ * @param secrets of the owner's runs
+ */
+export async function readSharedTexts(
+  state: AsyncIterable<Uint8Array>,
+  secrets: readonly string[],
+): Promise<OutputTexts> {
+  const outputs = await readRawOutputs(state);
+  const withSecrets = outputs.filter(containsAnyOf(secrets));
+  const { plain } = listOutputTexts(outputs.filter((output) => !withSecrets.includes(output)));
+  const shown = new Set(plain);
+  const sensitive = [
+    ...listOutputTexts(outputs).sensitive.filter((text) => !shown.has(text)),
+    ...secrets.filter((secret) => withSecrets.some(containsAnyOf([secret]))),
+  ];
+  return { sensitive, plain };
+}
+
+function containsAnyOf(secrets: readonly string[]): (output: RawOutput) => boolean {
+  const { add, redact } = createSecretRedactor();
+  for (const text of secrets) add(text);
+  return ({ json }) => [json, ...listKeysAndStrings(JSON.parse(json))].some((text) => redact(text) !== text);
+}
+
+function listOutputTexts(outputs: readonly RawOutput[]): OutputTexts {
+  const list = (wanted: boolean): string[] =>
+    outputs.flatMap(({ json, isSensitive }) =>
+      isSensitive === wanted ? (wanted ? listOutputSecrets : listScalarTexts)(parseJsonExactly(json)) : [],
+    );
+  return { sensitive: list(true), plain: list(false) };
+}
+
+/**
+ * Reads the outputs of a state. An output that contains one of the run's secrets is withheld, even if the
  * configuration does not mark it as sensitive.
  */
 export async function readStateOutputs(
   state: AsyncIterable<Uint8Array>,
   variables: readonly Variable[],
 ): Promise<StateOutput[]> {
-  const secrets = createSecretRedactor();
-  for (const text of collectSecretValues(variables)) secrets.add(text);
-  return (await readRawOutputs(state)).map(({ name, json, isSensitive }): StateOutput => {
+  const hasSecret = containsAnyOf(collectSecretValues(variables));
+  return (await readRawOutputs(state)).map((output): StateOutput => {
+    const { name, json, isSensitive } = output;
     if (isSensitive) return { name, withheld: 'Sensitive' };
-    const hasSecret = [json, ...listKeysAndStrings(JSON.parse(json))].some(
-      (text) => secrets.redact(text) !== text,
-    );
-    return hasSecret ? { name, withheld: 'ContainsSecret' } : { name, json };
+    return hasSecret(output) ? { name, withheld: 'ContainsSecret' } : { name, json };
   });
 }
 

@@ -1,12 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Variable } from './operation-terms.js';
-import {
-  passUndeclaredAsText,
-  toHclString,
-  validateVariableName,
-  collectSecretValues,
-  renderVariableFiles,
-} from './variables.js';
+import { passUndeclaredAsText, toHclString, validateVariableName, renderVariableFiles } from './variables.js';
+import { collectSecretValues, listOutputSecrets } from './sensitive-values.js';
 
 const variable = (over: Partial<Variable>): Variable => ({
   key: 'x',
@@ -109,4 +104,10 @@ it('passes an auto value as text unless the root module declares its variable [T
     'string',
     'string',
   ]);
+});
+
+it('takes only the credentials from a key file, and no short values from a sensitive object [T5.5]', () => {
+  const value = JSON.stringify({ project_id: 'acme-prod', private_key: 'canary-key' });
+  expect(collectSecretValues([variable({ value, sensitive: true })])).toEqual([value, 'canary-key']);
+  expect(listOutputSecrets({ name: 'prod', port: 5432, password: 'short' })).toEqual(['short']);
 });

@@ -146,35 +146,3 @@ export function toHclString(value: string): string {
 }
 
 const HCL_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
-
-/** Shorter lines of a secret would match ordinary text. */
-const MIN_LINE = 8;
-
-/**
- * Returns the strings to redact from logs: sensitive values, the string literals in sensitive expressions, and the
- * individual lines of multi-line values, because engines relay subprocess output line by line.
- */
-export function collectSecretValues(variables: readonly Variable[]): string[] {
-  return variables
-    .filter(({ sensitive }) => sensitive)
-    .flatMap(({ value, valueFormat }) => [
-      value,
-      ...(valueFormat === 'hcl' ? extractStringLiterals(value) : []),
-    ])
-    .flatMap((text) => {
-      const lines = text.split('\n').map((line) => line.trim());
-      return lines.length === 1 ? [text] : [text, ...lines.filter((line) => line.length >= MIN_LINE)];
-    });
-}
-
-const extractStringLiterals = (expression: string): string[] =>
-  [...expression.matchAll(/"((?:[^"\\]|\\.)*)"/gs)].map(([, inner = '']) => unescapeHcl(inner));
-
-const unescapeHcl = (text: string): string =>
-  text
-    .replaceAll(/\\(?:u([0-9a-fA-F]{4})|(.))/gs, (_, hex: string | undefined, letter: string | undefined) =>
-      hex === undefined ? (UNESCAPED[letter ?? ''] ?? letter ?? '') : String.fromCharCode(parseInt(hex, 16)),
-    )
-    .replaceAll(/([$%])\1\{/g, '$1{');
-
-const UNESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };

@@ -167,7 +167,9 @@ function evaluateFailedApply({ interrupted, diagnostics, serialGrew }: Operation
 
 /** Formats the first error and its location as one line. */
 export function formatFirstDiagnosticError(diagnostics: readonly Diagnostic[]): string | undefined {
-  const error = diagnostics.find(({ severity }) => severity === 'error');
+  const errors = diagnostics.filter(({ severity }) => severity === 'error');
+  // `init` puts a general preamble before the errors of a configuration.
+  const error = errors.find(({ summary }) => !/problems during initiali[sz]ation/.test(summary)) ?? errors[0];
   if (error === undefined) return undefined;
   const { summary, detail, file, line, address } = error;
   const location = file === undefined ? address : line === undefined ? file : `${file}:${line}`;

@@ -155,6 +155,11 @@ function createProcessControl(
         };
       await up({ ...upOptions, ...(bridge && { bridge }) });
     },
+    async restartWorker(env) {
+      const { worker } = upOptions;
+      await this.stop('worker');
+      await up({ ...upOptions, worker: worker && { ...worker, env: { ...worker.env, ...env } } });
+    },
     seedEtcd: (objects) => seedEtcd(paths, objects),
     async addSites() {
       // Nothing is written to the volumes, and reconciling 200 VRGs every five seconds takes most of a core.

@@ -32,6 +32,8 @@ export interface LocalEnvironmentControl {
    * @param bridge a different heap size and additional settings, if the bridge is restarted
    */
   restore(bridge?: { heapMiB: number; env?: Record<string, string> }): Promise<void>;
+  /** Restarts the worker with additional settings. */
+  restartWorker(env: Record<string, string>): Promise<void>;
   /** Writes objects directly to etcd. */
   seedEtcd(objects: Iterable<TypedObject>): Promise<void>;
   /**

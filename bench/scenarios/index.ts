@@ -20,7 +20,12 @@ import { reportScenario } from './report.js';
 import { resumeScenario } from './resume.js';
 import { retainedScenario } from './retained.js';
 import { scaleScenario } from './scale.js';
-import { terraformIdleScenario, terraformLargeScenario, terraformScenario } from './terraform.js';
+import {
+  terraformIdleScenario,
+  terraformLargeScenario,
+  terraformRepositoryScenario,
+  terraformScenario,
+} from './terraform.js';
 import { throughputScenario } from './throughput.js';
 import { waitsScenario } from './waits.js';
 import { wideScenario } from './wide.js';
@@ -59,6 +64,7 @@ export const SCENARIOS: readonly Scenario[] = [
   migrationLargeScenario,
   terraformScenario,
   terraformLargeScenario,
+  terraformRepositoryScenario,
   terraformIdleScenario,
   placementScenario,
   placementIdleScenario,

@@ -6,6 +6,7 @@ import { measureTerraformCancel, measureTerraformRuns } from '../terraform/runs.
 import { withTerraformBench } from '../terraform/terraform-bench.js';
 import { measureStates } from '../terraform/states.js';
 import { measureLargeRun } from '../terraform/large.js';
+import { measureLargeRepository } from '../terraform/repository.js';
 
 export const terraformScenario: Scenario = {
   name: 'terraform',
@@ -37,6 +38,16 @@ export const terraformLargeScenario: Scenario = {
   fresh: true,
   once: true,
   run: (bench) => withTerraformBench(bench, measureLargeRun),
+};
+
+export const terraformRepositoryScenario: Scenario = {
+  name: 'terraform-repository',
+  summary: 'the memory of a Terraform run from a git repository of 500 MB',
+  sizes: { megabytes: { value: 500, meaning: 'size of the repository' } },
+  needs: 'embedded',
+  fresh: true,
+  once: true,
+  run: measureLargeRepository,
 };
 
 export const terraformIdleScenario: Scenario = {

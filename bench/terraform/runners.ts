@@ -56,3 +56,10 @@ export function watchRunners(worker: number, everyMs: number): RunnerWatch {
   }, everyMs);
   return { runners, engines, maxOperations: () => maxOperations, stop: () => clearInterval(timer) };
 }
+
+/** The memory of a process and its descendants that a container cannot give back, which excludes mapped files. */
+export const anonymousMiB = (pid: number): number =>
+  childrenOf(pid).reduce(
+    (sum, child) => sum + anonymousMiB(child),
+    Number(/^RssAnon:\s+(\d+)/m.exec(read(pid, 'status'))?.[1] ?? 0) / 1024,
+  );

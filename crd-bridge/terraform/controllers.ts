@@ -37,6 +37,7 @@ import { trimRun } from './status/trim-run.js';
 import { createTfRunCallerVerifier } from './status/caller-verifier.js';
 import type { CachedRun, IacDeps } from './types.js';
 import { createVcsControllers } from './vcs/controllers.js';
+import { createWakeController } from './status/wake-runs.js';
 
 /** The Terraform subsystem of the bridge. */
 export interface TerraformSystem {
@@ -80,6 +81,7 @@ export function createTerraformSystem(services: Services): TerraformSystem {
       createWorkspaceController(services, deps, review),
       runs,
       ...createTfStatusControllers(services, deps, review),
+      createWakeController(deps),
       ...createVcsControllers(services, deps),
     ],
     actionRuns: createActionRuns(deps, authority),

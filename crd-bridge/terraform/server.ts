@@ -10,7 +10,14 @@ import type {
 } from '../../api/terraform/operation.js';
 import { operationId } from '../../api/terraform/operation-terms.js';
 import { RUNS_PATH, STATES_PATH } from '../../api/terraform/run-pin.js';
-import type { RunPermit, RunPin, SlotView, StoredPlan, WorkspaceFacts } from '../../api/terraform/run-pin.js';
+import type {
+  RunPermit,
+  RunPin,
+  RunSnapshot,
+  SlotView,
+  StoredPlan,
+  WorkspaceFacts,
+} from '../../api/terraform/run-pin.js';
 import { TASKS_PATH } from '../../api/terraform/run-task.js';
 import type { TaskFacts, TaskOverride, TaskStageName } from '../../api/terraform/run-task.js';
 import { openServerRequests, ServerRefused } from '../../components/terraform/shared/server-requests.js';
@@ -28,6 +35,10 @@ export interface IacServer {
   pinOf(run: string): Promise<RunPin | undefined>;
   /** Returns undefined if the run has no plan. */
   planOf(run: string): Promise<StoredPlan | undefined>;
+  /** Returns undefined if the run has not fetched its inputs. */
+  snapshotOf(run: string): Promise<RunSnapshot | undefined>;
+  /** Stores what the notifications of a queued run need. */
+  announce(notice: RunPin): Promise<void>;
   /** Permits a plan. @returns the effective permit; the first one wins */
   permit(run: string, permit: RunPermit): Promise<RunPermit>;
   /** Returns undefined if the run has no permit. */
@@ -103,6 +114,8 @@ export function createIacServerClient(
     pin: (pin) => send('PUT', run(pin.run, 'pin'), pin),
     pinOf: (uid) => ignoreNotFound(send('GET', run(uid, 'pin'))),
     planOf: (uid) => ignoreNotFound(send('GET', run(uid, 'plan'))),
+    snapshotOf: (uid) => ignoreNotFound(send('GET', run(uid, 'snapshot'))),
+    announce: (notice) => send('PUT', run(notice.run, 'notice'), notice),
     permit: (uid, permit) => send('PUT', run(uid, 'permit'), permit),
     permitOf: (uid) => ignoreNotFound(send('GET', run(uid, 'permit'))),
     finish: async (uid) => {

@@ -61,14 +61,16 @@ spec:
             spec:
               description: A webhook or bot that receives notifications about runs.
               x-kubernetes-validations:
-                - rule: has(self.endpointUrl) != has(self.endpointUrlFrom)
+                - rule: self.notificationType == 'email' || has(self.endpointUrl) != has(self.endpointUrlFrom)
                   message: exactly one of endpointUrl and endpointUrlFrom must be set
                 - rule: "!has(self.customHeaders) || self.notificationType == 'webhook'"
                   message: customHeaders is only for webhooks
                 - rule: has(self.secretRef) || self.notificationType != 'pagerduty'
                   message: pagerduty needs its routing key in secretRef
-                - rule: "!has(self.secretRef) || !(self.notificationType in ['wecom_robot', 'teams'])"
-                  message: wecom_robot and teams do not support signatures; remove secretRef
+                - rule: "!has(self.secretRef) || !(self.notificationType in ['slack', 'email', 'wecom_robot', 'teams'])"
+                  message: slack, email, wecom_robot and teams do not support signatures; remove secretRef
+                - rule: "self.notificationType == 'email' ? has(self.email) && !has(self.endpointUrl) && !has(self.endpointUrlFrom) : !has(self.email)"
+                  message: the type email needs the field email and no URL, and other types cannot have that field
               type: object
               properties:
                 notificationType:
@@ -80,6 +82,8 @@ spec:
                     - dingtalk_robot
                     - teams
                     - pagerduty
+                    - slack
+                    - email
                   type: string
                 endpointUrl:
                   description: URL that receives notifications. Mutually exclusive with endpointUrlFrom.
@@ -120,6 +124,60 @@ spec:
                   required:
                     - name
                     - key
+                email:
+                  description: Where a target of type email sends its messages.
+                  x-kubernetes-validations:
+                    - rule: "!has(self.credentialsSecretRef) || !has(self.security) || self.security != 'None'"
+                      message: credentials need the security TLS or StartTLS
+                  type: object
+                  properties:
+                    host:
+                      description: Host name of the SMTP server.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    port:
+                      description: Its port (default 587, or 465 for TLS and 25 for None).
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 65535
+                    security:
+                      description: How the connection is encrypted (default StartTLS).
+                      enum:
+                        - TLS
+                        - StartTLS
+                        - None
+                      type: string
+                    from:
+                      description: The sender.
+                      pattern: ^[^\r\n]+@[^\r\n]+$
+                      maxLength: 320
+                      type: string
+                    to:
+                      description: The recipients.
+                      minItems: 1
+                      maxItems: 50
+                      type: array
+                      items:
+                        pattern: ^[^\r\n]+@[^\r\n]+$
+                        maxLength: 320
+                        type: string
+                    credentialsSecretRef:
+                      description: A Secret with the keys username and password.
+                      type: object
+                      properties:
+                        name:
+                          description: Name of the Secret.
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          maxLength: 253
+                          type: string
+                      required:
+                        - name
+                  required:
+                    - host
+                    - from
+                    - to
                 serviceAccountName:
                   description: Service account that reads the Secrets for the URL and the signing key.
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$

@@ -99,3 +99,5 @@ spec:
   remoteData:
     - { dataName: network, sourceWorkspace: network }
   autoApply: true
+  # A plan that destroys more waits for a user.
+  maxAutoDestroy: 5

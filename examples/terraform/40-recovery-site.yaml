@@ -35,6 +35,8 @@ spec:
           value = length(terraform_data.server)
         }
   autoApply: true
+  # A plan that destroys more waits for a user.
+  maxAutoDestroy: 5
 ---
 apiVersion: dr.bkbcs.tencent.com/v1alpha1
 kind: DRWorkflow

@@ -130,6 +130,14 @@ function planSoak(seed) {
       faults('long-migration', 45, 'migration'),
       faults('long-kafka', 30, 'migration --kafka'),
       fuzz('long-admission', 20, `--seed ${seed} --cases 100000`),
+      taking(
+        25,
+        onServers(
+          'long-git-models',
+          ['test/terraform/commit-order.test.ts', 'test/terraform/whole-configuration.test.ts'],
+          { DROVER_MODEL_CASES: '60' },
+        ),
+      ),
       planModel('long-plan-model', 40, '1000'),
       models('long-models', 30, '10000'),
       taking(60, onServers('long-load', filesOf('load'), alone)),

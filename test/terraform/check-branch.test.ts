@@ -88,6 +88,17 @@ it('does not mistake a long push for a force-push, and compares a pull request w
   });
 });
 
+it('plans a pull request that changes a module which only its base uses so far [T24.3]', async () => {
+  await change('modules/late/main.tf');
+  await git.git('checkout', '--quiet', '-b', 'behind');
+  const deliveries = [{ commit: await change('modules/late/main.tf'), pullRequest: { number: 2 } }];
+  await git.git('checkout', '--quiet', 'main');
+  const previous = await git.commit({
+    'envs/prod/late.tf': 'module "late" { source = "../../modules/late" }',
+  });
+  expect(await check({ previous, deliveries })).toMatchObject({ proposals: deliveries });
+});
+
 it('after a force-push, runs the new head and reports the commits that are gone [T24.2] [T24.10]', async () => {
   const kept = await change('README.md');
   const previous = await change('envs/prod/c.tf');

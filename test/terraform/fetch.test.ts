@@ -5,9 +5,10 @@
 import { randomUUID } from 'node:crypto';
 import { mkdtemp, readdir, rm, symlink, unlink } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { connect, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import { extract, pack, type Header } from 'tar-stream';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -374,7 +375,7 @@ describe('git', () => {
     }
   });
 
-  it("returns files unchanged, ignoring the repository's hooks, filters and attributes [T5.2]", async () => {
+  it("converts line endings, and ignores the repository's hooks, filters and export attributes [T5.2]", async () => {
     await git.commit({
       '.gitattributes': '*.tf export-ignore filter=evil text eol=crlf\n',
       '.gitmodules': '[submodule "m"]\n\tpath = m\n\turl = https://git.example.test/other\n',
@@ -383,7 +384,7 @@ describe('git', () => {
     const run = await pin(at('main'));
     expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
     const { files } = await readStoredArchive(run);
-    expect(files.get('main.tf')).toBe(MAIN);
+    expect(files.get('main.tf')).toBe(MAIN.replace('\n', '\r\n'));
     expect(git.requests.every(({ url }) => url.startsWith('/tree/'))).toBe(true);
   });
 
@@ -554,7 +555,7 @@ describe('git', () => {
     expect(await fetch(run)).toMatchObject({ kind: 'fetched' });
   });
 
-  it('leaves out ignored files, a stray link and 10,000 unrelated files [T23.4] [T23.5]', async () => {
+  it('leaves out ignored files, disables a stray link, and keeps 10,000 unrelated files [T23.4] [T23.5]', async () => {
     const { tree, commit } = await createGitRepository(join(folder, 'git'), 'monorepo');
     await symlink('/absent/bazel-out', join(tree, 'bazel-out'));
     const longName = `modules/net/${'ü'.repeat(80)}.txt`;
@@ -575,9 +576,13 @@ describe('git', () => {
       { pin: { workdir: 'envs/prod', options: { varFiles: ['../../vars/prod.tfvars'] } } },
     );
     expect(await fetch(run)).toMatchObject({
-      omitted: expect.stringMatching(/"bazel-out"; left out 10000 files .*"web\/"/),
+      omitted: expect.stringMatching(/"bazel-out"$/),
     });
-    expect(Object.fromEntries((await readStoredArchive(run)).files)).toEqual(kept);
+    expect(Object.fromEntries((await readStoredArchive(run)).files)).toEqual({
+      ...kept,
+      ...unrelated,
+      'bazel-out': '',
+    });
   });
 
   it('leaves nothing on the disk [T5.5]', async () => {
@@ -645,4 +650,24 @@ it('keeps the archive stored before a crash, even if the source has changed [T5.
     server.worker('GET', `/runs/v1/${run}/snapshot`),
   )) as unknown as RunSnapshot;
   expect(snapshot.archive).toBe(digestOf(before));
+});
+
+it('git goes through the proxy only if its policy has one [T23.10]', async () => {
+  let tunnels = 0;
+  web.on('connect', (_, client) => {
+    tunnels += 1;
+    client.write('HTTP/1.1 200 OK\r\n\r\n');
+    pipeline(client, connect(git.port, '127.0.0.1'), client, () => undefined);
+  });
+  const proxy = { url: new URL(`http://127.0.0.1:${(web.address() as AddressInfo).port}`), except: [] };
+  const egress = createEgressPolicy({ allowLoopback: true, proxy }, resolve);
+  const commit = await (
+    await createGitRepository(join(folder, 'git'), 'proxied')
+  ).commit({ 'main.tf': MAIN });
+  const source = { git: { url: `${git.origin(GIT_HOST)}/proxied`, ref: 'main' } };
+  expect([await fetch(await pin(source), { egress: egress.withoutProxy() }), tunnels]).toMatchObject([
+    { commit },
+    0,
+  ]);
+  expect([await fetch(await pin(source), { egress }), tunnels > 0]).toMatchObject([{ commit }, true]);
 });

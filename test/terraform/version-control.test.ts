@@ -20,6 +20,7 @@ import { repairStack, restartDeadComponents, stop } from '../support/stack-proce
 import { GITEA_PASSWORD, startGitea, type Gitea } from './support/gitea.js';
 import { getRejectionMessage, iacObjects } from './support/iac-objects.js';
 import { createWorkspaceHelpers, type WorkspaceHelpers } from './support/workspaces.js';
+import { ensureCondaPackage } from '../support/conda.js';
 
 const SECRET = 'secret-of-the-webhook';
 const CANARY = 'canary-of-the-variable';
@@ -46,7 +47,7 @@ beforeAll(async () => {
   await createAccount(kube, { namespace, name: 'git' }, [
     { apiGroups: [''], resources: ['secrets'], verbs: ['get'] },
   ]);
-  const scopes = ['write:repository'];
+  const scopes = ['write:repository', 'write:issue', 'read:user'];
   const { sha1: token } = await gitea.api<{ sha1: string }>('POST', '/users/team/tokens', {
     name: 'drover',
     scopes,
@@ -213,7 +214,7 @@ it('a pull request is planned and gets a status without values, and a fork start
     phase: 'success',
     vcs: { commit, branch, pullRequest: { number, url } },
   });
-  expect(await project.statusesOf(commit, 'success')).toMatchObject([
+  expect((await project.statusesOf(commit, 'success')).slice(-2)).toMatchObject([
     { status: 'pending' },
     { status: 'success', description: `Plan: 3 to create, 0 to change, 0 to destroy (run ${run})` },
   ]);
@@ -328,4 +329,55 @@ it('enabling it needs the verb apply, naming a commit needs update, and a worker
     args: [{ cluster, task, seal: '' }],
   });
   await expect(unsealed).rejects.toMatchObject({ cause: { cause: { type: 'NotSealed' } } });
+});
+
+it('one comment has the masked plan, and is updated in place [T24.15]', async () => {
+  const project = await createProject({ vcs: { ...WEBHOOK, comment: true } });
+  const path = `/repos/team/${project.name}/issues/1/comments`;
+  const untilComment = (text: string) =>
+    pollFor('the comment', async () => {
+      const bodies = (await gitea.api<{ body: string }[]>('GET', path)).map(({ body }) => body);
+      return bodies.some((body) => body.includes(text)) && bodies;
+    });
+  await project.commit({ 'README.md': 'starts no run' });
+  await project.push('topic');
+  await gitea.api('POST', `/repos/team/${project.name}/pulls`, { base: 'main', head: 'topic', title: 'a' });
+  const copied = `<!-- drover/${stack.namespace}/${project.name} -->\nof a visitor`;
+  await gitea.api('POST', path, { body: copied }, 'visitor');
+  await project.commit({
+    'envs/prod/o.tf': 'output "o" { value = "\\n```\\n<h1>@team\\n${nonsensitive(var.password)}" }',
+  });
+  await project.push('topic');
+  expect((await untilComment('@team'))[1]).not.toContain(CANARY);
+  await project.commit(things(400));
+  await project.push('topic');
+  const [other, own, ...more] = await untilComment('too long for a comment');
+  expect([other, own.length < 65_536, more]).toEqual([copied, true, []]);
+});
+
+it('a run gets the content of Git LFS, and fails only for a missing object that it uses [T23.8]', async () => {
+  const project = await createProject({ vcs: WEBHOOK }, { hasWebhook: false });
+  const lfs = join(await ensureCondaPackage('git-lfs'), 'bin', 'git-lfs');
+  await gitea.api('PATCH', `/repos/team/${project.name}`, { private: true });
+  await project.git('config', 'filter.lfs.clean', `${lfs} clean -- %f`);
+  await project.git('config', 'core.hooksPath', '/dev/null');
+  await project.git('remote', 'add', 'origin', project.url.replace('//', `//team:${GITEA_PASSWORD}@`));
+  const run = async (files: Record<string, string>) => {
+    await project.commit(files);
+    await project.push();
+    return tf.start(project.name);
+  };
+  await project.commit({
+    '.gitattributes': '*.sql filter=lfs -text',
+    'envs/prod/seed.sql': 'select 1',
+    'envs/prod/o.tf': 'output "o" { value = file("seed.sql") }',
+  });
+  expect(await project.git('cat-file', '-p', 'HEAD:envs/prod/seed.sql')).toContain('oid sha256:');
+  await project.git('-c', `alias.upload=!${lfs} push --all origin`, 'upload');
+  const warned = await run({ 'docs/dump.sql': 'never uploaded' });
+  expect(await tf.ended(warned)).toMatchObject({ phase: 'applied', outputs: { o: '"select 1"' } });
+  expect(await tf.event(warned, 'FilesOmitted')).toContain('docs/dump.sql');
+  expect((await tf.ended(await run({ 'envs/prod/seed.sql': 'select 2' }))).message).toMatch(
+    /seed\.sql.*git lfs push/,
+  );
 });

@@ -41,7 +41,7 @@ const FETCH_ATTEMPTS = 5;
 export function fetchActivities({ cluster }: ClusterInput): Pick<TfMainActivities, 'tfFetch'> {
   return proxyActivities<TfMainActivities>({
     taskQueue: taskQueues(cluster).worker,
-    startToCloseTimeout: '10m',
+    startToCloseTimeout: '1h',
     heartbeatTimeout: HEARTBEAT_TIMEOUT,
     cancellationType: ActivityCancellationType.TRY_CANCEL,
     retry: { ...RETRY, maximumAttempts: FETCH_ATTEMPTS },

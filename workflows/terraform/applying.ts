@@ -9,6 +9,7 @@ import {
   applyMovesToRows,
   completeResourceRows,
   finalizeResourceRows,
+  withResourceIds,
 } from './resources.js';
 import { cancelledEnd, pinOf } from './run-context.js';
 import type { TfRunContext } from './run-context.js';
@@ -88,7 +89,7 @@ function createApplyMonitor(run: TfRunContext): {
 
 function evaluateApplyEnd(
   run: TfRunContext,
-  { verdict, inDoubt, outputs, withheldOutputs, state }: OperationEndUpdate,
+  { verdict, inDoubt, outputs, withheldOutputs, resourceIds = {}, state }: OperationEndUpdate,
 ): RunEnd {
   const { status } = run;
   if (verdict.kind === 'revoked') {
@@ -106,7 +107,8 @@ function evaluateApplyEnd(
   const rows = status.get('resources');
   if (rows !== undefined) {
     const isApplied = applyVerdict.phase === 'applied';
-    status.set('resources', isApplied ? completeResourceRows(rows) : finalizeResourceRows(rows, inDoubt));
+    const ended = isApplied ? completeResourceRows(rows) : finalizeResourceRows(rows, inDoubt);
+    status.set('resources', withResourceIds(ended, resourceIds));
   }
   if (outputs !== undefined) status.set('outputs', outputs);
   if (withheldOutputs !== undefined) status.set('withheldOutputs', withheldOutputs);

@@ -1,8 +1,8 @@
-import { condition } from '@temporalio/workflow';
+import { condition, patched } from '@temporalio/workflow';
 import { formatDuration } from '../../api/core/duration.js';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
-import { cancelledEnd, pinOf } from './run-context.js';
+import { cancelledEnd, pinOf, RECHECKS_PATCH } from './run-context.js';
 import type { TfRunContext } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
@@ -19,7 +19,10 @@ export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | und
   if (autoApply) {
     const { tfAutoPermit } = bridgeActivities<TfRunBridgeActivities>(input, 'permit');
     const { digest, inDoubtCreated } = plan;
-    const answer = await tfAutoPermit({ object: input.object, planDigest: digest, inDoubtCreated });
+    const ask: AskForPermit = () =>
+      tfAutoPermit({ object: input.object, planDigest: digest, inDoubtCreated });
+    let answer = await ask();
+    if (isLocked(answer) && patched(RECHECKS_PATCH)) answer = await awaitUnlock(run, ask, answer);
     if (run.isCancelled()) return cancelledEnd(run);
     if (answer.kind === 'permitted') return undefined;
     why = `waiting for approval despite autoApply: ${answer.message}`;
@@ -49,4 +52,36 @@ export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | und
     reason: 'ApprovalTimeout',
     message: `the plan was not approved within ${formatDuration(approval.timeoutMs)}`,
   };
+}
+
+type PermitAnswer = Awaited<ReturnType<TfRunBridgeActivities['tfAutoPermit']>>;
+type AskForPermit = () => Promise<PermitAnswer>;
+
+const isLocked = (answer: PermitAnswer): answer is { kind: 'waits'; reason: 'Locked'; message: string } =>
+  answer.kind === 'waits' && answer.reason === 'Locked';
+
+/** The bridge signals an unlock, so these only bound the delay after a lost signal. */
+const UNLOCK_POLL = { minMs: 5_000, maxMs: 3_600_000 };
+/** An older plan needs a user's approval. */
+const MAX_LOCKED_MS = 24 * 3_600_000;
+
+async function awaitUnlock(
+  { state, status, isCancelled }: TfRunContext,
+  ask: AskForPermit,
+  first: PermitAnswer,
+): Promise<PermitAnswer> {
+  const since = Date.now();
+  let [answer, seen] = [first, state.recheckCount];
+  while (isLocked(answer)) {
+    status.setWaiting({ reason: answer.reason, message: answer.message });
+    const ms = Math.min(Math.max(Date.now() - since, UNLOCK_POLL.minMs), UNLOCK_POLL.maxMs);
+    await condition(() => isCancelled() || state.recheckCount > seen, ms, {
+      summary: 'waiting for the unlock',
+    });
+    if (isCancelled() || Date.now() - since > MAX_LOCKED_MS) break;
+    seen = state.recheckCount;
+    answer = await ask();
+  }
+  status.setWaiting(undefined);
+  return answer;
 }

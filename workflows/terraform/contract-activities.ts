@@ -94,6 +94,8 @@ export interface OperationEndUpdate {
   outputs?: Record<string, string>;
   /** The other outputs, if there are any. */
   withheldOutputs?: WithheldOutput[];
+  /** The masked IDs of the changed resources, by address. */
+  resourceIds?: Record<string, string>;
 }
 
 /** The activities on the main task queue, `taskQueues(cluster).worker`. */

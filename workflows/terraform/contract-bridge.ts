@@ -114,7 +114,9 @@ export interface TfRunBridgeActivities {
     object: ObjectRef;
     signal: 'enqueue' | 'leave' | 'released';
     run: QueuedRun;
-  }) => Promise<{ kind: 'told' } | { kind: 'away' } | { kind: 'gone' }>;
+    /** Asks for `notifications`. */
+    announce?: boolean;
+  }) => Promise<{ kind: 'told' | 'away' | 'gone' } & QueuedRunReview>;
   /**
    * Reads a request's record from the live object, validates it, and performs the steps that only the bridge may:
    * permit, interrupt, kill or release.
@@ -193,4 +195,12 @@ export interface TfWorkspaceBridgeActivities {
   tfEndRun: (envelope: MirrorEnvelope<EntityMessage<{ run: ObjectRef } & TfSettleResult>>) => Promise<void>;
   /** Creates a drift check run (T13.2). */
   tfCreateDriftRun: (envelope: MirrorEnvelope<EntityMessage<{ at: string }>>) => Promise<CreatedRun>;
+}
+
+/** What the bridge tells a run that asks for its turn. */
+export interface QueuedRunReview {
+  /** Why it must not start. */
+  obsolete?: { reason: string; message: string } | undefined;
+  /** The targets of its events until it is pinned. */
+  notifications?: PinSummary['notifications'] | undefined;
 }

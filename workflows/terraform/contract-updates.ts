@@ -36,6 +36,7 @@ export interface TfRunUpdate {
   resources?: {
     rows: {
       resourceAddress: string;
+      resourceId?: string;
       action: ResourceAction;
       applyStatus: 'pending' | 'applying' | 'completed' | 'failed' | 'unknown';
     }[];

@@ -53,7 +53,18 @@ export interface CommitStatusTask extends VcsTaskBase {
   commit: string;
   state: 'pending' | 'success' | 'failure' | 'cancelled';
   description: string;
+  /** The commit's branch, unless that is in a fork. */
+  ref?: string | undefined;
+  /** Without it, the status links to the workspace. A worker of release 0.2.0 would take a task with the key `run` for a pin. */
+  ofRun?: { name: string; uid: string };
+  /** GitLab lets an unfinished status change only once, and this one is worth it. */
+  needsUser?: boolean;
+  /** The pull request whose comment shows the run's result. */
+  commentOn?: number | undefined;
 }
+
+/** The reason for which an unfinished status was not replaced by another. It is no fault. */
+export const STATUS_KEPT = 'StatusKept';
 
 export type VcsTask = BranchCheckTask | CommitStatusTask;
 export type VcsResult = BranchCheck | { kind: 'sent' } | TfRefusedAnswer;

@@ -92,6 +92,8 @@ export const TF_SIGNALS = {
   granted: 'granted',
   /** To a run, with a {@link WaitingReason}: why the run is still queued. */
   locked: 'locked',
+  /** To a run that waits for its turn or an unlock: ask the bridge again. */
+  recheck: 'recheck',
   /** To a run from its operation, with an {@link OperationReport}. It is only displayed, and never drives a decision. */
   operation: 'operation',
   /**

@@ -36,7 +36,7 @@ const MAX_DELIVERY_WAIT_MS = 3_600_000;
 /** Sends each event exactly once, in a child workflow that is independent of what happens to the run (T11.1). */
 export function createRunNotifier(
   input: TfRunInput,
-  { status, pin }: { status: RunStatus; pin: () => PinSummary | undefined },
+  { status, listTargets }: { status: RunStatus; listTargets: () => PinSummary['notifications'] },
 ): RunNotifier {
   const ownId = workflowInfo().workflowId;
   let pending = 0;
@@ -83,7 +83,7 @@ export function createRunNotifier(
 
   return {
     notify: (event, detail) => {
-      const targets = (pin()?.notifications ?? [])
+      const targets = listTargets()
         .filter(({ events }) => events.includes(event))
         .map(({ name }) => name);
       if (targets.length > 0) void send({ event, targets, ...detail });

@@ -8,7 +8,7 @@ import { runOperation } from './operations.js';
 import { nextStepAfterPlan, stageOfStep } from './phases.js';
 import type { RunEnd } from './phases.js';
 import { buildPlannedRows, summarizePlan } from './resources.js';
-import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
+import { cancelledEnd, failedEnd, pinOf, refusedEnd } from './run-context.js';
 import type { TfRunContext } from './run-context.js';
 
 /** A plan whose runner is proven dead is retried twice (T7.4). */
@@ -21,7 +21,7 @@ export async function fetchInputs(run: TfRunContext): Promise<RunEnd | undefined
   try {
     const fetched = await forward.run(() => fetchActivities(input).tfFetch({ run: input.object.uid }));
     if (run.isCancelled()) return cancelledEnd(run);
-    if (fetched.kind === 'refused') return failedEnd(fetched);
+    if (fetched.kind === 'refused') return refusedEnd(fetched);
     if (fetched.vcs !== undefined) status.set('vcs', fetched.vcs);
     if (fetched.omitted !== undefined)
       status.note({ key: 'omitted', type: 'Warning', reason: 'FilesOmitted', message: fetched.omitted });

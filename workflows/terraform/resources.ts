@@ -74,6 +74,16 @@ export function finalizeResourceRows(
   };
 }
 
+export const withResourceIds = (
+  { rows, leftOut }: RunResourceRows,
+  ids: Record<string, string>,
+): RunResourceRows => ({
+  rows: rows.map((row) =>
+    Object.hasOwn(ids, row.resourceAddress) ? { ...row, resourceId: ids[row.resourceAddress] } : row,
+  ),
+  leftOut,
+});
+
 /** Reduces in-doubt entries to the fields shown in status. */
 export const summarizeInDoubt = (inDoubt: readonly InDoubt[]): Pick<InDoubt, 'address' | 'action' | 'id'>[] =>
   inDoubt.map(({ address, action, id }) => ({ address, action, ...(id !== undefined && { id }) }));

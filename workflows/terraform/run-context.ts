@@ -1,4 +1,4 @@
-import type { CancellationScope } from '@temporalio/workflow';
+import { patched, type CancellationScope } from '@temporalio/workflow';
 import type { OperationKind, OperationId } from '../../api/terraform/operation-terms.js';
 import type { PlanFacts } from '../../api/terraform/plan-facts.js';
 import type { CancelRecord } from '../core/contract.js';
@@ -79,6 +79,9 @@ export interface TfRunState {
   cancel: CancelRecord | undefined;
   /** The number of refresh (`look`) signals received. */
   refreshCount: number;
+  recheckCount: number;
+  /** The targets of its events while it has no pin. */
+  announcedTo?: PinSummary['notifications'] | undefined;
 }
 
 /** Returns the pin of a run that must already be pinned. */
@@ -96,6 +99,18 @@ export function cancelledEnd({ state }: TfRunContext): RunEnd {
 
 export const failedEnd = ({ reason, message }: { reason: string; message: string }): RunEnd => ({
   phase: 'failed',
+  reason,
+  message,
+});
+
+/** A worker of release 0.2.0 ignores the signal `recheck`, and what the bridge then answers. */
+export const RECHECKS_PATCH = 'rechecks';
+
+const OBSOLETE_REASONS: ReadonlySet<string> = new Set(['Superseded', 'BranchChanged', 'PullRequestClosed']);
+
+/** A run that is no longer wanted has not failed. */
+export const refusedEnd = ({ reason, message }: { reason: string; message: string }): RunEnd => ({
+  phase: OBSOLETE_REASONS.has(reason) && patched(RECHECKS_PATCH) ? 'cancelled' : 'failed',
   reason,
   message,
 });

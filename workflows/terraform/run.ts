@@ -25,7 +25,7 @@ import { isPodReason, REPORTS_POD_PROBLEMS } from './operation-reporter.js';
 import { endAfterPlan, fetchInputs, runPlanWithRetries } from './planning.js';
 import { listenForRequests } from './requests.js';
 import { cancelRun, reportCancelNeedsInterrupt } from './run-cancel.js';
-import { failedEnd } from './run-context.js';
+import { failedEnd, RECHECKS_PATCH } from './run-context.js';
 import type { TfRunContext, TfRunState } from './run-context.js';
 import { openRunStatus } from './run-status.js';
 import { callStageTasks, previewTaskResults } from './run-tasks.js';
@@ -106,9 +106,13 @@ function openRun(input: TfRunInput, root: CancellationScope): { run: TfRunContex
     overridable: [],
     cancel: undefined,
     refreshCount: 0,
+    recheckCount: 0,
   };
   const status = openRunStatus(input);
-  const notifier = createRunNotifier(input, { status, pin: () => state.pin });
+  const notifier = createRunNotifier(input, {
+    status,
+    listTargets: () => state.pin?.notifications ?? state.announcedTo ?? [],
+  });
   const times = { ...TF_TIMES, ...input.times };
   const run: TfRunContext = {
     input,
@@ -141,6 +145,9 @@ function listenForSignals(run: TfRunContext): void {
   const { state, status } = run;
   setHandler(defineSignal(SIGNALS.look), () => {
     state.refreshCount += 1;
+  });
+  setHandler(defineSignal(TF_SIGNALS.recheck), () => {
+    if (patched(RECHECKS_PATCH)) state.recheckCount += 1;
   });
   setHandler(defineSignal(TF_SIGNALS.granted), async () => {
     state.isGranted = true;

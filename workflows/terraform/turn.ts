@@ -1,10 +1,16 @@
-import { ActivityFailure, allHandlersFinished, condition, continueAsNew } from '@temporalio/workflow';
+import {
+  ActivityFailure,
+  allHandlersFinished,
+  condition,
+  continueAsNew,
+  patched,
+} from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
 import { rootCauseMessage } from '../core/failure.js';
 import { serverActivities } from './activities.js';
 import type { TfRunBridgeActivities } from './contract-bridge.js';
-import { cancelledEnd, failedEnd, pinOf } from './run-context.js';
-import type { TfRunContext } from './run-context.js';
+import { cancelledEnd, failedEnd, pinOf, RECHECKS_PATCH, refusedEnd } from './run-context.js';
+import type { TfRunContext, TfRunState } from './run-context.js';
 import type { RunEnd } from './phases.js';
 
 /** The retry delay while the workspace has no workflow. It gets a new one soon. */
@@ -29,7 +35,15 @@ export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
   state.hasRequestedTurn = true;
   for (let requests = 0; !state.isGranted && !run.isCancelled(); requests += 1) {
     if (requests >= maxAsks) await continueAsNewWhileQueued(run);
-    const result = await bridge.tfTellWorkspace({ object: input.object, signal: 'enqueue', run: run.self });
+    const { recheckCount } = state;
+    const result = await bridge.tfTellWorkspace({
+      object: input.object,
+      signal: 'enqueue',
+      run: run.self,
+      announce: requests === 0,
+    });
+    announce(run, result.notifications);
+    if (result.obsolete !== undefined && patched(RECHECKS_PATCH)) return refusedEnd(result.obsolete);
     if (result.kind === 'gone')
       return failedEnd({
         reason: 'WorkspaceGone',
@@ -41,12 +55,14 @@ export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
         message: `workspace "${input.workspace.name}" has no running workflow; see its Ready condition`,
       });
     const ms = result.kind === 'away' ? Math.min(WORKSPACE_RETRY_MS, times.enqueue) : times.enqueue;
-    await condition(() => state.isGranted || run.isCancelled(), ms, { summary: 'waiting for its turn' });
+    await condition(() => state.isGranted || run.isCancelled() || state.recheckCount > recheckCount, ms, {
+      summary: 'waiting for its turn',
+    });
   }
   if (run.isCancelled()) return cancelledEnd(run);
   status.setWaiting(undefined);
   const pinned = await bridge.tfPin({ object: input.object });
-  if (pinned.kind === 'refused') return failedEnd(pinned);
+  if (pinned.kind === 'refused') return refusedEnd(pinned);
   state.pin = pinned.pin;
   const { type, triggers } = pinned.pin;
   if (type === 'plan_and_apply' && triggers.length > 0)
@@ -54,8 +70,18 @@ export async function takeTurn(run: TfRunContext): Promise<RunEnd | undefined> {
       'triggers',
       triggers.map(({ name, target }) => ({ name, target, status: 'pending' })),
     );
-  run.notify('task_created');
+  if (state.announcedTo?.some(({ events }) => events.includes('task_created')) !== true)
+    run.notify('task_created');
   return type === 'plan_and_apply' ? takeSlot(run) : undefined;
+}
+
+/** With this patch, a run sends events before it has its turn. */
+const ANNOUNCES_PATCH = 'announces';
+
+function announce({ state, notify }: TfRunContext, targets: TfRunState['announcedTo']): void {
+  if (targets === undefined || !patched(ANNOUNCES_PATCH)) return;
+  state.announcedTo = targets;
+  notify('task_created');
 }
 
 const FIRST_WAIT_MS = 500;

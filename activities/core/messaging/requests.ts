@@ -3,7 +3,7 @@ import { createHash, createHmac } from 'node:crypto';
 import { cutText } from '../../../api/core/text.js';
 import { signLark } from './lark.js';
 
-export type MessagingService = 'Lark' | 'WeCom' | 'DingTalk' | 'Teams' | 'PagerDuty';
+export type MessagingService = 'Slack' | 'Lark' | 'WeCom' | 'DingTalk' | 'Teams' | 'PagerDuty';
 
 export interface ServiceMessage {
   subject: string;
@@ -43,6 +43,8 @@ export function buildServiceRequest(
 function buildBody(service: MessagingService, message: ServiceMessage, secret: string | undefined): object {
   const text = cutToJsonBytes(message.text, service === 'WeCom' ? MAX_WECOM_BYTES : MAX_TEXT_BYTES);
   switch (service) {
+    case 'Slack':
+      return { text: message.text };
     case 'Lark':
       return {
         ...(secret !== undefined && signLark(secret, message.time)),
@@ -100,6 +102,9 @@ function signDingTalkUrl(url: URL, secret: string, time: Date): URL {
   signed.searchParams.set('sign', sign);
   return signed;
 }
+
+export const escapeForSlack = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
 /** Lark and WeCom have no escape syntax, so this replaces the angle brackets that their mentions need. */
 export const withoutMentions = (text: string): string => text.replaceAll('<', '‹').replaceAll('>', '›');

@@ -25,6 +25,8 @@ export function findServiceRejection(service: MessagingService, body: string): S
     expected: `${service} returns ${success} when it accepts a message`,
   });
   switch (service) {
+    case 'Slack':
+      return undefined;
     case 'Lark': {
       const code = larkCode(body);
       return code === 0 ? undefined : rejection('code 0', code === LARK_TOO_MANY);

@@ -2,18 +2,15 @@ import { renderString } from '../../../api/plan/template/render.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { KubeError } from '../../../kube/error.js';
-import { untriedFinding } from '../../core/finding.js';
+import { untriedFinding, warningFinding } from '../../core/finding.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { Attempt } from '../attempt/handler.js';
 
 /** Preflight check for a Terraform action: whether its workspace exists and can accept a run. */
-export async function preflightWorkspace({
-  action,
-  scope,
-  task,
-  kube,
-  identity,
-}: Attempt): Promise<PreflightFinding> {
+export async function preflightWorkspace(
+  { action, scope, task, kube, identity }: Attempt,
+  { warnsOfWaits = false } = {},
+): Promise<PreflightFinding> {
   const name = renderString(action.terraform?.workspaceRef.name ?? '', scope);
   const { namespace } = task.run;
   const what = `workspace "${namespace}/${name}"`;
@@ -51,6 +48,25 @@ export async function preflightWorkspace({
       message: `${what} is not ready: ${why}`,
     };
   }
-  const approvalNote = spec.autoApply === true ? '' : '; its plan will wait for an approval';
-  return { level: 'ok', reason: 'Accepted', message: `${what} is ready${approvalNote}` };
+  const wait = describeWait(found, action.terraform?.runType !== 'plan_only');
+  if (wait !== undefined && warnsOfWaits)
+    return warningFinding('notChecked', 'WorkspaceWaits', `${what} is ready; ${wait}`);
+  return {
+    level: 'ok',
+    reason: 'Accepted',
+    message: `${what} is ready${wait === undefined ? '' : `; ${wait}`}`,
+  };
+}
+
+function describeWait({ spec, status }: Workspace, applies: boolean): string | undefined {
+  if (spec.locked === true) return 'its run will wait until it is unlocked';
+  if (!applies) return undefined;
+  if (status?.state === 'needs_reconcile') return 'its run will wait until an earlier apply is reconciled';
+  if (spec.autoApply !== true) return 'its plan will wait for an approval';
+  if (spec.overrideBackend === true && (status?.stateVersion?.resourceCount ?? 0) === 0)
+    return 'its plan will wait for the acknowledgment EmptyState';
+  if ((status?.inDoubt ?? []).length > 0) return 'its plan may wait for the acknowledgment InDoubt';
+  return spec.maxAutoDestroy === undefined
+    ? undefined
+    : `its plan will wait for an acknowledgment if it destroys more than ${spec.maxAutoDestroy} (spec.maxAutoDestroy)`;
 }

@@ -245,7 +245,7 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
   let tried: TriedStep | undefined;
   try {
     if (isStepType(type)) {
-      findings.push(await checkWorkflowStep(local));
+      findings.push(await checkWorkflowStep(local, pass));
       return;
     }
     const attempt = await connect(local, pass.targets);
@@ -269,8 +269,12 @@ async function tryAction(local: Attempt, result: ActionPreflight, pass: Pass): P
 }
 
 /** Checks an action that workflow code executes itself. */
-async function checkWorkflowStep(attempt: Attempt): Promise<PreflightFinding> {
-  if (attempt.task.type === 'Terraform') return preflightWorkspace(attempt);
+async function checkWorkflowStep(
+  attempt: Attempt,
+  { checkFurther }: Pick<PreflightOptions, 'checkFurther'>,
+): Promise<PreflightFinding> {
+  if (attempt.task.type === 'Terraform')
+    return preflightWorkspace(attempt, { warnsOfWaits: checkFurther !== undefined });
   return attempt.task.type === 'Approval'
     ? acceptedFinding('it waits for an answer, and changes nothing')
     : untriedFinding('a nested plan has checks of its own');

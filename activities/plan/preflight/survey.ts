@@ -19,7 +19,7 @@ import { isRetryable, KubeError } from '../../../kube/error.js';
 import { hostOf, portOf } from '../../core/addresses.js';
 import { readSecretKey } from '../../core/secrets.js';
 import type { SecretKey } from '../../core/secrets.js';
-import { mailPortOf } from '../actions/notify/notify.js';
+import { mailPortOf } from '../../core/messaging/mail.js';
 import { DEFAULT_KUBECONFIG_KEY } from '../attempt/target.js';
 import { readTargetKubeconfig } from '../attempt/target-kubeconfig.js';
 import { predictStageCondition } from './steps.js';

@@ -1,4 +1,4 @@
-/** Downloads an archive from an allowed address, enforcing a size limit and the expected digest (T5.2). */
+/** Downloads a file from an allowed address, within a size limit (T5.2). */
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -7,19 +7,20 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { Client } from 'undici';
 import { errorMessage } from '../../../api/core/errors.js';
-import { MAX_ARCHIVE_BYTES } from '../../../api/terraform/bounds.js';
+import { MAX_DOWNLOAD_BYTES } from '../../../api/terraform/bounds.js';
 import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { NotFetched } from './not-fetched.js';
 
+const IDLE_MS = 60_000;
 const MAX_REDIRECTS = 5;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 /** Whether an HTTP status indicates a transient failure. */
 const isTransientStatus = (status: number): boolean =>
   status === 408 || status === 425 || status === 429 || status >= 500;
 /** The archive limit plus tar overhead: a header and padding for each file. */
-const MAX_TAR_BYTES = MAX_ARCHIVE_BYTES + 16 * 1024 ** 2;
+const MAX_TAR_BYTES = MAX_DOWNLOAD_BYTES + 16 * 1024 ** 2;
 
 /**
  * Downloads an archive to a file.
@@ -32,47 +33,88 @@ export async function downloadArchive(
   { url, sha256 }: { url: string; sha256: string },
   { egress, file, signal }: { egress: EgressPolicy; file: string; signal: AbortSignal },
 ): Promise<void> {
-  let at = new URL(url);
-  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
-    const answer = await get(at, { egress, file, signal });
-    if (answer.kind === 'redirect') {
-      at = resolveRedirect(at, answer.location);
-      continue;
-    }
-    if (answer.digest === sha256) return;
-    throw new OperationRefused({
-      reason: 'InvalidArchive',
-      message: `${displayUrl(at)} has digest ${answer.digest}; spec.configuration.archive.sha256 is ${sha256}`,
-    });
-  }
-  throw fetchFailure(`${displayUrl(new URL(url))} was redirected more than ${MAX_REDIRECTS} times`);
+  const { digest, from } = await downloadFile(
+    { url },
+    { egress, file, signal, maxBytes: MAX_DOWNLOAD_BYTES },
+  );
+  if (digest === sha256) return;
+  throw new OperationRefused({
+    reason: 'InvalidArchive',
+    message: `${from} has digest ${digest}; spec.configuration.archive.sha256 is ${sha256}`,
+  });
 }
 
-const fetchFailure = (message: string): OperationRefused =>
+interface DownloadRequest {
+  url: string;
+  /** They are not sent to another origin after a redirect. */
+  headers?: Record<string, string>;
+  /** Makes it a POST. */
+  body?: string;
+}
+
+interface DownloadOptions {
+  egress: EgressPolicy;
+  file: string;
+  maxBytes: number;
+  ca?: string;
+  signal: AbortSignal;
+}
+
+interface Downloaded {
+  digest: string;
+  bytes: number;
+}
+
+/** Follows redirects, and checks each target. It throws like {@link downloadArchive}. */
+export async function downloadFile(
+  { url, headers, body }: DownloadRequest,
+  options: DownloadOptions,
+): Promise<Downloaded & { from: string }> {
+  const first = new URL(url);
+  let at = first;
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects += 1) {
+    const answer = await send(
+      at,
+      { body, headers: at.origin === first.origin ? headers : undefined },
+      options,
+    );
+    if (!('location' in answer)) return { ...answer, from: displayUrl(at) };
+    at = resolveRedirect(at, answer.location);
+  }
+  throw fetchFailure(`${displayUrl(first)} was redirected more than ${MAX_REDIRECTS} times`);
+}
+
+export const fetchFailure = (message: string): OperationRefused =>
   new OperationRefused({ reason: 'FetchFailed', message });
 const displayUrl = ({ origin, pathname }: URL): string => `${origin}${pathname}`;
 
-async function get(
+async function send(
   url: URL,
-  { egress, file, signal }: { egress: EgressPolicy; file: string; signal: AbortSignal },
-): Promise<{ kind: 'redirect'; location: string } | { kind: 'written'; digest: string }> {
+  request: Omit<DownloadRequest, 'url'>,
+  options: DownloadOptions,
+): Promise<{ location: string } | Downloaded> {
+  const { egress, ca, signal } = options;
   const why = egress.refuse(url);
   if (why !== undefined) throw egressRefusal(url, why);
   const client = new Client(url.origin, {
-    connect: egress.connector({ insecure: false, onConnect: () => undefined }),
+    connect: egress.connector({ insecure: false, onConnect: () => undefined, tls: { ca } }),
+    headersTimeout: IDLE_MS,
+    bodyTimeout: IDLE_MS,
     pipelining: 0,
   });
   try {
     const { statusCode, headers, body } = await client.request({
-      method: 'GET',
+      method: request.body === undefined ? 'GET' : 'POST',
+      headers: { 'user-agent': 'drover', ...request.headers },
+      body: request.body,
       path: url.pathname + url.search,
       signal,
     });
     const { location } = headers;
-    if (REDIRECTS.has(statusCode) && typeof location === 'string') return { kind: 'redirect', location };
+    if (REDIRECTS.has(statusCode) && typeof location === 'string') return { location };
     if (isTransientStatus(statusCode)) throw new NotFetched(`${displayUrl(url)} returned HTTP ${statusCode}`);
     if (statusCode !== 200) throw fetchFailure(`${displayUrl(url)} returned HTTP ${statusCode}`);
-    return { kind: 'written', digest: await write(body, file) };
+    return await write(body, options);
   } catch (error) {
     if (error instanceof OperationRefused || error instanceof NotFetched) throw error;
     signal.throwIfAborted();
@@ -96,14 +138,14 @@ function resolveRedirect(from: URL, location: string): URL {
   return to;
 }
 
-async function write(body: Readable, file: string): Promise<string> {
-  const hash = createHash('sha256');
+async function write(body: Readable, { file, maxBytes }: DownloadOptions): Promise<Downloaded> {
+  const [hash, sink] = [createHash('sha256'), createWriteStream(file, { mode: PRIVATE_FILE })];
   await pipeline(
     body,
-    limitBytes(MAX_ARCHIVE_BYTES, (chunk) => hash.update(chunk)),
-    createWriteStream(file, { mode: PRIVATE_FILE }),
+    limitBytes(maxBytes, (chunk) => hash.update(chunk)),
+    sink,
   );
-  return hash.digest('hex');
+  return { digest: hash.digest('hex'), bytes: sink.bytesWritten };
 }
 
 /** A pipeline stage that fails when more than `maxBytes` pass through it. */
@@ -115,7 +157,7 @@ const limitBytes = (maxBytes: number, onChunk: (chunk: Buffer) => void = () => u
       if (bytes > maxBytes)
         throw new OperationRefused({
           reason: 'TooLarge',
-          message: `the archive is larger than ${maxBytes} bytes`,
+          message: `the download is larger than ${maxBytes} bytes`,
         });
       onChunk(chunk);
       yield chunk;

@@ -6,53 +6,42 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { checkArchive } from '../../../api/terraform/archive.js';
+import { DEFAULT_REPOSITORY_MIB } from '../../../api/terraform/bounds.js';
 import { toGitVariables } from '../../../api/terraform/git-credentials.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
-import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../../api/terraform/run-vcs.js';
-import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
-import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
-import { unpackArchive } from '../../../components/terraform/runner/archive-files.js';
+import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
+import type { SourceNotes } from '../../../api/terraform/source-notes.js';
 import { OperationRefused, throwIfRefusal } from '../../../components/terraform/runner/refused.js';
 import type { FetchAnswer } from '../../../workflows/terraform/contract-activities.js';
 import type { EgressPolicy } from '../../core/egress.js';
 import type { IacServer } from '../iac-server.js';
 import { awaitServerResponse, refusedAnswer } from '../refusals.js';
 import { createAccountReader, type AccountReader, type ClusterReader } from './account.js';
-import { downloadArchive, decompressArchive } from './download.js';
+import { fetchSource, selectSource, type SourceContext } from './fetch-source.js';
 import { readGitCredentials } from './git-credentials.js';
-import { withFetchRetries } from './not-fetched.js';
 import { packArchive } from './pack.js';
 import { mayDownloadModules } from './references.js';
-import { buildRemoteDataFiles } from './remote-data.js';
-import { dropIgnoredFiles, fitRepository } from './select-files.js';
-import { createInMemoryFile, listSourceEntries, type SourceEntry } from './source.js';
-import { fetchWithSubmodules } from './submodules.js';
-import { listTarEntries } from './tar-entries.js';
-import { resolveRunVariables } from './variables.js';
+import { buildRemoteData } from './remote-data.js';
+import { findStateFile, readRootModule } from './root-module.js';
+import { formatPaths } from './select-files.js';
+import type { SourceEntry } from './source.js';
+import { listMaskedEntries, resolveRunVariables, serializeVariables } from './variables.js';
 
 export interface FetchDeps {
   server: IacServer;
   cluster: ClusterReader;
   egress: EgressPolicy;
+  /** For git and Git LFS. Default: `egress`. */
+  gitEgress?: EgressPolicy;
   /** The worker's environment. Only PATH and the certificate variables are passed on to git. */
   env: NodeJS.ProcessEnv;
+  maxRepositoryMib?: number | undefined;
   /** Delay before the first retry of a download. Default: one second. */
   pauseMs?: number;
 }
-
-/** The context of a single fetch. */
-interface FetchContext extends FetchDeps {
-  pin: RunPin;
-  specs: PinnedSpecs;
-  reader: AccountReader;
-  /** Temporary directory, removed after the fetch. */
-  folder: string;
-  signal: AbortSignal;
-}
-
-const PAUSE_MS = 1000;
 
 /** Fetches the inputs of a run, unless it already has a snapshot. Rejections are returned, not thrown. */
 export async function fetchRunInputs(
@@ -60,17 +49,33 @@ export async function fetchRunInputs(
   run: string,
   signal: AbortSignal,
 ): Promise<FetchAnswer> {
-  const { server } = deps;
+  const {
+    server,
+    egress,
+    gitEgress = egress,
+    env,
+    pauseMs = 1000,
+    maxRepositoryMib = DEFAULT_REPOSITORY_MIB,
+  } = deps;
   const pin = await awaitServerResponse(server.pin(run));
   const known = await server.snapshot(run);
-  if (known !== undefined) return toFetchAnswer(pin, known);
+  if (known !== undefined) return toFetchAnswer(pin, known, known.notes?.omitted);
+  const { specs } = pin;
+  if (specs === undefined)
+    return refusedAnswer('InvalidConfiguration', `run ${run} is pinned without its specs`);
   const folder = await mkdtemp(join(tmpdir(), 'drover-fetch-'));
   try {
-    const { specs } = pin;
-    if (specs === undefined)
-      return refusedAnswer('InvalidConfiguration', `run ${run} is pinned without its specs`);
+    const settings = { egress, gitEgress, env, pauseMs, maxBytes: maxRepositoryMib * 1024 ** 2 };
     const reader = createAccountReader(deps.cluster, pin, signal);
-    return await fetchAll({ ...deps, pin, specs, reader, folder, signal });
+    return await fetchAll(server, {
+      ...settings,
+      pin,
+      specs,
+      reader,
+      folder,
+      signal,
+      earlier: await server.earlierRuns(run),
+    });
   } catch (error) {
     if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
     throw error;
@@ -79,121 +84,62 @@ export async function fetchRunInputs(
   }
 }
 
-function toFetchAnswer({ specs }: RunPin, snapshot: RunSnapshot, omitted?: string): FetchAnswer {
+const OTHER_ARCHIVE = 'an interrupted fetch has stored other files than the repository has now';
+
+function toFetchAnswer({ specs }: RunPin, snapshot: RunSnapshot, omitted: string | undefined): FetchAnswer {
   const { lineage, serial, commit } = snapshot;
-  const vcs = describeRunVcs(specs, snapshot);
-  return {
-    kind: 'fetched',
-    lineage,
-    serial,
-    ...(commit !== undefined && { commit }),
-    ...(vcs !== undefined && { vcs }),
-    ...(omitted !== undefined && { omitted }),
-  };
+  return { kind: 'fetched', lineage, serial, commit, vcs: describeRunVcs(specs, snapshot), omitted };
 }
 
-async function fetchAll(context: FetchContext): Promise<FetchAnswer> {
-  const { server, pin, specs, reader, folder } = context;
-  const { run, workdir, options } = pin;
+async function fetchAll(server: IacServer, context: SourceContext): Promise<FetchAnswer> {
+  const { pin, specs, reader, earlier } = context;
+  const { run } = pin;
   const source = selectSource(pin, specs);
-  const fetched = await fetchConfiguration(source, context);
-  const remote = await buildRemoteDataFiles(server, run, { remoteData: specs.remoteData, workdir });
-  const all = [...(await dropIgnoredFiles(fetched.entries)), ...remote];
-  const { entries, omitted } =
-    source.git === undefined
-      ? { entries: all, omitted: undefined }
-      : await fitRepository(all, { workdir, varFiles: options?.varFiles });
-  const archive = join(folder, 'archive.tar');
-  await packArchive(entries, { workdir, file: archive, overrideBackend: options?.overrideBackend });
+  const { entries, warnings, ...fetched } = await fetchSource(source, context);
+  const { leftOut } = throwIfRefusal(checkArchive(entries.map((entry) => ({ size: 0, ...entry }))));
+  if (leftOut.length > 0)
+    warnings.push(`left out state files and other files that an engine generates: ${formatPaths(leftOut)}`);
+  const root = await readRootModule(entries, pin);
+  const notes = { ...fetched.notes, stateFile: findStateFile(fetched.allPaths, root.folder) };
+  if (earlier === undefined || (specs.isPush === undefined && notes.newlyConverted !== undefined))
+    throwIfNotesMatter(notes);
+  const remote = await buildRemoteData(server, run, specs.remoteData, root);
+  const archive = join(context.folder, 'archive.tar');
+  await packArchive([...entries, ...remote.entries], archive);
   // Variables are never written to disk here, because they may be secrets.
-  const variables = await resolveRunVariables(
-    specs.workspace.variables ?? [],
-    specs.run.variables ?? [],
-    reader,
+  const own = [
+    ...(await resolveRunVariables(specs.workspace.variables ?? [], specs.run.variables ?? [], reader)),
     // A run with its own files, such as a local checkout, needs the same modules as its workspace.
-    await readModuleCredentials(source.git ?? specs.workspace.configuration.git, entries, reader),
-  );
+    ...(await readModuleCredentials(source.git ?? specs.workspace.configuration.git, entries, reader)),
+  ];
+  const variables = serializeVariables([
+    ...own,
+    ...listMaskedEntries(own, remote.outputs, earlier?.secrets ?? []),
+  ]);
   const { digest, isOurs } = await server.storeArchive(run, archive);
   const snapshot = await server.makeSnapshot(run, {
     archive: digest,
     variables: await server.storeVariables(run, variables),
+    notes: isOurs || source.git === undefined ? notes : { ...notes, unreadable: OTHER_ARCHIVE },
     // An earlier attempt may have stored a different archive, which this commit would not describe.
     ...(isOurs && fetched.revision),
   });
-  return toFetchAnswer(pin, snapshot, omitted);
+  return toFetchAnswer(pin, snapshot, warnings.join('; ') || undefined);
 }
 
-type Source = NonNullable<WorkspaceSpec['configuration']>;
-
-/** Only a plan-only run may supply its own configuration (T1.3). */
-function selectSource({ type }: RunPin, { workspace, run }: PinnedSpecs): Source {
-  if (run.configuration === undefined) return withCommit(workspace.configuration, run.vcs?.commit);
-  if (type === 'plan_only') return run.configuration;
+/** Release 0.2.0 ignores the notes, and with them the acknowledgments that they cause. */
+function throwIfNotesMatter({ omitted, converts, isOffBranch }: SourceNotes): void {
+  if ((omitted ?? converts) === undefined && isOffBranch !== true) return;
   throw new OperationRefused({
-    reason: 'InvalidConfiguration',
-    message: `a ${type} run uses its workspace's configuration; only a plan_only run may supply its own`,
+    reason: 'FetchFailed',
+    message:
+      'this commit may need an acknowledgment, which a drover-server or bridge of an earlier release would not ask for; upgrade both, then create a new run',
   });
-}
-
-function withCommit(source: Source, commit: string | undefined): Source {
-  if (commit === undefined) return source;
-  if (source.git !== undefined) return { git: { ...source.git, ref: commit } };
-  throw new OperationRefused({
-    reason: 'InvalidConfiguration',
-    message: `spec.vcs.commit is ${commit}, but the workspace's configuration does not come from git; create a run without spec.vcs`,
-  });
-}
-
-interface FetchedSource {
-  entries: SourceEntry[];
-  revision?: { commit: string; commitMessage: string };
-}
-
-async function fetchConfiguration(
-  { files, configMapRef, git, archive }: Source,
-  context: FetchContext,
-): Promise<FetchedSource> {
-  const { reader, folder, egress, signal, pauseMs = PAUSE_MS } = context;
-  if (files !== undefined)
-    return { entries: Object.entries(files).map(([path, text]) => createInMemoryFile(path, text)) };
-  if (configMapRef !== undefined) {
-    const found = await reader.configMap(configMapRef.name, 'which holds the configuration');
-    return { entries: [...found].map(([path, bytes]) => createInMemoryFile(path, bytes)) };
-  }
-  if (archive !== undefined) {
-    const [file, tree] = [join(folder, 'download'), join(folder, 'tree')];
-    await withFetchRetries(() => downloadArchive(archive, { egress, file, signal }), { pauseMs, signal });
-    await createPrivateFolder(tree);
-    throwIfRefusal(await unpackArchive(await decompressArchive(file), tree));
-    return { entries: await listSourceEntries(tree) };
-  }
-  if (git !== undefined) return fetchRepository(git, context);
-  throw new OperationRefused({
-    reason: 'InvalidConfiguration',
-    message: 'configuration must set one of files, configMapRef, git or archive',
-  });
-}
-
-async function fetchRepository(
-  git: NonNullable<Source['git']>,
-  context: FetchContext,
-): Promise<FetchedSource> {
-  const { reader, folder, egress, env, signal, pauseMs = PAUSE_MS } = context;
-  const source = { url: git.url, ref: git.ref, credentials: await readGitCredentials(git, reader) };
-  const { commit, message, tars } = await withFetchRetries(
-    async (attempt) => {
-      const own = join(folder, `git-${attempt}`);
-      await createPrivateFolder(own);
-      return fetchWithSubmodules(source, { egress, folder: own, env, signal });
-    },
-    { pauseMs, signal },
-  );
-  return { entries: await listTarEntries(tars), revision: { commit, commitMessage: message } };
 }
 
 /** A runner gets the credentials only if it may need them (T23.3). */
 async function readModuleCredentials(
-  git: Source['git'],
+  git: ConfigurationSpec['git'],
   entries: readonly SourceEntry[],
   reader: AccountReader,
 ): Promise<Variable[]> {

@@ -9,6 +9,7 @@ import { createSecretRedactor } from '../../../api/core/redact.js';
 import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
 import { parseGitUrl, type GitUrl } from '../../../api/terraform/git-url.js';
 import {
+  quoteForShell,
   toGitConfigEnvironment,
   writeHttpsLogin,
   writeSshCommand,
@@ -20,6 +21,7 @@ import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { explainGitError, knownHostName } from './git-errors.js';
 import { NotFetched } from './not-fetched.js';
 import { runProcess } from './run-process.js';
+import { openGitTunnel, type GitTunnel } from './git-tunnel.js';
 
 export interface GitRemote {
   url: string;
@@ -54,21 +56,78 @@ const SETTINGS: readonly GitSetting[] = Object.entries({
   'gc.auto': '0',
   'maintenance.auto': 'false',
   'tar.umask': '0022',
+  // With these, git streams large files, and its memory does not grow with the repository.
+  'fetch.unpackLimit': '1',
+  'core.bigFileThreshold': '16m',
+  'core.packedGitWindowSize': '16m',
+  'core.packedGitLimit': '64m',
 });
+
+export interface GitAccess {
+  url: GitUrl;
+  run: GitCommand;
+  /** Runs a command on the host of an SSH remote. */
+  overSsh: GitCommand;
+}
+
+/** How git reaches the host: directly at checked addresses, or through a tunnel. */
+type Route = { addresses: Addresses } | { tunnel: GitTunnel };
 
 /**
  * @throws Refused `EgressRefused`, `FetchFailed`
  * @throws NotFetched if the host cannot be resolved
  */
-export async function createGitCommand(remote: GitRemote, options: GitOptions): Promise<GitCommand> {
-  const { folder, env, signal } = options;
+export async function openGitAccess(
+  remote: GitRemote,
+  { egress, folder, env, signal }: GitOptions,
+): Promise<GitAccess> {
   const url = parseGitUrl(remote.url);
   if (url === undefined) throw egressRefusal(remote.url, 'git is used only over HTTPS and SSH');
-  const addresses = await resolveAddresses(url, options.egress);
+  const addresses = await resolveAddresses(url, egress);
   const home = join(folder, 'home');
   await createPrivateFolder(home);
+  const secrets = createSecretRedactor();
+  secrets.add(remote.credentials?.https?.password ?? '');
+  const run: GitCommand = async (args) => {
+    const route: Route =
+      addresses === undefined ? { tunnel: await openGitTunnel(url, egress) } : { addresses };
+    const tunnel = 'tunnel' in route ? route.tunnel : undefined;
+    try {
+      const transport = await configureTransport(url, remote, home, route);
+      const own = buildEnvironment(env, home, [
+        ...SETTINGS,
+        [`protocol.${url.protocol}.allow`, 'always'],
+        ...transport,
+      ]);
+      const { code, out, err } = await runProcess('git', args, { env: own, folder: home, signal });
+      if (code === 0) return out;
+      if (tunnel?.failure() !== undefined) throw toConnectionError(remote.url, tunnel.failure());
+      const { message: cause, isPermanent } = explainGitError(
+        url,
+        secrets.redact(err).replaceAll(`${home}/`, ''),
+      );
+      const message = `${remote.url}: git exited with code ${code}: ${cause}`;
+      throw isPermanent ? new OperationRefused({ reason: 'FetchFailed', message }) : new NotFetched(message);
+    } finally {
+      tunnel?.close();
+    }
+  };
+  const login = url.protocol === 'ssh' && url.user !== undefined ? `${url.user}@${url.host}` : url.host;
+  const toWord = (text: string): string => (/^[\w./~-]+$/.test(text) ? text : quoteForShell(text));
+  return {
+    url,
+    run,
+    overSsh: (words) => run(['ssh', '-p', String(url.port), '--', login, words.map(toWord).join(' ')]),
+  };
+}
+
+function buildEnvironment(
+  env: NodeJS.ProcessEnv,
+  home: string,
+  settings: readonly GitSetting[],
+): Record<string, string> {
   const certificates = env.GIT_SSL_CAINFO ?? env.SSL_CERT_FILE;
-  const own = {
+  return {
     PATH: env.PATH ?? '/usr/local/bin:/usr/bin:/bin',
     HOME: home,
     LC_ALL: 'C',
@@ -77,23 +136,7 @@ export async function createGitCommand(remote: GitRemote, options: GitOptions): 
     GIT_ATTR_NOSYSTEM: '1',
     GIT_TERMINAL_PROMPT: '0',
     ...(certificates !== undefined && { GIT_SSL_CAINFO: certificates }),
-    ...toGitConfigEnvironment([
-      ...SETTINGS,
-      [`protocol.${url.protocol}.allow`, 'always'],
-      ...(await configureTransport(url, remote, { home, addresses })),
-    ]),
-  };
-  const secrets = createSecretRedactor();
-  secrets.add(remote.credentials?.https?.password ?? '');
-  return async (args) => {
-    const { code, out, err } = await runProcess('git', args, { env: own, folder: home, signal });
-    if (code === 0) return out;
-    const { message: cause, isPermanent } = explainGitError(
-      url,
-      secrets.redact(err).replaceAll(`${home}/`, ''),
-    );
-    const message = `${remote.url}: git exited with code ${code}: ${cause}`;
-    throw isPermanent ? new OperationRefused({ reason: 'FetchFailed', message }) : new NotFetched(message);
+    ...toGitConfigEnvironment(settings),
   };
 }
 
@@ -102,16 +145,21 @@ type Addresses = Awaited<ReturnType<EgressPolicy['addresses']>>;
 const egressRefusal = (what: string, why: string): OperationRefused =>
   new OperationRefused({ reason: 'EgressRefused', message: `${what} is not allowed: ${why}` });
 
-async function resolveAddresses(url: GitUrl, egress: EgressPolicy): Promise<Addresses> {
+const toConnectionError = (what: string, error: unknown): Error =>
+  error instanceof EgressRefused
+    ? egressRefusal(what, error.message)
+    : new NotFetched(`${what}: ${errorMessage(error)}`);
+
+/** @returns undefined if the host is reached through the proxy, which checks each connection when it is opened */
+async function resolveAddresses(url: GitUrl, egress: EgressPolicy): Promise<Addresses | undefined> {
   const { host, port } = url;
   const shown = url.protocol === 'https' ? url.origin : `ssh://${host}:${port}`;
   const why = url.protocol === 'https' ? egress.refuse(new URL(url.origin)) : egress.refuseHost(host, port);
   if (why !== undefined) throw egressRefusal(shown, why);
   try {
-    return await egress.addresses(host, port);
+    return egress.isProxied(host, port) ? undefined : await egress.addresses(host, port);
   } catch (error) {
-    if (error instanceof EgressRefused) throw egressRefusal(shown, error.message);
-    throw new NotFetched(`${shown}: ${errorMessage(error)}`);
+    throw toConnectionError(shown, error);
   }
 }
 
@@ -119,15 +167,16 @@ async function resolveAddresses(url: GitUrl, egress: EgressPolicy): Promise<Addr
 async function configureTransport(
   url: GitUrl,
   { url: text, credentials: { https, ssh } = {} }: GitRemote,
-  { home, addresses }: { home: string; addresses: Addresses },
+  home: string,
+  route: Route,
 ): Promise<GitSetting[]> {
+  const addresses = 'tunnel' in route ? [{ address: '127.0.0.1', family: 4 }] : route.addresses;
   if (url.protocol === 'https') {
     const listed = addresses.map(({ address, family }) => (family === 6 ? `[${address}]` : address));
     const resolve: GitSetting = ['http.curloptResolve', `${url.host}:${url.port}:${listed.join(',')}`];
-    return [
-      ...(isIP(url.host) === 0 ? [resolve] : []),
-      ...(https === undefined ? [] : await writeHttpsLogin(home, url.origin, https)),
-    ];
+    const login = https === undefined ? [] : await writeHttpsLogin(home, url.origin, https);
+    if ('tunnel' in route) return [['http.proxy', `http://127.0.0.1:${route.tunnel.port}`], ...login];
+    return isIP(url.host) === 0 ? [resolve, ...login] : login;
   }
   if (ssh === undefined)
     throw new OperationRefused({
@@ -139,5 +188,11 @@ async function configureTransport(
   if (chosen === undefined) throw new NotFetched(`${url.host} has no address`);
   const pinned = [`HostName ${chosen.address}`, `HostKeyAlias ${knownHostName(url)}`];
   // The pattern is `*`, so that the pinned address applies however git spells the host.
-  return [['core.sshCommand', await writeSshCommand(home, '*', ssh, pinned)]];
+  const base = await writeSshCommand(home, '*', ssh, pinned);
+  // Of two ports on its command line, ssh takes the first.
+  const command = 'tunnel' in route ? `${base} -p ${route.tunnel.port}` : base;
+  return [
+    ['core.sshCommand', command],
+    ['alias.ssh', `!${command}`],
+  ];
 }

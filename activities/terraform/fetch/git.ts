@@ -3,9 +3,15 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
 import { cutText, printable } from '../../../api/core/text.js';
-import { MAX_COMMIT_MESSAGE } from '../../../api/terraform/schema/vcs.js';
+import { COMMIT_ID, MAX_COMMIT_MESSAGE } from '../../../api/terraform/schema/vcs.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
-import { createGitCommand, type GitCommand, type GitOptions, type GitRemote } from './git-command.js';
+import {
+  openGitAccess,
+  type GitAccess,
+  type GitCommand,
+  type GitOptions,
+  type GitRemote,
+} from './git-command.js';
 import { REDIRECTED } from './git-errors.js';
 
 export interface GitSource extends GitRemote {
@@ -15,7 +21,9 @@ export interface GitSource extends GitRemote {
 }
 
 /** An empty local repository with one remote. Its methods throw like {@link GitCommand}. */
-export interface GitRepository {
+export interface GitRepository extends Omit<GitAccess, 'run'>, Pick<GitRemote, 'credentials'> {
+  /** For temporary files. */
+  folder: string;
   git: GitCommand;
   fetch(options: readonly string[], refspecs: readonly string[]): Promise<void>;
   /** Returns the commit of a remote branch, or undefined if there is no such branch. */
@@ -29,7 +37,9 @@ export interface FetchedCommit {
   /** The subject, as one printable line. */
   message: string;
   tar: string;
-  git: GitCommand;
+  /** For a submodule, its directory in the configuration. */
+  path: string | undefined;
+  repository: GitRepository;
 }
 
 const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
@@ -37,15 +47,12 @@ const SHORT_COMMIT = /^[0-9a-f]{7,39}$/;
 const COMMIT_NOT_SERVED = /not our ref|unadvertised object/i;
 
 export async function openRepository(remote: GitRemote, options: GitOptions): Promise<GitRepository> {
-  const run = await createGitCommand(remote, options);
+  const { run, ...access } = await openGitAccess(remote, options);
   const folder = join(options.folder, 'repository');
   await run(['init', '--quiet', '--bare', '--template=', folder]);
-  // Override the repository's attributes, so that every file is exported unmodified.
+  // Without these two attributes, an export has the same files as a checkout.
   await mkdir(join(folder, 'info'), { recursive: true });
-  await writeFile(
-    join(folder, 'info', 'attributes'),
-    '* -export-ignore -export-subst -text -ident -filter\n',
-  );
+  await writeFile(join(folder, 'info', 'attributes'), '* -export-ignore -export-subst\n');
   const git: GitCommand = (args) => run([`--git-dir=${folder}`, ...args]);
   // Git and the URL parser must agree on the host.
   let url = remote.url.startsWith('https:') ? new URL(remote.url).href : remote.url;
@@ -60,6 +67,9 @@ export async function openRepository(remote: GitRemote, options: GitOptions): Pr
     }
   }
   return {
+    ...access,
+    credentials: remote.credentials,
+    folder: options.folder,
     git,
     async fetch(flags, refspecs) {
       await callRemote(['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...flags], refspecs);
@@ -70,7 +80,7 @@ export async function openRepository(remote: GitRemote, options: GitOptions): Pr
       return lines.map((line) => line.split('\t')).find(([, ref]) => ref === name)?.[0];
     },
     async exportCommit(commit, prefix) {
-      const tar = join(options.folder, 'commit.tar');
+      const tar = join(options.folder, `${commit}.tar`);
       const flags = prefix === undefined ? [] : [`--prefix=${prefix}/`];
       await git(['archive', '--format=tar', ...flags, `--output=${tar}`, commit]);
       return tar;
@@ -96,11 +106,25 @@ export async function fetchCommit(source: GitSource, options: GitOptions): Promi
     });
   const subject = await git(['log', '-1', '--format=%s', commit, '--']);
   const message = cutText(printable(subject), MAX_COMMIT_MESSAGE - 1, '…');
-  return { commit, message, tar: await repository.exportCommit(commit, source.path), git };
+  return {
+    commit,
+    message,
+    tar: await repository.exportCommit(commit, source.path),
+    path: source.path,
+    repository,
+  };
 }
 
-/** Fetches only the commit if possible, and otherwise all branches and tags. @returns the commit's local name */
-async function fetchRef(repository: GitRepository, ref: string): Promise<string> {
+/**
+ * Fetches only the commit if possible, and otherwise all branches and tags. Git alone would prefer a tag to a branch of
+ * the same name (T23.9).
+ *
+ * @returns the commit's local name
+ */
+async function fetchRef(repository: GitRepository, name: string): Promise<string> {
+  const isBranch =
+    !COMMIT_ID.test(name) && !name.startsWith('refs/') && (await repository.findBranch(name)) !== undefined;
+  const ref = isBranch ? `refs/heads/${name}` : name;
   if (!SHORT_COMMIT.test(ref)) {
     try {
       await repository.fetch(['--depth=1'], [`+${ref}:refs/fetched`]);

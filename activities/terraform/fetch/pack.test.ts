@@ -12,5 +12,5 @@ it.skipIf(!existsSync('/dev/full')).each([
   ['symlinks', { kind: 'symlink', target: 'a' }],
 ])('reports a full disk, without an uncaught error, while %s wait to be written', async (_, entry) => {
   const entries = [{ ...fileOf(() => bytes), path: 'a' }, ...['b', 'c'].map((path) => ({ ...entry, path }))];
-  await expect(packArchive(entries, { workdir: '', file: '/dev/full' })).rejects.toThrow('ENOSPC');
+  await expect(packArchive(entries, '/dev/full')).rejects.toThrow('ENOSPC');
 });

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import { mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
-import { isConfigFile } from '../../../api/terraform/config-scan.js';
+import { isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
 import { IGNORE_FILE } from '../../../api/terraform/terraformignore.js';
 import type { SourceEntry } from './source.js';
 
@@ -16,11 +16,13 @@ export interface RootModule {
 }
 
 /** Files that also count in the directories above the workdir. */
-const INHERITED_FILES = ['.terraform-version', '.opentofu-version', IGNORE_FILE];
+const INHERITED_FILES = ['.terraform-version', '.opentofu-version', '.gitattributes', IGNORE_FILE];
 
 /** A string that starts with `./`, `../` or a `path` variable, up to its end or its first computed part. */
 const RELATIVE_PATH =
   /(?<source>\bsource"?[ \t]*[=:][ \t]*)?"(?:\$\{path\.(?<base>module|root|cwd)\}\/|(?=\.\.?[/"]))(?<path>[^"\n$%*?]*)(?<end>"?)/g;
+/** A path that goes up from a computed directory, as in `format("%s/../x", path.module)` or `"${local.here}/../x"`. */
+const COMPUTED_BASE = /(?:%[sv]|(?<!\$\{path\.(?:module|root|cwd))\})\/(?<path>\.\.[^"\n$%*?]*)(?<end>"?)/g;
 const SOURCE = /\bsource"?\s*[=:]\s*"([^"\n]*)/g;
 const LOCAL_OR_PROVIDER = /^(\.\.?(\/.*)?|(registry\.[a-z.]+\/)?[\w-]+\/[\w-]+)$/;
 
@@ -57,7 +59,10 @@ export async function findUsedPaths(
   // The loop also visits the modules that it adds.
   const modules = new Set([root]);
   for (const module of modules) {
-    for (const { groups = {} } of (await readConfiguration(module)).matchAll(RELATIVE_PATH)) {
+    const text = (await readConfiguration(module)).map((file) => file.text).join('\n');
+    for (const { groups: { path = '', end } = {} } of text.matchAll(COMPUTED_BASE))
+      used.push(...[module, root].map((from) => joinInside(from, end === '' ? parentOf(path) : path)));
+    for (const { groups = {} } of text.matchAll(RELATIVE_PATH)) {
       const { source, base, path = '', end } = groups;
       const from = source !== undefined || base === 'module' ? module : root;
       const found = joinInside(from, end === '' ? parentOf(path) : path);
@@ -68,20 +73,27 @@ export async function findUsedPaths(
   return addLinkTargets(new Set(used.filter((path) => path !== undefined)), links);
 }
 
-/** Returns a function that reads all configuration files of a directory as one text. */
-function createModuleReader(
+/** Returns the used paths without the directories above the workdir, which merely lead to other paths. */
+export async function findNamedPaths(entries: readonly SourceEntry[], root: RootModule): Promise<string[]> {
+  const above = new Set(listAncestors(root.workdir));
+  return (await findUsedPaths(entries, root)).filter((path) => !above.has(path));
+}
+
+/** Returns a function that reads the configuration files of a directory. */
+export function createModuleReader(
   entries: readonly SourceEntry[],
   links: ReadonlyMap<string, string>,
-): (folder: string) => Promise<string> {
+): (folder: string) => Promise<ConfigFile[]> {
   const byPath = new Map(entries.map((entry) => [entry.path, entry]));
   const configFiles = entries.filter(({ path }) => isConfigFile(posix.basename(path)));
   return async (folder) => {
-    const texts: string[] = [];
+    const files: ConfigFile[] = [];
     for (const { path } of configFiles.filter((entry) => parentOf(entry.path) === folder)) {
       const entry = byPath.get(resolveSymlink(path, links) ?? path);
-      if (entry?.kind === 'file') texts.push(await entry.content.text());
+      if (entry?.kind === 'file')
+        files.push({ name: posix.basename(path), text: await entry.content.text() });
     }
-    return texts.join('\n');
+    return files;
   };
 }
 

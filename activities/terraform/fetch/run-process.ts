@@ -4,7 +4,7 @@ import { NotFetched } from './not-fetched.js';
 
 /** Only the end of the error output is kept. */
 const MAX_ERROR_LENGTH = 16_000;
-const MAX_OUTPUT_BYTES = 16 * 1024 ** 2;
+const MAX_OUTPUT_BYTES = 64 * 1024 ** 2;
 
 /** Runs a process to completion. Aborting the signal kills its whole process group. */
 export async function runProcess(

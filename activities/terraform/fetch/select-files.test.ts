@@ -7,7 +7,7 @@ const files = (texts: Record<string, string>): SourceEntry[] =>
   Object.entries(texts).map(([path, text]) => createInMemoryFile(path, text));
 const link = (path: string, target: string): SourceEntry => ({ path, kind: 'symlink', target });
 const many = (folder: string, count: number): SourceEntry[] =>
-  Array.from({ length: count }, (_, index) => createInMemoryFile(`${folder}${index}.txt`, ''));
+  Array.from({ length: count }, (_, index) => createInMemoryFile(`${folder}${index}.txt`, 'x'));
 const workdir = 'envs/prod';
 
 it('finds modules, files, var-files and link targets, through other modules [T23.5] [T24.3]', async () => {
@@ -38,7 +38,7 @@ it('finds modules, files, var-files and link targets, through other modules [T23
 
 it('keeps a repository whole if it fits [T23.5]', async () => {
   const entries = [...files({ 'envs/prod/main.tf': '' }), ...many('web/', 9999)];
-  expect(await fitRepository(entries, { workdir })).toEqual({ entries });
+  expect(await fitRepository(entries, { workdir }, 10_000)).toEqual({ entries });
 });
 
 it('drops the largest unused directory, but no used one even if it is larger [T23.5]', async () => {
@@ -47,14 +47,14 @@ it('drops the largest unused directory, but no used one even if it is larger [T2
     '.terraform-version': '',
   });
   const kept = [...main, ...many('site/', 7000), ...many('docs/', 10)];
-  const { entries, omitted } = await fitRepository([...kept, ...many('', 4000)], { workdir });
+  const { entries, omitted } = await fitRepository([...kept, ...many('', 4000)], { workdir }, 10_000);
   expect(entries.map(({ path }) => path)).toEqual(kept.map(({ path }) => path));
-  expect(omitted).toMatch(/^left out 4000 files .*: "\.\/\*"; .*\.terraformignore$/);
+  expect(omitted).toMatch(/^left out "\.\/\*", .*\.terraformignore/);
 });
 
 it('fails if the used files do not fit [T23.5]', async () => {
-  await expect(fitRepository(many('envs/prod/', 10_001), { workdir })).rejects.toThrow(
-    /10001 files.*\.terraformignore/,
+  await expect(fitRepository(many('envs/prod/', 10_001), { workdir }, 10_000)).rejects.toThrow(
+    /10001 bytes.*\.terraformignore/,
   );
 });
 

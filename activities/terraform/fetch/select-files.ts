@@ -1,12 +1,10 @@
 /** Selects the files of a source that a run gets (T23.4, T23.5). */
 import { cutText } from '../../../api/core/text.js';
 import { mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
-import { MAX_ARCHIVE_BYTES, MAX_ARCHIVE_ENTRIES } from '../../../api/terraform/bounds.js';
 import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/terraformignore.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
-import { findUsedPaths, isWithin, listAncestors, parentOf, type RootModule } from './references.js';
-import type { SourceEntry } from './source.js';
-import { BLOCK_BYTES } from './tar-entries.js';
+import { findNamedPaths, isWithin, listAncestors, parentOf, type RootModule } from './references.js';
+import { createUnreadableEntry, type SourceEntry } from './source.js';
 
 export interface SelectedFiles {
   entries: SourceEntry[];
@@ -24,97 +22,72 @@ export async function dropIgnoredFiles(entries: readonly SourceEntry[]): Promise
   return entries.filter(({ path }) => !isIgnored(path));
 }
 
-/**
- * Keeps as much of a repository as fits an archive, because a configuration can compute the path of any file.
- *
- * @throws Refused `TooLarge` if the files that the configuration uses do not fit
- */
-export async function fitRepository(all: readonly SourceEntry[], root: RootModule): Promise<SelectedFiles> {
-  const stray = new Set(listStrayLinks(all, root.workdir));
-  const entries = all.filter(({ path }) => !stray.has(path));
-  const groups = shareOfLimit(measure(entries)) <= 1 ? [] : await selectGroupsToDrop(entries, root);
-  const dropped = new Set(groups.flatMap((group) => group.entries));
-  const notes = [
-    ...describeOmitted([...stray], 'links that point outside the repository or form a loop'),
-    ...describeOmitted(
-      groups.map(({ name }) => name),
-      `${dropped.size} files that the configuration does not refer to, because the repository exceeds ${LIMITS}`,
+export function formatPaths(paths: readonly string[]): string {
+  const named = paths.slice(0, MAX_NAMED).map((path) => JSON.stringify(cutText(path, 60, '…')));
+  return `${named.join(', ')}${paths.length > MAX_NAMED ? ` and ${paths.length - MAX_NAMED} more` : ''}`;
+}
+
+/** Such a link inside the workdir stays, and fails the run. */
+export function disableStrayLinks(
+  all: readonly SourceEntry[],
+  workdir: string,
+): { entries: SourceEntry[]; warning?: string } {
+  const links = mapSymlinks(all);
+  const stray = new Set(
+    [...links.keys()].filter(
+      (link) =>
+        !isWithin(link, workdir) && !isWithin(workdir, link) && resolveSymlink(link, links) === undefined,
     ),
-  ];
-  return {
-    entries: entries.filter((entry) => !dropped.has(entry)),
-    ...(notes.length > 0 && {
-      omitted: `${notes.join('; ')}; to choose what is left out, use ${IGNORE_FILE}`,
-    }),
-  };
-}
-
-const LIMITS = `${MAX_ARCHIVE_ENTRIES} files or ${MAX_ARCHIVE_BYTES / 1024 ** 2} MiB`;
-
-function describeOmitted(names: readonly string[], what: string): string[] {
-  if (names.length === 0) return [];
-  const named = names.slice(0, MAX_NAMED).map((name) => JSON.stringify(cutText(name, 60, '…')));
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
-  return [`left out ${what}: ${named.join(', ')}${more}`];
-}
-
-/** Such a link inside the workdir stays, and fails the run, because the engine might have read it. */
-function listStrayLinks(entries: readonly SourceEntry[], workdir: string): string[] {
-  const links = mapSymlinks(entries);
-  return [...links.keys()].filter(
-    (link) =>
-      !isWithin(link, workdir) && !isWithin(workdir, link) && resolveSymlink(link, links) === undefined,
   );
-}
-
-interface Size {
-  files: number;
-  /** In the archive. */
-  bytes: number;
-}
-
-function measure(entries: readonly SourceEntry[]): Size {
-  const blocksOf = (entry: SourceEntry): number => {
-    const [name, size] = entry.kind === 'file' ? [entry.path, entry.size] : [entry.path + entry.target, 0];
-    // A name that is long or not ASCII needs an extended header.
-    const extended = /^[ -~]{0,100}$/.test(name) ? 0 : 2 + Math.ceil(Buffer.byteLength(name) / BLOCK_BYTES);
-    return 1 + extended + Math.ceil(size / BLOCK_BYTES);
-  };
+  if (stray.size === 0) return { entries: [...all] };
   return {
-    files: entries.length,
-    bytes: entries.reduce((sum, each) => sum + blocksOf(each), 0) * BLOCK_BYTES,
+    entries: all.map((entry) => (stray.has(entry.path) ? createUnreadableEntry(entry.path) : entry)),
+    warning: `links that point outside the repository or form a loop cannot be read: ${formatPaths([...stray])}`,
   };
 }
 
-/** Two empty blocks end an archive. */
-const shareOfLimit = ({ files, bytes }: Size): number =>
-  Math.max(files / MAX_ARCHIVE_ENTRIES, bytes / (MAX_ARCHIVE_BYTES - 2 * BLOCK_BYTES));
+const measure = (entries: readonly SourceEntry[]): number =>
+  entries.reduce((sum, entry) => sum + (entry.kind === 'file' ? entry.size : 0), 0);
 
 interface Group {
   name: string;
   entries: SourceEntry[];
 }
 
-/** Drops the largest unused directories first. A directory is dropped whole, so that `fileset` never sees half of it. */
-async function selectGroupsToDrop(entries: readonly SourceEntry[], root: RootModule): Promise<Group[]> {
-  const above = new Set(listAncestors(root.workdir));
-  const used = (await findUsedPaths(entries, root)).filter((path) => !above.has(path));
-  const groups = groupUnusedEntries(entries, used)
+/**
+ * Keeps the whole repository if it fits, because a configuration can compute the path of any file. Otherwise it drops
+ * the largest unused directories, each as a whole.
+ *
+ * @throws Refused `TooLarge` if the files that the configuration names do not fit
+ */
+export async function fitRepository(
+  entries: SourceEntry[],
+  root: RootModule,
+  maxBytes: number,
+): Promise<SelectedFiles> {
+  let bytes = measure(entries);
+  if (bytes <= maxBytes) return { entries };
+  const unused = groupUnusedEntries(entries, await findNamedPaths(entries, root))
     .map((group) => ({ ...group, size: measure(group.entries) }))
-    .sort((one, other) => shareOfLimit(other.size) - shareOfLimit(one.size));
-  const left = measure(entries);
-  const dropped: Group[] = [];
-  for (const group of groups) {
-    if (shareOfLimit(left) <= 1) break;
-    dropped.push(group);
-    left.files -= group.size.files;
-    left.bytes -= group.size.bytes;
+    .sort((one, other) => other.size - one.size);
+  const groups: Group[] = [];
+  for (const group of unused) {
+    if (bytes <= maxBytes) break;
+    groups.push(group);
+    bytes -= group.size;
   }
-  if (shareOfLimit(left) <= 1) return dropped;
-  throw new OperationRefused({
-    reason: 'TooLarge',
-    message: `the workdir and the paths that it refers to have ${left.files} files and ${left.bytes} bytes; the limit is ${LIMITS}; list the files that the engine does not need in ${IGNORE_FILE}`,
-  });
+  const limit = `${maxBytes / 1024 ** 2} MiB`;
+  const fix = `list the files that the engine does not need in ${IGNORE_FILE}, or raise the worker's --iac-max-repository-mib`;
+  if (bytes > maxBytes)
+    throw new OperationRefused({
+      reason: 'TooLarge',
+      message: `the workdir and the paths that it refers to have ${bytes} bytes; the limit is ${limit}; ${fix}`,
+    });
+  const dropped = new Set(groups.flatMap((group) => group.entries));
+  return {
+    entries: entries.filter((entry) => !dropped.has(entry)),
+    omitted: `left out ${formatPaths(groups.map(({ name }) => name))}, because the repository exceeds ${limit}; ${fix}`,
+  };
 }
 
 /** Groups entries by their topmost directory that contains nothing used. Other loose files form one group per directory. */

@@ -8,21 +8,18 @@ import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
 import { parseGitUrl, webOrigin } from '../../../api/terraform/git-url.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
-import type { GitOptions } from './git-command.js';
+import type { GitCommand, GitOptions } from './git-command.js';
 import { fetchCommit, type FetchedCommit, type GitSource } from './git.js';
 import { NotFetched } from './not-fetched.js';
 
 /**
  * Fetches a commit and, recursively, its submodules. Only the repository's own host receives the credentials.
  *
- * @returns one tar file for each repository, with paths from the root of the configuration
+ * @returns the repository's own commit first. The paths in each tar file start at the root of the configuration.
  * @throws Refused `EgressRefused`, `FetchFailed`, `TooLarge`
  * @throws NotFetched if a retry may help
  */
-export async function fetchWithSubmodules(
-  source: GitSource,
-  options: GitOptions,
-): Promise<{ commit: string; message: string; tars: string[] }> {
+export async function fetchWithSubmodules(source: GitSource, options: GitOptions): Promise<FetchedCommit[]> {
   const sources = [source];
   const fetched: FetchedCommit[] = [];
   // The loop also visits the sources that it appends.
@@ -43,8 +40,7 @@ export async function fetchWithSubmodules(
         message: `${source.url} has more than ${MAX_SUBMODULES} submodules; ${HOW_TO_SKIP}`,
       });
   }
-  const { commit, message } = fetched[0]!;
-  return { commit, message, tars: fetched.map(({ tar }) => tar) };
+  return fetched;
 }
 
 /** A password is also bound to the port, because another server on the same host would learn it. */
@@ -65,13 +61,16 @@ const refuse = (path: string, cause: string, reason = 'FetchFailed'): OperationR
   new OperationRefused({ reason, message: `submodule ${path}: ${cause}; ${HOW_TO_SKIP}` });
 
 /** Lists the submodules that `git submodule update --init` would check out. */
-async function listSubmodules(parent: GitSource, { commit, git }: FetchedCommit): Promise<GitSource[]> {
+async function listSubmodules(
+  parent: GitSource,
+  { commit, repository: { git } }: FetchedCommit,
+): Promise<GitSource[]> {
   const links = (await git(['ls-tree', '-r', '-d', '-z', commit])).split('\0').flatMap((line) => {
     const [, ref, path] = /^160000 commit (\w+)\t(.+)$/s.exec(line) ?? [];
     return ref === undefined || path === undefined ? [] : [{ ref, path }];
   });
   if (links.length === 0) return [];
-  const declared = await readGitmodules({ commit, git });
+  const declared = await readGitmodules(commit, git);
   return links.flatMap(({ ref, path: own }) => {
     const path = parent.path === undefined ? own : `${parent.path}/${own}`;
     const { url, update } = declared.find((each) => each.path === own) ?? {};
@@ -91,10 +90,7 @@ async function listSubmodules(parent: GitSource, { commit, git }: FetchedCommit)
 
 type SubmoduleSettings = Partial<Record<string, string>>;
 
-async function readGitmodules({
-  commit,
-  git,
-}: Pick<FetchedCommit, 'commit' | 'git'>): Promise<SubmoduleSettings[]> {
+async function readGitmodules(commit: string, git: GitCommand): Promise<SubmoduleSettings[]> {
   if ((await git(['ls-tree', commit, '.gitmodules'])) === '') return [];
   const listed = await git(['config', '--no-includes', '-z', '--list', `--blob=${commit}:.gitmodules`]);
   const byName = new Map<string, SubmoduleSettings>();

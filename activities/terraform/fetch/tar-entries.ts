@@ -6,10 +6,9 @@ import { pipeline } from 'node:stream/promises';
 import { extract, type Header } from 'tar-stream';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import { createInMemoryFile, type SourceEntry } from './source.js';
+import { MAX_REPOSITORY_FILES } from '../../../api/terraform/bounds.js';
 
-export const BLOCK_BYTES = 512;
-/** Bounds the memory of the list. */
-const MAX_REPOSITORY_FILES = 200_000;
+const BLOCK_BYTES = 512;
 
 /**
  * Lists the files and symbolic links of tar files that `git archive` wrote.

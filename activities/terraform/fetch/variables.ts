@@ -5,26 +5,61 @@ import type { VariableSpec } from '../../../api/terraform/schema/common.js';
 import { validateVariableName } from '../../../api/terraform/variables.js';
 import { OperationRefused } from '../../../components/terraform/runner/refused.js';
 import type { AccountReader } from './account.js';
+import { collectSecretValues, toMaskedEntries } from '../../../api/terraform/sensitive-values.js';
+import type { OutputTexts } from '../../../api/terraform/state-outputs.js';
 
 /**
  * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and
  * key.
  *
- * @param more entries to store with the variables
- * @returns a JSON array
- * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`, `TooLarge`
+ * @throws Refused `InvalidVariable`, `SecretNotFound`, `ConfigMapNotFound`, `Forbidden`
  */
 export async function resolveRunVariables(
   workspace: readonly VariableSpec[],
   run: readonly VariableSpec[],
   reader: AccountReader,
-  more: readonly Variable[] = [],
-): Promise<Buffer> {
+): Promise<Variable[]> {
   const chosen = new Map([...workspace, ...run].map((spec) => [nameOf(spec), spec]));
   const variables: Variable[] = [];
   for (const [, spec] of [...chosen].sort(([a], [b]) => (a < b ? -1 : 1)))
     variables.push(await resolveVariable(spec, reader));
-  const bytes = Buffer.from(JSON.stringify([...variables, ...more]));
+  return variables;
+}
+
+/**
+ * Lists the secrets of a run that are not among its variables. A former secret that the run now gets as an ordinary
+ * value is none any more.
+ */
+export function listMaskedEntries(
+  variables: readonly Variable[],
+  remote: readonly OutputTexts[],
+  former: readonly string[],
+): Variable[] {
+  const outputs = toMaskedEntries(
+    'remote',
+    remote.flatMap(({ sensitive }) => sensitive),
+  );
+  const all = [
+    ...variables,
+    ...outputs,
+    ...toMaskedEntries(
+      'remote',
+      remote.flatMap(({ plain }) => plain),
+    ),
+  ];
+  const current = new Set(collectSecretValues(all.map((variable) => ({ ...variable, sensitive: true }))));
+  return [
+    ...outputs,
+    ...toMaskedEntries(
+      'former',
+      former.filter((text) => !current.has(text)),
+    ),
+  ];
+}
+
+/** @throws Refused `TooLarge` */
+export function serializeVariables(variables: readonly Variable[]): Buffer {
+  const bytes = Buffer.from(JSON.stringify(variables));
   if (bytes.length > MAX_VARIABLES_BYTES)
     throw new OperationRefused({
       reason: 'TooLarge',

@@ -4,7 +4,7 @@ import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { createSecretRedactor } from '../../../api/core/redact.js';
 import { cutText } from '../../../api/core/text.js';
-import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
+import type { PinnedTarget, RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
 import { checkHeaderName } from '../../core/header-names.js';
 import { larkCode } from '../../core/messaging/lark.js';
@@ -19,14 +19,12 @@ import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-fact
 import { buildLarkBody } from './lark-card.js';
 import { buildServiceMessage, MESSAGING_SERVICES } from './service-message.js';
 import { validateNotificationEvent } from './validate-event.js';
-import { readRunFacts } from '../run-facts.js';
+import { readRunFacts, toRunFacts } from '../run-facts.js';
+import { sendEventMail } from './email.js';
+import { describeExchange, type DeliveryResult } from './exchange.js';
 
 type Delivery = Parameters<TfMainActivities['tfDeliver']>[0];
 type Redactor = ReturnType<typeof createSecretRedactor>;
-
-type AttemptResult =
-  | { kind: 'success'; status: number }
-  | { kind: 'again' | 'failed'; message: string; status?: number };
 
 const MAX_MESSAGE = 1000;
 /** The receiver wants no more deliveries. */
@@ -38,18 +36,24 @@ const isPermanentLarkCode = (code: number | undefined): boolean =>
 /** Makes one delivery attempt. Throws if a retry may help. */
 export async function deliverNotification(deps: TaskDeps, delivery: Delivery): Promise<DeliveryAnswer> {
   const { server, consoleUrl } = deps;
-  const pin = await server.pin(delivery.run);
+  const notice = await findNotice(server, delivery);
+  const pin = notice ?? (await server.pin(delivery.run));
   const target = pin.notifications?.find((each) => pinnedName(pin, each) === delivery.target);
   if (target === undefined)
     return { status: 'failed', errorMessage: `the run has no target ${JSON.stringify(delivery.target)}` };
-  const apply = await server.apply(delivery.run);
+  const apply = notice === undefined ? await server.apply(delivery.run) : undefined;
   const refusal = validateNotificationEvent(delivery, target, apply);
   if (refusal !== undefined) return { status: 'failed', errorMessage: refusal };
-  const facts = buildEventFacts(delivery, await readRunFacts(server, pin, consoleUrl), apply);
-  const result = await attempt(deps, target, facts);
+  const run =
+    notice === undefined ? await readRunFacts(server, pin, consoleUrl) : toRunFacts(notice, consoleUrl);
+  const facts = buildEventFacts(delivery, run, apply);
+  const result = await (target.email === undefined
+    ? postEvent(deps, target, facts)
+    : sendEventMail(deps, target, target.email, facts));
+  const attempts = Math.max(delivery.attempt, Context.current().info.attempt);
+  await logAttempt(server, { ...delivery, attempt: attempts }, result);
   if (result.kind === 'success') return { status: 'success', responseStatusCode: result.status };
   const { message, status } = result;
-  const attempts = Math.max(delivery.attempt, Context.current().info.attempt);
   if (result.kind === 'again' && attempts <= target.retryCount)
     throw ApplicationFailure.create({
       message,
@@ -63,11 +67,47 @@ export async function deliverNotification(deps: TaskDeps, delivery: Delivery): P
   };
 }
 
-async function attempt(
+/** Returns what was known in the queue, for the events that a run sends from there. */
+async function findNotice(
+  server: TaskDeps['server'],
+  { run, event, target }: Delivery,
+): Promise<RunPin | undefined> {
+  const mayBeQueued =
+    event === 'task_created' ||
+    ((event === 'task_cancelled' || event === 'task_failed') && (await server.findPin(run)) === undefined);
+  const notice = mayBeQueued ? await server.notice(run) : undefined;
+  const known = notice?.notifications?.find((each) => pinnedName(notice, each) === target);
+  return known?.enabled === true && known.events.includes(event) ? notice : undefined;
+}
+
+/** A retry would send the event again, so a failure is only logged. */
+async function logAttempt(
+  server: TaskDeps['server'],
+  { run, target, event, attempt }: Delivery,
+  result: DeliveryResult,
+): Promise<void> {
+  const { request, response } = result;
+  const error = result.kind === 'success' ? undefined : result.message;
+  try {
+    await server.recordDelivery(run, {
+      at: new Date().toISOString(),
+      target,
+      event,
+      attempt,
+      request,
+      response,
+      error,
+    });
+  } catch (cause) {
+    Context.current().log.warn('the attempt is missing from the delivery log', { run, target, error: cause });
+  }
+}
+
+async function postEvent(
   { secrets, outgoing }: TaskDeps,
   target: PinnedTarget,
   facts: EventFacts,
-): Promise<AttemptResult> {
+): Promise<DeliveryResult> {
   const signal = Context.current().cancellationSignal;
   const redactor = createSecretRedactor();
   const url = await resolveTargetUrl(target, secrets, redactor, signal);
@@ -93,15 +133,16 @@ async function attempt(
   if (!(headers instanceof Map)) return { kind: 'failed', message: headers.message };
   headers.set('content-type', 'application/json; charset=utf-8');
   headers.set('user-agent', 'drover');
-  const answer = await postToService(
-    { ...request, headers, timeoutMs: target.timeoutSeconds * 1000 },
-    outgoing,
-    {
-      signal,
-      redact: redactor.redact,
-    },
-  );
-  return classifyResponse(answer, service);
+  // A receiver may echo the request.
+  for (const value of [
+    ...Object.values(target.customHeaders ?? {}),
+    ...listWebhookSecrets(url),
+    headers.get('x-iac-signature') ?? '',
+  ])
+    redactor.add(value);
+  const sent = { ...request, headers, timeoutMs: target.timeoutSeconds * 1000 };
+  const answer = await postToService(sent, outgoing, { signal, redact: redactor.redact });
+  return { ...classifyResponse(answer, service), ...describeExchange(sent, answer, redactor.redact) };
 }
 
 function buildRequest(
@@ -116,7 +157,7 @@ function buildRequest(
   return buildServiceRequest(service, url, buildServiceMessage(service, facts, now), secret);
 }
 
-function classifyResponse(answer: ServicePostResult, service: MessagingService | undefined): AttemptResult {
+function classifyResponse(answer: ServicePostResult, service: MessagingService | undefined): DeliveryResult {
   switch (answer.kind) {
     case 'refused':
       return { kind: 'failed', message: `${answer.reason}: ${answer.message}` };

@@ -4,6 +4,7 @@ import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import {
   type MessagingService,
   type ServiceMessage,
+  escapeForSlack,
   withoutMentions,
 } from '../../core/messaging/requests.js';
 import type { EventFacts } from './event-facts.js';
@@ -14,9 +15,13 @@ export const MESSAGING_SERVICES = {
   lark_robot: 'Lark',
   wecom_robot: 'WeCom',
   dingtalk_robot: 'DingTalk',
+  slack: 'Slack',
+  email: undefined,
   teams: 'Teams',
   pagerduty: 'PagerDuty',
 } as const satisfies Record<PinnedTarget['notificationType'], MessagingService | undefined>;
+
+const ESCAPES: Record<string, (text: string) => string> = { Slack: escapeForSlack, WeCom: withoutMentions };
 
 const SEVERITIES: Partial<Record<RunEvent, ServiceMessage['severity']>> = {
   attention_required: 'critical',
@@ -26,15 +31,15 @@ const SEVERITIES: Partial<Record<RunEvent, ServiceMessage['severity']>> = {
 };
 
 export function buildServiceMessage(
-  service: MessagingService,
+  service: MessagingService | 'Email',
   facts: EventFacts,
   time: Date,
 ): ServiceMessage {
   const { event, about = '', pin, links } = facts;
   const subject = `${event}: ${pin.workspaceName}`;
-  // These two have no field for a subject.
+  // These have no field for a subject.
   const lines = [
-    ...(service === 'WeCom' || service === 'DingTalk' ? [subject] : []),
+    ...(['Slack', 'WeCom', 'DingTalk'].includes(service) ? [subject] : []),
     // Before the description, which is shortened from the end to fit the service's limit.
     ...(links === undefined ? [] : [links.run]),
     ...describeEvent(facts),
@@ -42,7 +47,7 @@ export function buildServiceMessage(
   const text = lines.join('\n');
   return {
     subject,
-    text: service === 'WeCom' ? withoutMentions(text) : text,
+    text: ESCAPES[service]?.(text) ?? text,
     time,
     key: `${pin.run}/${event}/${about}`,
     source: `${pin.namespace}/${pin.workspaceName}`,

@@ -39,7 +39,7 @@ export async function pingTask(
   const answer = await postToService(
     {
       url: new URL(endpointUrl),
-      headers: buildTaskHeaders(body, key?.text),
+      headers: buildTaskHeaders(body, key?.text, live.spec.payloadFormat),
       body,
       timeoutMs: PING_TIMEOUT_MS,
     },

@@ -65,8 +65,31 @@ export function buildTaskRequestBody(
     workspace_terraform_version: engineVersion,
     workspace_execution_mode: pin.executionMode,
     timeout_seconds: task.timeoutSeconds,
+    ...(task.payloadFormat === 'iac_platform' && platformFields(request, { pin, engineVersion }, createdAt)),
   });
 }
+
+const platformFields = (
+  { planJsonUrl, resourceChangesUrl }: TaskRequestFacts,
+  { pin, engineVersion }: Pick<RunFacts, 'pin' | 'engineVersion'>,
+  createdAt: string | undefined,
+): Record<string, unknown> => ({
+  task: {
+    id: pin.run,
+    type: pin.type,
+    status: 'running',
+    created_by: pin.about?.requester ?? null,
+    created_at: createdAt,
+  },
+  workspace: {
+    id: pin.workspace,
+    name: pin.workspaceName,
+    terraform_version: engineVersion,
+    execution_mode: pin.executionMode,
+  },
+  plan_data_url: planJsonUrl,
+  resource_changes_url: resourceChangesUrl,
+});
 
 /** The fields that are present only after a plan exists. */
 function planFields(

@@ -48,7 +48,7 @@ export async function sendTask(
   const answer = await postToService(
     {
       url: new URL(task.endpointUrl),
-      headers: buildTaskHeaders(body, key?.text),
+      headers: buildTaskHeaders(body, key?.text, task.payloadFormat),
       body,
       timeoutMs: ACKNOWLEDGE_TIMEOUT_MS,
     },
@@ -95,9 +95,20 @@ export const readTaskSigningKey = async (
       });
 
 /** The signature header is omitted if there is no key. */
-export const buildTaskHeaders = (body: string, key: string | undefined): Map<string, string> =>
+export const buildTaskHeaders = (
+  body: string,
+  key: string | undefined,
+  format?: PinnedRunTask['payloadFormat'],
+): Map<string, string> =>
   new Map([
     ['content-type', 'application/json'],
     ['user-agent', 'drover'],
-    ...(key === undefined ? [] : [[TASK_SIGNATURE_HEADER, signTaskBody(key, body)] as [string, string]]),
+    ...(key === undefined
+      ? []
+      : [
+          [
+            TASK_SIGNATURE_HEADER,
+            `${format === 'iac_platform' ? 'sha512=' : ''}${signTaskBody(key, body)}`,
+          ] as [string, string],
+        ]),
   ]);

@@ -15,10 +15,17 @@ import type {
   TaskStageName,
 } from '../../../api/terraform/run-task.js';
 import { ServerRefused, type ServerRequests } from '../../../components/terraform/shared/server-requests.js';
+import type { DeliveryAttempt } from '../../../api/terraform/deliveries.js';
+import type { PlanExcerpt } from '../../../api/terraform/review.js';
 
 /** Every method may throw `ServerRefused` or `ServerUnavailable`. */
 export interface TaskServer {
   pin(run: string): Promise<RunPin>;
+  /** Like `pin`, but returns undefined while the run is queued. */
+  findPin(run: string): Promise<RunPin | undefined>;
+  notice(run: string): Promise<RunPin | undefined>;
+  recordDelivery(run: string, attempt: DeliveryAttempt): Promise<void>;
+  planExcerpt(run: string): Promise<PlanExcerpt | undefined>;
   /** Returns undefined if the run has no plan yet. */
   plan(run: string): Promise<StoredPlan | undefined>;
   /** Returns undefined if the run has not fetched its inputs yet. */
@@ -43,17 +50,28 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
     stagePath(run, stage, `/${encodeURIComponent(task)}/${path}`);
   const readRecord = async (id: string): Promise<OperationRecord | undefined> => {
     const request = requests.json<OperationView>('GET', `${OPERATIONS_PATH}/${encodeURIComponent(id)}`);
-    return (await undefinedOnRejection('UnknownOperation', request))?.record;
+    return (await undefinedOnRejection(['UnknownOperation'], request))?.record;
   };
   const lastPlan = async (run: string, n = 1): Promise<OperationRecord | undefined> => {
     const record = await readRecord(operationId(run, { kind: 'plan', n }));
     return record && ((await lastPlan(run, n + 1)) ?? record);
   };
+  /** A server of release 0.2.0 does not know some of these paths. */
+  const find = <T>(run: string, path: string): Promise<T | undefined> =>
+    undefinedOnRejection(
+      ['NotStored', 'UnknownOperation', 'UnknownRequest'],
+      requests.json<T>('GET', runPath(run, path)),
+    );
   return {
+    findPin: (run) => find(run, 'pin'),
+    notice: (run) => find(run, 'notice'),
+    planExcerpt: (run) => find(run, 'plan-excerpt'),
+    recordDelivery: (run, attempt) => requests.json('POST', runPath(run, 'deliveries'), attempt),
     pin: (run) => requests.json('GET', runPath(run, 'pin')),
-    plan: (run) => undefinedOnRejection('NotStored', requests.json<StoredPlan>('GET', runPath(run, 'plan'))),
+    plan: (run) =>
+      undefinedOnRejection(['NotStored'], requests.json<StoredPlan>('GET', runPath(run, 'plan'))),
     snapshot: (run) =>
-      undefinedOnRejection('NotStored', requests.json<RunSnapshot>('GET', runPath(run, 'snapshot'))),
+      undefinedOnRejection(['NotStored'], requests.json<RunSnapshot>('GET', runPath(run, 'snapshot'))),
     lastPlan,
     apply: (run) => readRecord(operationId(run, { kind: 'apply' })),
     call: (run, stage, task) => requests.json('POST', taskPath(run, stage, task, 'call'), {}),
@@ -67,8 +85,8 @@ export function createTaskServer(requests: Pick<ServerRequests, 'json'>): TaskSe
   };
 }
 
-const undefinedOnRejection = <T>(reason: string, request: Promise<T>): Promise<T | undefined> =>
+const undefinedOnRejection = <T>(reasons: readonly string[], request: Promise<T>): Promise<T | undefined> =>
   request.catch((error: unknown) => {
-    if (error instanceof ServerRefused && error.reason === reason) return undefined;
+    if (error instanceof ServerRefused && reasons.includes(error.reason)) return undefined;
     throw error;
   });

@@ -9,9 +9,10 @@ import { NotFetched } from '../fetch/not-fetched.js';
 import { refusedAnswer } from '../refusals.js';
 import { withHeartbeats } from '../watch.js';
 import { checkBranch } from './check-branch.js';
-import { sendCommitStatus } from './commit-status.js';
+import { sendCommitStatus, type StatusDeps } from './commit-status.js';
 
-export interface VcsDeps extends OutboundDeps {
+export interface VcsDeps extends OutboundDeps, StatusDeps {
+  gitEgress: OutboundDeps['egress'];
   cluster: ClusterReader;
   sealer: Sealer;
   env: NodeJS.ProcessEnv;
@@ -32,7 +33,9 @@ export const createVcsActivities = (deps: VcsDeps): TfVcsActivities => ({
 async function runTask(deps: VcsDeps, task: VcsTask, signal: AbortSignal): Promise<VcsResult> {
   try {
     const context = { ...deps, reader: createAccountReader(deps.cluster, task, signal), signal };
-    return await (task.kind === 'check' ? checkBranch(task, context) : sendCommitStatus(task, context));
+    return await (task.kind === 'check'
+      ? checkBranch(task, { ...context, egress: deps.gitEgress })
+      : sendCommitStatus(task, context));
   } catch (error) {
     if (error instanceof OperationRefused) return refusedAnswer(error.reason, error.message);
     if (error instanceof NotFetched) return refusedAnswer('FetchFailed', error.message);

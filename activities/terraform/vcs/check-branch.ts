@@ -15,6 +15,7 @@ import { openRepository, type GitRepository } from '../fetch/git.js';
 import { findUsedPaths, isWithin } from '../fetch/references.js';
 import { listTarEntries } from '../fetch/tar-entries.js';
 import { fetchBranchHistory } from './history.js';
+import { toBranchName } from '../../../api/terraform/git-url.js';
 
 /**
  * @throws Refused `NotABranch`, and the reasons of a fetch
@@ -35,7 +36,7 @@ export async function checkBranch(
 
 async function inspectBranch(repository: GitRepository, task: BranchCheckTask): Promise<BranchCheck> {
   const { git, previous, deliveries, watched, filter } = task;
-  const listed = await repository.findBranch(git.ref);
+  const listed = await repository.findBranch(toBranchName(git.ref));
   if (listed === undefined)
     throw new OperationRefused({
       reason: 'NotABranch',
@@ -53,9 +54,9 @@ async function inspectBranch(repository: GitRepository, task: BranchCheckTask): 
   const hasMoved = previous === undefined ? pushed.length > 0 : previous !== listed;
   if (!hasMoved && pullRequests.length === 0) return check;
 
-  const history = await fetchBranchHistory(repository, git.ref);
-  const isRelevant = (from: string | undefined, to: string): Promise<boolean> =>
-    from === undefined ? Promise.resolve(true) : touchesWorkspace(repository, filter, { from, to });
+  const history = await fetchBranchHistory(repository, toBranchName(git.ref));
+  const isRelevant = (from: string | undefined, to: string, base?: string): Promise<boolean> =>
+    from === undefined ? Promise.resolve(true) : touchesWorkspace(repository, filter, { from, to, base });
   if (hasMoved) {
     const commits = await history.listCommits(previous === undefined ? watched : [previous, ...watched]);
     check.head = history.head;
@@ -64,7 +65,8 @@ async function inspectBranch(repository: GitRepository, task: BranchCheckTask): 
       if (await isRelevant(from, to)) check.pushes.push(to);
   }
   for (const each of pullRequests)
-    if (await isRelevant(await history.findMergeBase(each.commit), each.commit)) check.proposals.push(each);
+    if (await isRelevant(await history.findMergeBase(each.commit), each.commit, history.head))
+      check.proposals.push(each);
   return check;
 }
 
@@ -85,16 +87,22 @@ function listPushSteps(
   return ends.map((to, index) => ({ from: ends[index + 1] ?? previous, to })).toReversed();
 }
 
-async function touchesWorkspace(
+/** @param base what `to` will be merged into, which may use paths that `to` does not use yet */
+export async function touchesWorkspace(
   repository: GitRepository,
   { paths, ...root }: BranchCheckTask['filter'],
-  { from, to }: { from: string; to: string },
+  { from, to, base = from }: { from: string; to: string; base?: string | undefined },
 ): Promise<boolean> {
   const listed = await repository.git(['diff-tree', '-r', '-z', '--name-only', '--no-renames', from, to]);
   const changed = listed.split('\0').filter((path) => path !== '');
   if (paths !== undefined) return changed.some(compileGlobs(paths));
   if (changed.some((path) => isWithin(path, root.workdir))) return true;
-  const used = await findUsedPaths(await listTarEntries([await repository.exportCommit(to)]), root);
+  const used: string[] = [];
+  for (const commit of base === from ? [to] : [to, base]) {
+    const tar = await repository.exportCommit(commit);
+    used.push(...(await findUsedPaths(await listTarEntries([tar]), root)));
+    await rm(tar);
+  }
   // A changed path that is above a used one is a submodule or a link.
   return changed.some((path) => used.some((each) => isWithin(path, each) || isWithin(each, path)));
 }

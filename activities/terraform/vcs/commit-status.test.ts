@@ -6,7 +6,8 @@ import { untraced } from '../../../api/core/trace-context.js';
 import { parseGitUrl } from '../../../api/terraform/git-url.js';
 import type { CommitStatusTask } from '../../../workflows/terraform/contract-vcs.js';
 import { createEgressPolicy } from '../../core/egress.js';
-import { buildStatusUrl, sendCommitStatus } from './commit-status.js';
+import { sendCommitStatus } from './commit-status.js';
+import { buildApiUrls } from './host-api.js';
 
 const TOKEN = 'canary-of-the-token';
 
@@ -32,13 +33,11 @@ it.each([
     'https://example.test/lab/api/v4/projects/team%2Fa',
   ],
 ] as const)('derives the %s API of %s [T24.7]', (provider, url, apiUrl, expected) => {
-  expect(buildStatusUrl({ provider, apiUrl, commit: 'c' }, parseGitUrl(url)!).href).toBe(
-    `${expected}/statuses/c`,
-  );
+  expect(buildApiUrls({ provider, apiUrl }, parseGitUrl(url)!).repository).toBe(expected);
 });
 
 /** Sends a status to a local server that gives this response. */
-async function send(task: Pick<CommitStatusTask, 'provider' | 'state'>, status = 201, body = '{}') {
+async function send(task: Partial<CommitStatusTask>, status = 201, body = '{}') {
   let received: object | undefined;
   const server = createServer((request, response) => {
     void text(request).then((sent) => {
@@ -104,10 +103,18 @@ it('retries outages and rate limits, and reports a rejection without the token [
     reason: 'StatusRejected',
     message: expect.stringMatching(/HTTP 401 \("bad token \[redacted\]"\).*statusTokenSecretRef/),
   });
-  const repeated = await send(
-    { ...task, provider: 'gitlab' },
-    400,
-    'Cannot transition status via :enqueue from :pending',
-  );
-  expect(repeated.result).toEqual({ kind: 'sent' });
 });
+
+it.each([
+  [false, 'pending'],
+  [true, 'running'],
+])(
+  "uses GitLab's one transition only for a wait, and does not count a rejection as sent [T24.7]",
+  async (needsUser, state) => {
+    const task = { provider: 'gitlab', state: 'pending', ref: 'main', needsUser } as const;
+    expect(await send(task, 400, 'Cannot transition status via :enqueue from :pending')).toMatchObject({
+      result: { reason: 'StatusKept' },
+      received: { body: { state, ref: 'main' } },
+    });
+  },
+);

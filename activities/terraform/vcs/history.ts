@@ -9,6 +9,8 @@ export interface BranchHistory {
   head: string;
   /** Returns the commits of the branch, newest first. Those of `wanted` that it lacks are not on the branch. */
   listCommits(wanted: readonly string[]): Promise<string[]>;
+  /** Whether `newer`, which must have been fetched, is `older` or descends from it. */
+  isAncestor: (older: string, newer: string) => Promise<boolean>;
   /** Returns where a commit branches off, or undefined if it cannot be fetched or shares no history. */
   findMergeBase(commit: string): Promise<string | undefined>;
 }
@@ -26,14 +28,16 @@ export async function fetchBranchHistory(repository: GitRepository, branch: stri
   /** Whether the commit has commits of its own on top of one that the branch has. */
   const branchesOff = async (commit: string): Promise<boolean> =>
     (await lines('rev-list', '--boundary', commit, `^${head}`)).some((line) => line.startsWith('-'));
+  async function listCommits(wanted: readonly string[], from = head): Promise<string[]> {
+    const known = await lines('rev-list', '--topo-order', from);
+    if (wanted.every((commit) => known.includes(commit))) return known;
+    await fetchWholeHistory();
+    return lines('rev-list', '--topo-order', from);
+  }
   return {
     head,
-    async listCommits(wanted) {
-      const known = await lines('rev-list', '--topo-order', head);
-      if (wanted.every((commit) => known.includes(commit))) return known;
-      await fetchWholeHistory();
-      return lines('rev-list', '--topo-order', head);
-    },
+    listCommits,
+    isAncestor: async (older, newer) => (await listCommits([older], newer)).includes(older),
     async findMergeBase(commit) {
       const refspec = `+${commit}:refs/proposed/${commit}`;
       try {

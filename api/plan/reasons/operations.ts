@@ -71,6 +71,10 @@ export const CONDITIONS: ReasonGroup = {
     ],
     CertificateExpired: ['A certificate that an action uses has expired.', 'Renew it in its Secret.'],
     CertificateExpiring: ['A certificate that an action uses expires soon.', 'Renew it in its Secret.'],
+    WorkspaceWaits: [
+      'A Terraform action would wait for a person.',
+      'Remove the cause that the message names, or make sure that someone on call may answer.',
+    ],
     NotRecovered: ['The run ended before the service had recovered, or was rolled back.'],
     ObjectiveUnreachable: [
       'The fixed waits of the plan are longer than its RTO.',

@@ -1,5 +1,6 @@
 /** Schema parts that several Terraform CRDs share. */
 import { z } from 'zod';
+import { generatedSchema } from './generated.js';
 
 /** Stages at which tasks are called (T10.1). */
 export const TASK_STAGES = ['pre_plan', 'post_plan', 'pre_apply', 'post_apply'] as const;
@@ -129,7 +130,9 @@ export const configurationSchema = z
           .string()
           .regex(/^[^\s~^:?*[\\-][^\s~^:?*[\\]*$/, 'must be a branch, a tag or a commit')
           .max(255)
-          .describe('Branch, tag or commit. It is resolved to a commit when a run starts.'),
+          .describe(
+            'Branch, tag or commit. It is resolved to a commit when a run starts. A branch wins over a tag of the same name; write refs/tags/NAME for the tag.',
+          ),
         credentialsSecretRef: z
           .object({ name: objectName('Name of the Secret, in the same namespace.') })
           .optional()
@@ -149,12 +152,13 @@ export const configurationSchema = z
       })
       .optional()
       .describe('An archive to download.'),
+    generated: generatedSchema.optional(),
   })
   .meta({
     'x-kubernetes-validations': [
       {
-        rule: '[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1',
-        message: 'exactly one of files, configMapRef, git and archive must be set',
+        rule: '[has(self.files), has(self.configMapRef), has(self.git), has(self.archive), has(self.generated)].filter(x, x).size() == 1',
+        message: 'exactly one of files, configMapRef, git, archive and generated must be set',
       },
     ],
   })

@@ -11,7 +11,42 @@ export const NOTIFICATION_TYPES = [
   'dingtalk_robot',
   'teams',
   'pagerduty',
+  'slack',
+  'email',
 ] as const;
+
+const address = z
+  .string()
+  .max(320)
+  .regex(/^[^\r\n]+@[^\r\n]+$/, 'must be an email address');
+
+export const targetEmailSchema = z
+  .object({
+    host: z.string().min(1).max(253).describe('Host name of the SMTP server.'),
+    port: z
+      .int()
+      .min(1)
+      .max(65_535)
+      .optional()
+      .describe('Its port (default 587, or 465 for TLS and 25 for None).'),
+    security: z
+      .enum(['TLS', 'StartTLS', 'None'])
+      .optional()
+      .describe('How the connection is encrypted (default StartTLS).'),
+    from: address.describe('The sender.'),
+    to: z.array(address).min(1).max(50).describe('The recipients.'),
+    credentialsSecretRef: z
+      .object({ name: objectName('Name of the Secret.') })
+      .optional()
+      .describe('A Secret with the keys username and password.'),
+  })
+  .meta(
+    cel({
+      rule: "!has(self.credentialsSecretRef) || !has(self.security) || self.security != 'None'",
+      message: 'credentials need the security TLS or StartTLS',
+    }),
+  )
+  .describe('Where a target of type email sends its messages.');
 
 export const notificationTargetSpecSchema = z
   .object({
@@ -27,6 +62,7 @@ export const notificationTargetSpecSchema = z
     secretRef: keyReference(
       'Secret key that signs notifications for webhook, lark_robot and dingtalk_robot, or the routing key for pagerduty.',
     ).optional(),
+    email: targetEmailSchema.optional(),
     serviceAccountName: objectName(
       'Service account that reads the Secrets for the URL and the signing key.',
     ).optional(),
@@ -69,7 +105,7 @@ export const notificationTargetSpecSchema = z
   .meta(
     cel(
       {
-        rule: 'has(self.endpointUrl) != has(self.endpointUrlFrom)',
+        rule: "self.notificationType == 'email' || has(self.endpointUrl) != has(self.endpointUrlFrom)",
         message: 'exactly one of endpointUrl and endpointUrlFrom must be set',
       },
       {
@@ -81,8 +117,12 @@ export const notificationTargetSpecSchema = z
         message: 'pagerduty needs its routing key in secretRef',
       },
       {
-        rule: "!has(self.secretRef) || !(self.notificationType in ['wecom_robot', 'teams'])",
-        message: 'wecom_robot and teams do not support signatures; remove secretRef',
+        rule: "!has(self.secretRef) || !(self.notificationType in ['slack', 'email', 'wecom_robot', 'teams'])",
+        message: 'slack, email, wecom_robot and teams do not support signatures; remove secretRef',
+      },
+      {
+        rule: "self.notificationType == 'email' ? has(self.email) && !has(self.endpointUrl) && !has(self.endpointUrlFrom) : !has(self.email)",
+        message: 'the type email needs the field email and no URL, and other types cannot have that field',
       },
     ),
   )

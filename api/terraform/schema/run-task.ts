@@ -8,6 +8,12 @@ export const runTaskSpecSchema = z
     description: z.string().max(1000).optional().describe('Description of what the task checks.'),
     endpointUrl: httpUrl("URL that receives the task's requests."),
     enabled: z.boolean().optional().describe('Whether the task is called (default true).'),
+    payloadFormat: z
+      .enum(['standard', 'iac_platform'])
+      .optional()
+      .describe(
+        'standard (default), or iac_platform, which adds the objects task and workspace and prefixes the signature with sha512=.',
+      ),
     hmacKeySecretRef: keyReference(
       'Secret key used to sign requests. If omitted, they are not signed.',
     ).optional(),

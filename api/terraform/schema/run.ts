@@ -192,6 +192,11 @@ const taskResultSchema = z.object({
 
 const resourceSchema = z.object({
   resourceAddress: z.string().max(4096).describe('Address of the resource.'),
+  resourceId: z
+    .string()
+    .max(256)
+    .optional()
+    .describe("The provider's ID of the resource, once the apply has ended."),
   action: z.enum(['create', 'update', 'delete', 'replace']).describe('Planned action.'),
   applyStatus: z
     .enum(['pending', 'applying', 'completed', 'failed', 'unknown'])

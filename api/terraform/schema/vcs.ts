@@ -8,6 +8,8 @@ export type VcsProvider = (typeof VCS_PROVIDERS)[number];
 
 /** The number of webhook deliveries that may wait for one workspace. */
 export const MAX_PENDING_DELIVERIES = 50;
+/** The number of closed pull requests, and of statuses without a run, that a workspace keeps track of. */
+export const MAX_TRACKED = 200;
 export const MAX_COMMIT_MESSAGE = 200;
 export const MAX_BRANCH_NAME = 255;
 export const COMMIT_ID = /^[0-9a-f]{40}([0-9a-f]{24})?$/;
@@ -51,6 +53,22 @@ export const vcsSchema = z
     statusTokenSecretRef: keyReference(
       'An API token that may set commit statuses. Without it, no statuses are set.',
     ).optional(),
+    supersede: z
+      .boolean()
+      .optional()
+      .describe('Whether a push cancels the queued runs of earlier pushes (default false).'),
+    requiredCheck: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether a pull request that touches none of the paths gets a passing status, and merge queues are planned (default false).',
+      ),
+    comment: z
+      .boolean()
+      .optional()
+      .describe(
+        "Whether a pull request gets a comment with the masked plan, which all of the repository's readers see (default false).",
+      ),
     apiUrl: httpUrl(
       "Base URL of the provider's API (default: derived from the repository's URL).",
     ).optional(),
@@ -64,6 +82,10 @@ export const vcsSchema = z
       {
         rule: 'has(self.provider) || !(has(self.webhookSecretRef) || has(self.statusTokenSecretRef))',
         message: 'provider is required for webhookSecretRef and statusTokenSecretRef',
+      },
+      {
+        rule: 'has(self.statusTokenSecretRef) || !(has(self.requiredCheck) && self.requiredCheck || has(self.comment) && self.comment)',
+        message: 'requiredCheck and comment need statusTokenSecretRef',
       },
     ),
   )
@@ -82,6 +104,7 @@ const revisionFields = {
       number: z.int().min(1).describe('Number of the pull request.'),
       url: httpUrl('Web page of the pull request.').optional(),
       isFork: z.boolean().optional().describe('Whether the commit comes from another repository.'),
+      isMergeQueue: z.boolean().optional().describe('Whether the commit is its merge in a merge queue.'),
     })
     .optional()
     .describe('The pull request, or merge request, that proposes the commit.'),
@@ -92,10 +115,19 @@ export const revisionSchema = z
   .describe("A commit of the workspace's repository, which is used instead of configuration.git.ref.");
 export type Revision = z.infer<typeof revisionSchema>;
 
+const deliverySchema = z
+  .object({
+    ...revisionFields,
+    isReopened: z.boolean().optional().describe('Whether a plan that did not succeed is repeated.'),
+  })
+  .describe('A pushed commit or a pull request.');
+export type VcsDelivery = z.infer<typeof deliverySchema>;
+
 export const runVcsStatusSchema = z
   .object({
     ...revisionFields,
     message: z.string().max(MAX_COMMIT_MESSAGE).optional().describe('Subject of the commit message.'),
+    isBehind: z.boolean().optional().describe('Whether the pull request lacks commits of its base branch.'),
     commitUrl: z.string().max(4096).optional().describe('Web page of the commit, if the provider is known.'),
   })
   .describe('The commit that the run uses, if its configuration comes from git.');
@@ -109,7 +141,7 @@ export const commitStatusSchema = z
     delivery: z.enum(['sending', 'sent', 'failed']).describe('Whether the provider has accepted the status.'),
     errorMessage: z.string().max(1000).optional().describe('Why the delivery failed or is being retried.'),
   })
-  .describe('The latest commit status of a run that a push or a pull request started.');
+  .describe('The latest commit status of a run with spec.vcs.');
 export type CommitStatusRecord = z.infer<typeof commitStatusSchema>;
 
 export const workspaceVcsStatusSchema = z
@@ -122,10 +154,20 @@ export const workspaceVcsStatusSchema = z
     checks: z.int().min(0).optional().describe('Number of checks that have ended.'),
     failures: z.int().min(1).optional().describe('Number of consecutive checks that have failed.'),
     pending: z
-      .array(revisionSchema.describe('A pushed commit or a pull request.'))
+      .array(deliverySchema)
       .max(MAX_PENDING_DELIVERIES)
       .optional()
       .describe('Webhook deliveries that wait for the next check.'),
+    expected: z
+      .object({ commit: commitId('ID of the commit.'), until: time('When the additional checks end.') })
+      .optional()
+      .describe('A commit that a webhook has reported, and that the branch did not show yet.'),
+    closed: z.array(z.int().min(1)).max(MAX_TRACKED).optional().describe('Recently closed pull requests.'),
+    untouched: z
+      .array(z.object({ ...revisionFields, check: z.int().describe('Number of the check that found it.') }))
+      .max(MAX_TRACKED)
+      .optional()
+      .describe('Pull requests without a run whose passing status is being sent.'),
     removed: z
       .array(
         z.object({

@@ -15,6 +15,7 @@ import {
 import { inventorySpecSchema, inventoryStatusSchema } from './inventory.js';
 import { engineOptionFields } from './engine-options.js';
 import { jobPodFields } from './job.js';
+import { identifier } from './generated.js';
 
 /** The states of a workspace, derived from its latest run (T3.6). */
 export const WORKSPACE_STATES = [
@@ -62,11 +63,9 @@ const approvalSchema = z
   .describe('Approval rules for applies.');
 
 const remoteDataSchema = z.object({
-  dataName: z
-    .string()
-    .regex(/^[A-Za-z_][A-Za-z0-9_-]*$/, 'must be a Terraform identifier: letters, digits, _ and -')
-    .max(253)
-    .describe('Name of the terraform_remote_state data source.'),
+  dataName: identifier(
+    'Name of the terraform_remote_state data source. If the root module has such a block, its backend is replaced.',
+  ),
   sourceWorkspace: z
     .string()
     .regex(
@@ -144,6 +143,13 @@ const modeFields = {
     .boolean()
     .optional()
     .describe('Whether plans are applied without an approval (default false).'),
+  maxAutoDestroy: z
+    .int()
+    .min(0)
+    .optional()
+    .describe(
+      'A plan that destroys or replaces more resources waits for the acknowledgment DestroyLimit (default: no limit).',
+    ),
   planOnly: z
     .boolean()
     .optional()
@@ -221,6 +227,23 @@ const integrationFields = {
     .boolean()
     .optional()
     .describe('Whether the real infrastructure is periodically compared with the state (default true).'),
+  driftIgnore: z
+    .array(
+      z.object({
+        resource: z.string().min(1).max(1024).describe('Address of a resource, an instance or a module.'),
+        attributes: z
+          .array(z.string().min(1).max(255))
+          .min(1)
+          .max(50)
+          .optional()
+          .describe(
+            'Paths as in ignore_changes, such as tags["team"] or metadata[0].annotations (default: all).',
+          ),
+      }),
+    )
+    .max(100)
+    .optional()
+    .describe('Changes that do not count as drift. A deletion always counts.'),
   driftCheckStartTime: timeOfDay('Start of the daily window for drift checks (default 07:00:00).').optional(),
   driftCheckEndTime: timeOfDay(
     'End of the window (default 22:00:00). If it is earlier than the start, the window ends on the next day.',

@@ -12,6 +12,7 @@ import type { WorkspaceSpec } from '../schema/workspace.js';
 import { validateVariableName } from '../variables.js';
 import { normalizeWorkdir } from '../workdir.js';
 import { varFileProblems } from './var-files.js';
+import type { GeneratedSpec } from '../schema/generated.js';
 
 /** The total size of inline files, in bytes (T1.2a). */
 const MAX_FILES_BYTES = 256 * 1024;
@@ -57,10 +58,11 @@ export function runProblems(spec: TerraformRunSpec, workspace: RootModule = {}):
 }
 
 function configurationProblems(
-  { files }: ConfigurationSpec,
+  { files, generated }: ConfigurationSpec,
   path: string,
   { workdir = '', overrideBackend }: RootModule,
 ): Problem[] {
+  if (generated !== undefined) return generatedProblems(generated, `${path}.generated`);
   if (files === undefined) return [];
   const entries = Object.entries(files);
   if (entries.length === 0)
@@ -84,6 +86,22 @@ function configurationProblems(
     .map(([name, text]) => ({ name: name.slice(folder.length), text }));
   const refusal = validateConfigFiles(read, { overrideBackend });
   return refusal === undefined ? [] : [error(`${path}.files`, refusal.reason, refusal.message)];
+}
+
+function generatedProblems(spec: GeneratedSpec, path: string): Problem[] {
+  const { providers = [], resources = [], data = [], modules = [], outputs = [] } = spec;
+  const toAddress = ({ type, name }: { type: string; name: string }) => ({ name: `${type}.${name}` });
+  const requirements = providers.map(({ name, source, version }, index) => ({
+    name: (source ?? version) === undefined ? String(index) : `${name} with a source or version`,
+  }));
+  const lists = {
+    providers: requirements,
+    resources: resources.map(toAddress),
+    data: data.map(toAddress),
+    modules,
+    outputs,
+  };
+  return Object.entries(lists).flatMap(([field, entries]) => duplicateProblems(entries, `${path}.${field}`));
 }
 
 function nameProblem(name: string, path: string): Problem[] {

@@ -33,14 +33,15 @@ const toneOfChange = ({ action, applyStatus }: ChangeRow): Tone | undefined =>
 
 function buildChangesTable(run: TerraformRun): ViewTable {
   const { rows, leftOut } = listChangeRows(run);
+  const hasIds = rows.some(({ resourceId }) => resourceId !== undefined);
   const whenEmpty =
     formatChangeCounts(run.status) === undefined ? 'The run has no plan.' : 'The plan changes no resource.';
   return {
     id: 'changes',
     title: 'Changes',
-    columns: ['Action', 'Address', 'Apply'],
+    columns: ['Action', 'Address', 'Apply', ...(hasIds ? ['ID'] : [])],
     rows: rows.map((row) => ({
-      cells: [row.action, row.address, row.applyStatus ?? ''],
+      cells: [row.action, row.address, row.applyStatus ?? '', ...(hasIds ? [row.resourceId ?? ''] : [])],
       tone: toneOfChange(row),
     })),
     note:

@@ -10,7 +10,7 @@ import { addTfLogs } from './commands/logs.js';
 import { addTfOutput } from './commands/output.js';
 import { addTfOverride } from './commands/override.js';
 import { addTfResources } from './commands/resources.js';
-import { addTfRun } from './commands/run.js';
+import { addTfRerun, addTfRun } from './commands/run.js';
 import { addTfShow } from './commands/show.js';
 import { addTfState } from './commands/state.js';
 import { addTfStop } from './commands/stop.js';
@@ -26,7 +26,7 @@ export function addTf(program: Command, perform: CommandRunner): void {
       'Manage Terraform and OpenTofu runs in workspaces: plans, run tasks, approvals, applies and the resulting state. Names refer to objects in the current namespace.',
     );
   tf.commandsGroup('Runs:');
-  for (const add of [addTfRun, addTfReview, addTfOverride, addTfStop]) add(tf, perform);
+  for (const add of [addTfRun, addTfRerun, addTfReview, addTfOverride, addTfStop]) add(tf, perform);
   tf.commandsGroup('Inspect:');
   addInspectCommands(tf, perform, 'tf');
   for (const add of [addTfShow, addTfLogs, addTfOutput, addTfResources, addTfTriggersAndDeliveries])

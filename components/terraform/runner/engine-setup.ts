@@ -72,6 +72,7 @@ async function findPlainTextError({
 }: OperationContext): Promise<{ summary: string } | undefined> {
   const text = await readFile(paths.out, 'utf8').catch(() => '');
   const err = await readFile(paths.err, 'utf8').catch(() => '');
-  const [, summary] = /^[│|\s]*Error: (.+)$/m.exec(`${text}\n${err}`) ?? [];
+  const [, summary] =
+    /^[│|\s]*Error: (?!.*problems during initiali[sz]ation)(.+)$/m.exec(`${text}\n${err}`) ?? [];
   return summary === undefined ? undefined : { summary: secrets.redact(summary) };
 }

@@ -9,7 +9,7 @@ import { PRIVATE_FILE } from '../shared/durable-files.js';
 
 export type GitSetting = [key: string, value: string];
 
-const quoteForShell = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+export const quoteForShell = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 const quoteForSsh = (path: string): string => JSON.stringify(path.replaceAll('%', '%%'));
 
 async function writePrivate(folder: string, name: string, text: string): Promise<string> {

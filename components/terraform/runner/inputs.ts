@@ -1,7 +1,7 @@
 /** Downloads the inputs of an operation into its folder (T8.1). */
 import { readFile, rename } from 'node:fs/promises';
 import { errorMessage } from '../../../api/core/errors.js';
-import { collectSecretValues } from '../../../api/terraform/variables.js';
+import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
 import type { ArtifactName, Variable } from '../../../api/terraform/operation-terms.js';
 import type { OperationContext } from './context.js';
 import { OperationRefused } from './refused.js';

@@ -36,14 +36,12 @@ export async function writeBackendOverride(folder: string): Promise<void> {
 }
 
 /** Engines merge override files in the byte order of their names, and the configuration may have some of its own. */
-export function chooseOverrideName(names: readonly string[]): string {
+export function chooseOverrideName(names: readonly string[], own = OVERRIDE_FILE): string {
   const last = names
     .filter((name) => isConfigFile(name) && name.includes('override.'))
     .toSorted(compareBytes)
     .at(-1);
-  return last === undefined || compareBytes(last, OVERRIDE_FILE) < 0
-    ? OVERRIDE_FILE
-    : `${last}_${OVERRIDE_FILE}`;
+  return last === undefined || compareBytes(last, own) < 0 ? own : `${last}_${own}`;
 }
 
 const compareBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));

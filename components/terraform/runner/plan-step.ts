@@ -89,11 +89,12 @@ export async function runPlanStep(
 }
 
 const readDrift = (
-  { paths, secrets }: OperationContext,
+  { order, paths, secrets }: OperationContext,
   refreshed: readonly RefreshedResource[],
 ): Promise<FoundDrift> =>
   findDrift(refreshed, {
     readText: ({ start, end }) => text(createReadStream(paths.planJson, { start, end: end - 1 })),
+    ignored: order.operation.options?.driftIgnore,
     redact: secrets.redact,
   });
 
@@ -164,7 +165,9 @@ async function storeArtefact(context: OperationContext, name: ArtifactName, path
   const refuse = (message: string): OperationRefused =>
     new OperationRefused({ reason: 'PlanNotSaved', message: `${name}: ${message}` });
   const { size } = await stat(path);
-  if (size > MAX_PLAN_BYTES) throw refuse(`the file has ${size} bytes; the limit is ${MAX_PLAN_BYTES}`);
+  // The limit of the directory depends on the size of the configuration, which the server knows.
+  if (name !== 'planDirectory' && size > MAX_PLAN_BYTES)
+    throw refuse(`the file has ${size} bytes; the limit is ${MAX_PLAN_BYTES}`);
   const digest = await fileDigest(path);
   const limits = { forMs: times.transfer, isOver: () => interruption.cause() !== undefined };
   try {

@@ -17,7 +17,7 @@ import {
   type RunnerOrder,
   type RunnerTimes,
 } from '../../../api/terraform/runner-order.js';
-import { collectSecretValues } from '../../../api/terraform/variables.js';
+import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
 import { endSession } from './process-session.js';
 import { deliverOutcome, retryDelivery, type OperationDelivery } from './deliver.js';
 import {

@@ -42,7 +42,7 @@ export function parseArtefactName(
 
 /** Stores an artifact of a run. @throws RequestRefused, StoreRefused */
 export async function storeArtefact(
-  { runs, contents }: StateStore,
+  store: StateStore,
   {
     run,
     workspace,
@@ -50,8 +50,11 @@ export async function storeArtefact(
     request,
   }: { run: string; workspace: string; name: ArtifactName; request: IncomingMessage },
 ): Promise<StoredAnswer> {
+  const { runs, contents } = store;
+  const configuration = name === 'planDirectory' ? await findRunArtefact(store, run, 'archive') : undefined;
+  const maxBytes = MAX_BYTES[name] + (configuration?.bytes ?? 0);
   const accept = createDigestVerifier(request);
-  const content = await contents.keep(workspace, streamBody(request, MAX_BYTES[name]), accept);
+  const content = await contents.keep(workspace, streamBody(request, maxBytes), accept);
   const { digest, bytes } = await runs.putArtefact(run, name, content);
   return { digest, bytes };
 }

@@ -12,6 +12,7 @@ import { runRoutes } from './runs/routes.js';
 import { stateRoutes } from './state/routes.js';
 import { jsonApiErrors, publicRoutes } from './tasks/public-routes.js';
 import { taskRoutes } from './tasks/routes.js';
+import { deliveryRoutes } from './runs/delivery-routes.js';
 
 /** The time limit for receiving a run task's callback. */
 const CALLBACK_MS = 60_000;
@@ -28,6 +29,7 @@ export function createDroverServer(
       ...taskRoutes(context),
       ...stateRoutes(context),
       ...reviewRoutes(context),
+      ...deliveryRoutes(context),
       ...inventoryRoutes(context),
     ],
     authenticate: async (request) =>

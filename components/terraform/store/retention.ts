@@ -6,11 +6,16 @@ import type { ArtifactRow, OperationRow, PinRow, TaskRow, VersionRow } from './r
 import { dropArtefact } from './runs.js';
 import { dropTasks } from './tasks.js';
 import { listStateVersions, removeStateVersion } from './versions.js';
+import { sweepNotices } from './notices.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const TEMP_MS = DAY_MS;
 const LATE_MS = 30 * DAY_MS;
 const RUN_MS = 7 * DAY_MS;
+/** Only a git repository is larger. */
+const LARGE_BYTES = 64 * 1024 ** 2;
+/** A run task may download the configuration for this long after its result. */
+const LARGE_FILES_MS = 10 * 60_000;
 /** A blob that no record refers to after this long was abandoned by its writer. */
 const ORPHAN_MS = DAY_MS;
 
@@ -30,6 +35,7 @@ export async function sweepStore(
     const referenced = await transact(workspace, async (documents) => {
       await sweepVersions(documents, now);
       await sweepRuns(documents, now);
+      await sweepNotices(documents, now - RUN_MS);
       return listReferencedBlobs(documents);
     });
     for (const { name, at } of blobs) {
@@ -49,12 +55,20 @@ async function sweepRuns(documents: WorkspaceDocuments, now: number): Promise<vo
   const { lastApply } = await documents.workspaceRow();
   for (const { key, row } of await documents.list<PinRow>('pin')) {
     const { run, endedAt, isGone } = row;
-    if (isGone === true || endedAt === undefined || run === lastApply) continue;
-    if (Date.parse(endedAt) >= now - RUN_MS) continue;
+    if (isGone === true || endedAt === undefined) continue;
+    if (Date.parse(endedAt) < now - LARGE_FILES_MS) await dropLargeFiles(documents, run);
+    if (run === lastApply || Date.parse(endedAt) >= now - RUN_MS) continue;
     await deleteRunData(documents, run);
     // Leave a tombstone so that the run is never pinned again.
     await documents.put(key, { ...row, pin: null, isGone: true });
   }
+}
+
+/** A week of copies of a large repository would fill the store, and its commit names the same files. */
+async function dropLargeFiles(documents: WorkspaceDocuments, run: string): Promise<void> {
+  const archive = await documents.get<ArtifactRow>(`artefact/${run}/archive`);
+  if (archive === undefined || archive.bytes <= LARGE_BYTES) return;
+  for (const name of ['archive', 'planDirectory']) await dropArtefact(documents, `artefact/${run}/${name}`);
 }
 
 async function deleteRunData(documents: WorkspaceDocuments, run: string): Promise<void> {

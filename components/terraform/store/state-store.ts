@@ -14,6 +14,8 @@ import { createStoreCipher } from './cipher.js';
 import { createSlotStore, type SlotStore } from './slots.js';
 import { createTaskStore, type TaskStore } from './tasks.js';
 import { createVersionStore, type VersionStore } from './versions.js';
+import { createCommitStore, type CommitStore } from './commits.js';
+import { createNoticeStore, type NoticeStore } from './notices.js';
 
 /** Methods throw `StoreRefused` when they reject a request, and `StoreUnavailable` while the backend is unreachable. */
 export interface StateStore {
@@ -24,6 +26,8 @@ export interface StateStore {
   operations: OperationStore;
   tasks: TaskStore;
   inventory: InventoryStore;
+  commits: CommitStore;
+  notices: NoticeStore;
   contents: ContentStore;
   /**
    * Calls the listener after this process changes an operation or the tasks of a run. @returns a function that
@@ -85,6 +89,8 @@ export async function openStateStore(options: {
     }),
     tasks: createTaskStore({ backend, transact, contents, now, onChange: (run) => changes.emit(run) }),
     inventory: createInventoryStore(transact, now),
+    commits: createCommitStore(transact, now),
+    notices: createNoticeStore(backend, transact, now),
     contents,
     onChange(id, listener) {
       changes.on(id, listener);

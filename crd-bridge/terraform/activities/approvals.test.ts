@@ -10,7 +10,7 @@ import {
   validatePlanReview,
 } from './approvals.js';
 import type { PendingPlan } from './approvals.js';
-import { loadPendingPlan } from './confirm.js';
+import { loadPendingPlan } from './permit.js';
 
 const planDigest = 'a1b2c3d4e5f60718'.padEnd(64, '0');
 const plan = (more: Partial<PendingPlan> = {}): PendingPlan => ({

@@ -19,6 +19,11 @@ export interface PendingPlan {
   acks: { word: Acknowledgement; why: string }[];
 }
 
+export const WORKSPACE_LOCKED: Refusal = {
+  reason: 'Locked',
+  message: 'the workspace is locked; the plan can be applied once it is unlocked',
+};
+
 type PlanReview = Extract<IacRequest, { verb: 'approve' | 'reject' }>;
 
 /** Returns the reason that an approval or rejection is invalid, or undefined if it is valid. */

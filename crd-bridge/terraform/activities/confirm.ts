@@ -7,30 +7,19 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { operationId, parseOperationId } from '../../../api/terraform/operation-terms.js';
 import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
-import { findInDoubtCreations } from '../../../api/terraform/plan-facts.js';
-import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { TaskStageName } from '../../../api/terraform/run-task.js';
 import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
 import type { ConfirmedRequest, RequestContext } from '../../../workflows/terraform/contract-bridge.js';
 import type { RequestRecord } from '../../core/requests.js';
-import { detectStateRegression } from '../kinds/workspace-sync.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
-import { getLiveTfRun, getLiveWorkspace } from '../start/find-workspace.js';
+import { getLiveTfRun } from '../start/find-workspace.js';
 import { NO_SERVER } from '../types.js';
 import type { CachedRun, IacDeps } from '../types.js';
-import { listRemovedCommitAcks } from '../vcs/removed-commit.js';
 import type { IacServer } from '../server.js';
-import {
-  listRequiredAcks,
-  collectValidApprovals,
-  findChangedWorkspaceFields,
-  validatePlanReview,
-} from './approvals.js';
-import type { PendingPlan } from './approvals.js';
-import { listEmptyStateAcks } from './empty-state.js';
-import { canAutoApply } from './pin-summary.js';
+import { collectValidApprovals, validatePlanReview } from './approvals.js';
 import { toRefusedResult } from './pin.js';
 import { recordUnverifiedRequest, readRunRequests } from './run-requests.js';
+import { checkCanApply, loadPendingPlan } from './permit.js';
 
 /** The inputs for handling one request. */
 interface RequestScope {
@@ -165,8 +154,8 @@ async function handleReview(
   if (refusal !== undefined) return toRefusedResult(refusal);
   const { verb, comment } = request;
   if (verb === 'approve' && pin !== undefined) {
-    const regression = await checkStoreRegression(deps, server, pin);
-    if (regression !== undefined) return toRefusedResult(regression);
+    const obstacle = await checkCanApply(deps, server, pin);
+    if (obstacle !== undefined) return toRefusedResult(obstacle);
   }
   const review = { ...({ kind: 'answer', user, at } as const), ...(comment !== undefined && { comment }) };
   if (verb === 'reject') return { ...review, answer: 'reject', permitted: permit !== undefined };
@@ -181,89 +170,6 @@ async function handleReview(
   }
   const granted = await server.permit(uid, { planDigest, answers: approvals });
   return { ...review, answer: 'approve', permitted: granted.planDigest === planDigest };
-}
-
-/**
- * Never permit a plan when the store has an older state than was last observed, because it would repeat completed work
- * (T9.5).
- */
-async function checkStoreRegression(
-  deps: IacDeps,
-  server: IacServer,
-  pin: RunPin,
-): Promise<Refusal | undefined> {
-  const workspace = await getLiveWorkspace(deps, pin.namespace, pin.workspaceName);
-  if (workspace === undefined || workspace.metadata.uid !== pin.workspace) return undefined;
-  return detectStateRegression(workspace.status, await server.slot(pin.workspace));
-}
-
-/**
- * Loads a run's plan and the acknowledgments that an approval must include.
- *
- * @param of.inDoubt the addresses that the run knows to be in doubt; those in the workspace's current status always
- *   count too
- */
-export async function loadPendingPlan(
-  deps: Pick<IacDeps, 'kube' | 'server'>,
-  pin: RunPin | undefined,
-  {
-    made: storedPlan,
-    phase,
-    inDoubt,
-  }: { made: StoredPlan | undefined; phase: string; inDoubt: readonly string[] },
-): Promise<PendingPlan> {
-  const pinned = pin?.specs?.workspace;
-  const now = pin === undefined ? undefined : await getLiveWorkspace(deps, pin.namespace, pin.workspaceName);
-  const isSame = now !== undefined && now.metadata.uid === pin?.workspace;
-  const changed = pinned === undefined || !isSame ? ['uid'] : findChangedWorkspaceFields(pinned, now.spec);
-  const doubted = (now?.status?.inDoubt ?? []).map(({ address }) => address);
-  const created = storedPlan === undefined ? [] : findInDoubtCreations(storedPlan.plan, doubted);
-  return {
-    phase,
-    planDigest: storedPlan?.planDigest ?? '',
-    approval: pinned?.approval,
-    requester: pin?.about?.requester ?? '',
-    acks: [
-      ...listRequiredAcks({ changed, inDoubt: [...new Set([...inDoubt, ...created])] }),
-      ...listRemovedCommitAcks(pin, now),
-      ...(await listEmptyStateAcks(deps.server, pin, storedPlan)),
-    ],
-  };
-}
-
-/** Issues the apply permit for a workspace with autoApply (T6.6). */
-export async function autoPermitApply(
-  deps: IacDeps,
-  run: CachedRun | undefined,
-  { inDoubtCreated }: { inDoubtCreated: readonly string[] },
-): Promise<{ kind: 'permitted' } | { kind: 'waits'; reason: string; message: string }> {
-  const waits = ({ reason, message }: Refusal) => ({ kind: 'waits', reason, message }) as const;
-  const { server } = deps;
-  if (server === undefined) return waits(NO_SERVER);
-  const live = run === undefined ? undefined : await getLiveTfRun(deps, run);
-  if (live === undefined || live.metadata.deletionTimestamp !== undefined)
-    return waits({ reason: 'RunGone', message: 'the run was deleted' });
-  const { uid = '' } = live.metadata;
-  const pin = await server.pinOf(uid);
-  const storedPlan = await server.planOf(uid);
-  if (pin === undefined || storedPlan === undefined)
-    return waits({ reason: 'NotStored', message: 'the run has no plan' });
-  if (!canAutoApply(pin))
-    return waits({ reason: 'ApprovalPending', message: 'the plan is waiting for approval' });
-  const { acks } = await loadPendingPlan(deps, pin, {
-    made: storedPlan,
-    phase: 'apply_pending',
-    inDoubt: inDoubtCreated,
-  });
-  const regression = await checkStoreRegression(deps, server, pin);
-  if (regression !== undefined) return waits(regression);
-  const [ack] = acks;
-  if (ack !== undefined) return waits({ reason: 'Acknowledge', message: ack.why });
-  const { planDigest } = storedPlan;
-  const granted = await server.permit(uid, { planDigest, answers: [] });
-  return granted.planDigest === planDigest
-    ? { kind: 'permitted' }
-    : waits({ reason: 'PlanDigestMismatch', message: 'a different plan of this run was already permitted' });
 }
 
 async function handleOverride(

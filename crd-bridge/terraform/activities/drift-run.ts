@@ -6,8 +6,6 @@ import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js
 import { refOf } from '../../core/object-ref.js';
 import { listUnfinishedRuns } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';
-import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { normalizeRunType } from '../status/run-properties.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { createStampedTfRun, SYSTEM_REQUESTER, appendNameSuffix, toSkippedRun } from './create-run.js';
 import { toRefusedResult } from './pin.js';
@@ -30,7 +28,6 @@ export async function createDriftRun(
     ? undefined
     : findDriftSkipReason(workspace, {
         slot: await server.slot(uid),
-        runs,
         live: listUnfinishedRuns(deps.runIndex, workspace),
       });
   if (skipReason !== undefined) {
@@ -48,25 +45,15 @@ export async function createDriftRun(
 
 /** Returns the reason to skip a drift check, if any. Pure. */
 export function findDriftSkipReason(
-  { metadata, spec, status }: Workspace,
-  { slot, runs, live }: { slot: SlotView; runs: readonly CachedRun[]; live: readonly CachedRun[] },
+  { metadata, spec }: Workspace,
+  { slot, live }: { slot: SlotView; live: readonly CachedRun[] },
 ): Refusal | undefined {
   if (metadata.deletionTimestamp !== undefined)
     return { reason: 'WorkspaceDeleted', message: 'the workspace is being deleted' };
   if (slot.state === undefined) return { reason: 'NeverApplied', message: 'nothing has been applied yet' };
   if (spec.locked === true) return { reason: 'Locked', message: 'the workspace is locked' };
   const [run] = live;
-  if (run !== undefined) return { reason: 'RunLive', message: `run "${run.metadata.name}" has not finished` };
-  const { hasDrift, lastCheckAt = '' } = status?.drift ?? {};
-  const noRunSinceCheck = !runs.some(
-    (each) =>
-      normalizeRunType(each.spec) !== 'drift_check' &&
-      isTerminalRunPhase(each.status?.phase) &&
-      (each.status?.completionTime ?? '') > lastCheckAt,
-  );
-  return hasDrift === true && noRunSinceCheck
-    ? { reason: 'KnownDrift', message: 'drift was already detected, and no run has finished since' }
-    : undefined;
+  return run && { reason: 'RunLive', message: `run "${run.metadata.name}" has not finished` };
 }
 
 async function recordSkippedCheck(deps: IacDeps, workspace: Workspace, { message }: Refusal): Promise<void> {

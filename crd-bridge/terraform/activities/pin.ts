@@ -6,7 +6,7 @@ import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import { selectEngineOptions } from '../../../api/terraform/engine-options.js';
-import type { PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
+import type { PinnedSpecs, PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
@@ -31,6 +31,8 @@ import { summarizePin } from './pin-summary.js';
 import { selectNotificationTargets, selectRunTasks } from './pinned-tasks.js';
 import type { AvailableObjects } from './pinned-tasks.js';
 import { resolveRemoteDataSources } from './remote-data.js';
+import { readBranchStatus } from '../vcs/branch-status.js';
+import { checkStillWanted, isPushRun } from '../vcs/obsolete-runs.js';
 
 /** Wraps a refusal as an activity result. */
 export const toRefusedResult = ({ reason, message }: Refusal): TfRefusedAnswer => ({
@@ -57,6 +59,7 @@ export async function pinRun(
   const workspace = await getLiveWorkspace(deps, namespace, name);
   if (workspace === undefined) return toRefusedResult(workspaceNotFound(namespace, name));
   const workspaceRefusal =
+    checkStillWanted(deps, run, workspace) ??
     checkWorkspace(deps, workspace, run) ??
     // No turn is granted in this situation, and a grant that is sent by hand must not get a pin either (T9.5).
     checkStoredState(workspace, await fetchWorkspaceSlot(server, workspace));
@@ -154,12 +157,45 @@ export function checkPlanOnly(
 }
 
 async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Promise<RunPin | Refusal> {
-  const { metadata, spec } = run;
-  const { uid = '', namespace = '', name, creationTimestamp = '' } = metadata;
+  const { namespace = '' } = run.metadata;
   const tasks = selectRunTasks(workspace.spec, await listAvailable<RunTask>(deps, 'RunTask', namespace));
   if ('reason' in tasks) return tasks;
   const remoteData = await resolveRemoteDataSources(deps, workspace);
   if ('reason' in remoteData) return remoteData;
+  return describeRun(deps, run, workspace, { tasks, remoteData });
+}
+
+/**
+ * Lets a run send events while it is queued, and so has no pin (T11.4).
+ *
+ * @returns its targets, or undefined if it has none or must wait for its pin
+ */
+export async function announceRun(
+  deps: IacDeps,
+  run: CachedRun,
+  workspace: Workspace,
+): Promise<PinSummary['notifications'] | undefined> {
+  const notice = await describeRun(deps, run, workspace, { tasks: [], remoteData: [] });
+  const { notifications } = summarizePin(notice);
+  if (notifications.length === 0 || deps.server === undefined) return undefined;
+  try {
+    await deps.server.announce(notice);
+    return notifications;
+  } catch (error) {
+    // A notification must not keep a run from its queue.
+    deps.log.warn({ run: notice.run, err: error }, 'the events of this run start when it has its turn');
+    return undefined;
+  }
+}
+
+async function describeRun(
+  deps: IacDeps,
+  run: CachedRun,
+  workspace: Workspace,
+  { tasks, remoteData }: Pick<RunPin, 'tasks'> & Pick<PinnedSpecs, 'remoteData'>,
+): Promise<RunPin> {
+  const { metadata, spec } = run;
+  const { uid = '', namespace = '', name, creationTimestamp = '' } = metadata;
   const targets = await listAvailable<NotificationTarget>(deps, 'NotificationTarget', namespace);
   const type = normalizeRunType(spec);
   const { user = '', groups = [] } = readVerifiedRequester(deps, run) ?? {};
@@ -200,6 +236,8 @@ async function buildPin(deps: IacDeps, run: CachedRun, workspace: Workspace): Pr
       run: spec,
       remoteData,
       requester: { user, groups },
+      isPush: isPushRun(run),
+      isBranch: readBranchStatus(workspace).commit !== undefined,
       ...(account !== undefined && { account }),
       triggers: type === 'plan_and_apply' ? pinTriggers(deps, workspace) : [],
     },

@@ -82,6 +82,7 @@ function pinTask(
     overridable,
     timeoutSeconds: spec.timeoutSeconds ?? TASK_DEFAULTS.timeoutSeconds,
     maxRunSeconds: spec.maxRunSeconds ?? TASK_DEFAULTS.maxRunSeconds,
+    ...(spec.payloadFormat !== undefined && { payloadFormat: spec.payloadFormat }),
     ...(hmacKeySecretRef !== undefined && { hmacKeySecretRef }),
     ...(serviceAccountName !== undefined && { serviceAccountName }),
   };
@@ -120,6 +121,7 @@ function pinTarget(
     notificationType,
     ...(endpointUrl !== undefined && { endpointUrl }),
     ...(endpointUrlFrom !== undefined && { endpointUrlFrom }),
+    ...(spec.email !== undefined && { email: spec.email }),
     ...(secretRef !== undefined && { secretRef }),
     ...(serviceAccountName !== undefined && { serviceAccountName }),
     ...(customHeaders !== undefined && { customHeaders }),

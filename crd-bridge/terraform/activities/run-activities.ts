@@ -1,17 +1,20 @@
 /** The bridge's activities for run workflows. Each one first verifies that the caller is the recorded workflow. */
 import { ApplicationFailure } from '@temporalio/common';
 import { parseOperationId } from '../../../api/terraform/operation-terms.js';
-import type { TfRunBridgeActivities } from '../../../workflows/terraform/contract-bridge.js';
+import type { QueuedRunReview, TfRunBridgeActivities } from '../../../workflows/terraform/contract-bridge.js';
 import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import { findCondition } from '../../core/conditions.js';
 import type { IacAuthorizer } from '../review/authority.js';
 import { toQueuedRun, listRunsAhead } from '../start/order.js';
 import { signalWorkspace } from '../status/signal-workspace.js';
 import type { TfRunCallerVerifier } from '../status/caller-verifier.js';
-import type { IacDeps } from '../types.js';
-import { autoPermitApply, confirmRunRequest } from './confirm.js';
+import type { CachedRun, IacDeps } from '../types.js';
+import { confirmRunRequest } from './confirm.js';
+import { autoPermitApply } from './permit.js';
 import { createFollowUpRun } from './follow-up.js';
-import { pinRun } from './pin.js';
+import { announceRun, pinRun } from './pin.js';
+import { getLiveWorkspace } from '../start/find-workspace.js';
+import { checkStillWanted, isFromVcs } from '../vcs/obsolete-runs.js';
 
 export function createTfRunBridgeActivities(
   deps: IacDeps,
@@ -19,7 +22,7 @@ export function createTfRunBridgeActivities(
 ): TfRunBridgeActivities {
   return {
     tfPin: async ({ object }) => pinRun(deps, await verifier.verify(object)),
-    async tfTellWorkspace({ object, signal }) {
+    async tfTellWorkspace({ object, signal, announce = false }) {
       const found = await verifier.verify(object);
       if (found === undefined) return { kind: 'gone' };
       // Workflows request their turns in any order, especially after a worker crash, so each also enqueues the runs
@@ -27,7 +30,8 @@ export function createTfRunBridgeActivities(
       const ahead = (signal === 'enqueue' ? listRunsAhead(deps, found) : [])
         .filter(({ status }) => status?.temporal !== undefined && !isQueued(status))
         .map((other) => toQueuedRun(deps, other));
-      return { kind: await signalWorkspace(deps, found, signal, { ...toQueuedRun(deps, found), ahead }) };
+      const kind = await signalWorkspace(deps, found, signal, { ...toQueuedRun(deps, found), ahead });
+      return signal === 'enqueue' ? { kind, ...(await reviewQueuedRun(deps, found, announce)) } : { kind };
     },
     tfConfirmRequest: async ({ object, id, context }) =>
       confirmRunRequest(deps, await verifier.verify(object), { id, context }),
@@ -50,6 +54,16 @@ export function createTfRunBridgeActivities(
     },
     tfCreateRun: async ({ object, create }) =>
       createFollowUpRun(deps, authority, await verifier.verify(object), create),
+  };
+}
+
+async function reviewQueuedRun(deps: IacDeps, run: CachedRun, announce: boolean): Promise<QueuedRunReview> {
+  if (!announce && !isFromVcs(run)) return {};
+  const workspace = await getLiveWorkspace(deps, run.metadata.namespace ?? '', run.spec.workspaceRef.name);
+  if (workspace === undefined) return {};
+  return {
+    obsolete: checkStillWanted(deps, run, workspace),
+    notifications: announce ? await announceRun(deps, run, workspace) : undefined,
   };
 }
 

@@ -8,8 +8,8 @@ import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Subject } from '../../core/access.js';
 import type { RequestedAction } from '../../core/requests.js';
 import type { ReviewedObject } from '../../core/review.js';
-import { validatePlanReview } from '../activities/approvals.js';
-import { findWorkspace } from '../start/find-workspace.js';
+import { validatePlanReview, WORKSPACE_LOCKED } from '../activities/approvals.js';
+import { getLiveWorkspace } from '../start/find-workspace.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { IacDeps } from '../types.js';
 import type { IacAuthorizer } from './authority.js';
@@ -56,18 +56,20 @@ export async function checkRunRequest(
   const { request } = read;
   if (request.verb !== 'approve' && request.verb !== 'reject') return undefined;
   // Reject early for immediate feedback. The bridge validates the request again against the server's data.
-  const found = await findWorkspace(deps, workspace.namespace, workspace.name);
+  const found = await getLiveWorkspace(deps, workspace.namespace, workspace.name);
   const { user, groups = [] } = subject;
-  return validatePlanReview(
-    request,
-    { user, groups },
-    {
-      phase: status?.phase ?? 'pending',
-      planDigest: status?.planDigest ?? '',
-      approval: found?.spec.approval,
-      requester,
-      acks: [],
-    },
+  return (
+    validatePlanReview(
+      request,
+      { user, groups },
+      {
+        phase: status?.phase ?? 'pending',
+        planDigest: status?.planDigest ?? '',
+        approval: found?.spec.approval,
+        requester,
+        acks: [],
+      },
+    ) ?? (request.verb === 'approve' && found?.spec.locked === true ? WORKSPACE_LOCKED : undefined)
   );
 }
 

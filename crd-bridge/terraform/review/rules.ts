@@ -23,6 +23,7 @@ import { applyAuthorizationMode } from './authority.js';
 import type { IacAuthorizer } from './authority.js';
 import { checkWorkspaceAcceptsRun, checkRunPermissions, checkAccountAndPoolUse } from './run-permissions.js';
 import { stampTerraformObject } from './stamps.js';
+import { pathPatternWarnings } from '../../../api/terraform/validate/path-patterns.js';
 
 /** Builds the admission rules on the bridge's own caches and checks. */
 export function createIacReview(deps: IacDeps, authority: IacAuthorizer): KindReview {
@@ -60,7 +61,7 @@ async function reviewWorkspace(
   request: ReviewRequest,
   { metadata: { name }, spec }: Workspace,
 ): Promise<ReviewResponse> {
-  const response = responseForProblems(workspaceProblems(spec));
+  const response = responseForProblems([...workspaceProblems(spec), ...pathPatternWarnings(spec.vcs?.paths)]);
   if (!response.allowed) return response;
   const { namespace } = request;
   const subject = subjectOf(request);

@@ -17,7 +17,7 @@ function createdMs({ metadata: { creationTimestamp = '', annotations = {} } }: C
   return admitted > second ? Math.min(admitted, second + 999) : second;
 }
 
-const byCreation = (one: CachedRun, other: CachedRun): number =>
+export const byCreation = (one: CachedRun, other: CachedRun): number =>
   createdMs(one) - createdMs(other) || (one.metadata.uid ?? '').localeCompare(other.metadata.uid ?? '');
 
 /**

@@ -7,7 +7,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { refOf } from '../../core/object-ref.js';
 import { keyOf } from '../../core/object-ref.js';
 import type { WatchHandler } from '../../core/controller.js';
-import { loadPendingPlan } from '../activities/confirm.js';
+import { loadPendingPlan } from '../activities/permit.js';
 import type { CachedRun, IacDeps } from '../types.js';
 
 const MAX_REASON_LENGTH = 1000;

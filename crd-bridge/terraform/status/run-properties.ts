@@ -9,3 +9,11 @@ export const normalizeRunType = ({ type = 'plan_and_apply' }: Pick<TerraformRunS
 /** Whether a run is waiting for its turn, according to its status. */
 export const isWaitingForTurn = (status: TerraformRunStatus | undefined): boolean =>
   status?.phase === undefined || status.phase === 'pending';
+
+/** Whether a run plans a commit as a push would, so that its result is that of the commit. */
+export const isRunOfCommit = (spec: TerraformRunSpec): boolean =>
+  spec.vcs !== undefined &&
+  spec.type !== 'drift_check' &&
+  spec.configuration === undefined &&
+  ![spec.isDestroy, spec.refreshOnly, spec.reconcile].includes(true) &&
+  [spec.targets, spec.replace, spec.variables].every((list = []) => list.length === 0);

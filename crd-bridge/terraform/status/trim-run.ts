@@ -1,5 +1,6 @@
 import type { CachedRun } from '../types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { isRunOfCommit } from './run-properties.js';
 
 /**
  * Trims a run for the cache. A finished run is reduced to a stub, so that run history uses little memory. Read the live
@@ -20,6 +21,7 @@ export function trimRun(run: CachedRun): CachedRun {
       ...(isDestroy !== undefined && { isDestroy }),
       ...(reconcile !== undefined && { reconcile }),
       ...(targets !== undefined && { targets }),
+      ...(isRunOfCommit(run.spec) && { vcs: run.spec.vcs }),
     },
     status: {
       ...(phase !== undefined && { phase }),

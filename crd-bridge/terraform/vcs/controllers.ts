@@ -11,6 +11,7 @@ import { mayNeedCommitStatus, reconcileCommitStatus } from './commit-statuses.js
 import { reconcileBranch } from './reconcile-branch.js';
 import { createWebhookHandler } from './webhook.js';
 import { createWebhookSecretReader } from './webhook-secrets.js';
+import { reconcileUntouched } from './untouched.js';
 
 export function createVcsControllers({ config, gate }: Services, deps: IacDeps): Controller[] {
   const { workspaces, runs } = deps.caches;
@@ -51,6 +52,12 @@ export function createVcsControllers({ config, gate }: Services, deps: IacDeps):
       ...createController('WorkspaceBranch', workspaces, usesVcs, reconcileBranch),
       serve: () => serveJsonEndpoint(endpoint, handler, deps.log),
     },
+    createController(
+      'UntouchedStatus',
+      workspaces,
+      ({ status }) => status?.vcs?.untouched !== undefined,
+      reconcileUntouched,
+    ),
     createController(
       'CommitStatus',
       runs,

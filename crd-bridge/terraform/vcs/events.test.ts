@@ -110,8 +110,8 @@ describe('GitLab [T24.5] [T24.6]', () => {
     expect(mergeRequest({ source_project_id: 2 })).toMatchObject({
       revision: { pullRequest: { isFork: true } },
     });
-    expect(mergeRequest({ action: 'update' }).kind).toBe('ignored');
+    expect(mergeRequest({ action: 'update' }).kind).toBe('change');
     expect(mergeRequest({ action: 'update', oldrev: 'b'.repeat(40) }).kind).toBe('change');
-    expect(mergeRequest({ action: 'merge', state: 'merged' }).kind).toBe('ignored');
+    expect(mergeRequest({ action: 'merge', state: 'merged' })).toMatchObject({ isClosed: true });
   });
 });

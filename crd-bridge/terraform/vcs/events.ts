@@ -2,11 +2,12 @@
 import { z } from 'zod';
 import { cutText, printable } from '../../../api/core/text.js';
 import { COMMIT_ID, MAX_BRANCH_NAME } from '../../../api/terraform/schema/vcs.js';
-import type { Revision, VcsProvider } from '../../../api/terraform/schema/vcs.js';
+import type { Revision, VcsDelivery, VcsProvider } from '../../../api/terraform/schema/vcs.js';
+import { toBranchName } from '../../../api/terraform/git-url.js';
 
 export type VcsEvent =
   /** `branch` is the branch that was pushed, or the target of the pull request. */
-  | { kind: 'change'; repositoryUrls: string[]; branch: string; revision: Revision }
+  | { kind: 'change'; repositoryUrls: string[]; branch: string; revision: VcsDelivery; isClosed?: true }
   | { kind: 'ignored'; why: string }
   | { kind: 'invalid'; message: string };
 
@@ -35,17 +36,20 @@ const githubPullRequest = z.object({
   }),
 });
 
+const githubMergeGroup = z.object({
+  action: z.string(),
+  repository,
+  merge_group: z.object({ head_sha: commit, head_ref: z.string(), base_ref: z.string() }),
+});
+
 const project = z.object({ git_http_url: z.string(), git_ssh_url: url });
 const gitlabPush = push.extend({ project });
 const gitlabMergeRequest = z.object({
   project,
-  changes: z.object({ target_branch: z.unknown().optional() }).nullish(),
   object_attributes: z.object({
     iid: number,
     state: z.string(),
     action: z.string().optional(),
-    /** Set if an update has pushed commits. */
-    oldrev: z.string().nullish(),
     url,
     source_branch: z.string(),
     target_branch: z.string(),
@@ -70,6 +74,8 @@ export function parseVcsEvent(provider: VcsProvider, type: string, payload: unkn
       return read(githubPush, (body) => toPushEvent(body, body.repository));
     case 'github pull_request':
       return read(githubPullRequest, fromGithubPullRequest);
+    case 'github merge_group':
+      return read(githubMergeGroup, fromGithubMergeGroup);
     case 'gitlab Push Hook':
       return read(gitlabPush, (body) => toPushEvent(body, body.project));
     case 'gitlab Merge Request Hook':
@@ -96,19 +102,45 @@ function fromGithubPullRequest(body: z.infer<typeof githubPullRequest>): VcsEven
   const { number: id, state, html_url: page, head, base } = body.pull_request;
   const isRetargeted = body.action === 'edited' && (body.changes?.base ?? body.changes?.ref ?? null) !== null;
   const hasNewCommit = ['opened', 'reopened', 'synchronize', 'synchronized'].includes(body.action);
-  if (state !== 'open' || !(hasNewCommit || isRetargeted)) return NOTHING_NEW;
+  const isClosed = body.action === 'closed';
+  if (!isClosed && (state !== 'open' || !(hasNewCommit || isRetargeted))) return NOTHING_NEW;
   // A deleted fork has no repository. With Gitea's AGit flow, any reader proposes a commit without a branch.
   const isFork =
     head.repo?.id === undefined || head.repo.id !== base.repo?.id || head.ref.startsWith('refs/');
   const revision = toRevision({ commit: head.sha, branch: head.ref, number: id, page, isFork });
-  return { kind: 'change', repositoryUrls: listUrls(body.repository), branch: base.ref, revision };
+  return {
+    kind: 'change',
+    repositoryUrls: listUrls(body.repository),
+    branch: base.ref,
+    revision: { ...revision, ...(body.action === 'reopened' && { isReopened: true }) },
+    ...(isClosed && { isClosed }),
+  };
+}
+
+function fromGithubMergeGroup({
+  action,
+  merge_group: group,
+  ...body
+}: z.infer<typeof githubMergeGroup>): VcsEvent {
+  if (action !== 'checks_requested') return { kind: 'ignored', why: 'the merge queue requests no check' };
+  const [, id] = /\/pr-([1-9]\d{0,8})-[0-9a-f]+$/.exec(group.head_ref) ?? [];
+  if (id === undefined)
+    return { kind: 'invalid', message: 'body.merge_group.head_ref: must end with /pr-NUMBER-COMMIT' };
+  const revision = { commit: group.head_sha, pullRequest: { number: Number(id), isMergeQueue: true } };
+  return {
+    kind: 'change',
+    repositoryUrls: listUrls(body.repository),
+    branch: toBranchName(group.base_ref),
+    revision,
+  };
 }
 
 function fromGitlabMergeRequest(body: z.infer<typeof gitlabMergeRequest>): VcsEvent {
   const request = body.object_attributes;
-  const { action = '', oldrev, state } = request;
-  const isUpdated = action === 'update' && (oldrev ?? body.changes?.target_branch ?? null) !== null;
-  if (state !== 'opened' || !(['open', 'reopen'].includes(action) || isUpdated)) return NOTHING_NEW;
+  const { action = '', state } = request;
+  const isClosed = action === 'close' || action === 'merge';
+  // An update does not always show that the target has changed. A commit that has its run gets no second one.
+  if (!isClosed && (state !== 'opened' || !['open', 'reopen', 'update'].includes(action))) return NOTHING_NEW;
   const revision = toRevision({
     commit: request.last_commit.id,
     branch: request.source_branch,
@@ -116,7 +148,13 @@ function fromGitlabMergeRequest(body: z.infer<typeof gitlabMergeRequest>): VcsEv
     page: request.url,
     isFork: request.source_project_id !== request.target_project_id,
   });
-  return { kind: 'change', repositoryUrls: listUrls(body.project), branch: request.target_branch, revision };
+  return {
+    kind: 'change',
+    repositoryUrls: listUrls(body.project),
+    branch: request.target_branch,
+    revision: { ...revision, ...(action === 'reopen' && { isReopened: true }) },
+    ...(isClosed && { isClosed }),
+  };
 }
 
 const toRevision = (of: {

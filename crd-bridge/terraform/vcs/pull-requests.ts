@@ -6,6 +6,8 @@ export function explainIgnoredPullRequest(
   { pullRequest }: Revision,
 ): string | undefined {
   const { pullRequests = 'SameRepository' } = vcs ?? {};
+  if (pullRequest?.isMergeQueue === true && vcs?.requiredCheck !== true)
+    return 'a merge queue needs spec.vcs.requiredCheck';
   if (pullRequest === undefined || pullRequests === 'IncludeForks') return undefined;
   if (pullRequests === 'None') return 'spec.vcs.pullRequests is None';
   return pullRequest.isFork === true

@@ -9,7 +9,7 @@
  */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { TerraformRunSpec } from '../../../api/terraform/schema/run.js';
-import type { Revision } from '../../../api/terraform/schema/vcs.js';
+import type { VcsDelivery } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { normalizeWorkdir } from '../../../api/terraform/workdir.js';
 import type { BranchCheck, BranchCheckTask, VcsResult } from '../../../workflows/terraform/contract-vcs.js';
@@ -36,6 +36,8 @@ import {
 } from './branch-status.js';
 import { buildTaskBase, callGitHost } from './host-calls.js';
 import { explainIgnoredPullRequest } from './pull-requests.js';
+import { listReportingRuns } from './reporting-runs.js';
+import { listUntouched } from './untouched.js';
 
 /** An older result comes from before an outage or a restore, and may name a commit that has been replaced since. */
 const MAX_RESULT_AGE_MS = 20 * 60_000;
@@ -119,10 +121,10 @@ async function applyResult(deps: IacDeps, workspace: Workspace, result: VcsResul
   }
   const commits = result.removed ?? (readBranchStatus(workspace).removed ?? []).map(({ commit }) => commit);
   const removed = listWatchedRuns(deps, workspace).filter(({ commit }) => commits.includes(commit));
-  return { kind: 'checked', check: result, removed };
+  return { kind: 'checked', check: result, removed, untouched: listUntouched(deps, workspace, result) };
 }
 
-function listRevisions(workspace: Workspace, { pushes, proposals }: BranchCheck): Revision[] {
+function listRevisions(workspace: Workspace, { pushes, proposals }: BranchCheck): VcsDelivery[] {
   const branch = workspace.spec.configuration.git?.ref;
   const proposed = (readBranchStatus(workspace).pending ?? []).filter(
     (delivery) =>
@@ -136,7 +138,7 @@ function listRevisions(workspace: Workspace, { pushes, proposals }: BranchCheck)
 async function createRevisionRun(
   deps: IacDeps,
   workspace: Workspace,
-  vcs: Revision,
+  { isReopened, ...vcs }: VcsDelivery,
 ): Promise<Refusal | undefined> {
   const { namespace = '', name: workspaceName, uid = '' } = workspace.metadata;
   const { commit, pullRequest } = vcs;
@@ -144,9 +146,12 @@ async function createRevisionRun(
   const occasion =
     pullRequest === undefined ? (readBranchStatus(workspace).commitSeenAt ?? '') : `pr${pullRequest.number}`;
   const label = pullRequest === undefined ? '' : `-${occasion}`;
+  const last = listReportingRuns(deps, workspace, commit).at(-1);
+  const repeats =
+    isReopened === true && (last?.status?.phase === 'failed' || last?.status?.phase === 'cancelled');
   const name = appendNameSuffix(
     workspaceName,
-    `${label}-${commit.slice(0, 7)}-${shortHashOfParts(uid, occasion, commit)}`,
+    `${label}-${commit.slice(0, 7)}-${shortHashOfParts(uid, occasion, commit, ...(repeats ? [nameCheck(workspace)] : []))}`,
   );
   if (deps.caches.runs.get(namespace, name) !== undefined) return undefined;
   const spec: TerraformRunSpec = {

@@ -2,8 +2,8 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { parseJson } from '../../../api/core/json.js';
 import { cutText, printable } from '../../../api/core/text.js';
-import { isSameRepository } from '../../../api/terraform/git-url.js';
-import { MAX_PENDING_DELIVERIES, type Revision } from '../../../api/terraform/schema/vcs.js';
+import { isSameRepository, toBranchName } from '../../../api/terraform/git-url.js';
+import { MAX_PENDING_DELIVERIES, MAX_TRACKED, type VcsDelivery } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { readTextBody } from '../../../runtime/http-request.js';
 import { requestUrl } from '../../../runtime/request-url.js';
@@ -136,7 +136,7 @@ const quote = (text: string): string => JSON.stringify(cutText(printable(text), 
 async function routeChange(
   deps: WebhookDeps,
   workspaces: readonly Workspace[],
-  { repositoryUrls, branch, revision }: Extract<VcsEvent, { kind: 'change' }>,
+  { repositoryUrls, branch, revision, isClosed }: Extract<VcsEvent, { kind: 'change' }>,
 ): Promise<JsonReply> {
   const ofRepository = workspaces.filter(({ spec }) =>
     repositoryUrls.some((url) => isSameRepository(url, spec.configuration.git?.url ?? '')),
@@ -149,9 +149,11 @@ async function routeChange(
     );
   const following = ofRepository.filter(
     ({ metadata, spec }) =>
-      spec.configuration.git?.ref === branch && metadata.deletionTimestamp === undefined,
+      toBranchName(spec.configuration.git?.ref ?? '') === branch && metadata.deletionTimestamp === undefined,
   );
-  const replies = await Promise.all(following.map((workspace) => recordDelivery(deps, workspace, revision)));
+  const replies = await Promise.all(
+    following.map((workspace) => (isClosed ? recordClosing : recordDelivery)(deps, workspace, revision)),
+  );
   // The highest status is a failure if there is one, and otherwise an acceptance.
   const [first = reply(200, 'Ignored', `no workspace follows the branch ${quote(branch)}`)] =
     replies.toSorted((one, other) => other.status - one.status);
@@ -162,7 +164,7 @@ async function routeChange(
 async function recordDelivery(
   deps: WebhookDeps,
   workspace: Workspace,
-  revision: Revision,
+  revision: VcsDelivery,
 ): Promise<JsonReply> {
   const about = (what: string): string => `workspace "${workspace.metadata.name}": ${what}`;
   const ignored = explainIgnoredPullRequest(workspace.spec.vcs, revision);
@@ -187,8 +189,31 @@ async function recordDelivery(
       return undefined;
     }
     answer = reply(202, 'Accepted', about('a run starts if the commit is new and touches its paths'));
-    return { ...current.status, vcs: { ...known, pending: [...pending, revision] } };
+    const closed = known.closed?.filter((number) => number !== revision.pullRequest?.number);
+    return { ...current.status, vcs: { ...known, closed, pending: [...pending, revision] } };
   };
   await deps.writer.status(deps.caches.workspaces, refOf(workspace), project, { confirm: true });
   return answer;
+}
+
+async function recordClosing(
+  deps: WebhookDeps,
+  workspace: Workspace,
+  { pullRequest }: VcsDelivery,
+): Promise<JsonReply> {
+  const project = (current: Workspace): object | undefined => {
+    const { closed = [], ...known } = readBranchStatus(current);
+    if (pullRequest === undefined || closed.includes(pullRequest.number)) return undefined;
+    const pending = known.pending?.filter((each) => each.pullRequest?.number !== pullRequest.number);
+    return {
+      ...current.status,
+      vcs: { ...known, pending, closed: [...closed, pullRequest.number].slice(-MAX_TRACKED) },
+    };
+  };
+  await deps.writer.status(deps.caches.workspaces, refOf(workspace), project, { confirm: true });
+  return reply(
+    200,
+    'Closed',
+    `workspace "${workspace.metadata.name}": the queued plans of the pull request are cancelled`,
+  );
 }

@@ -42,6 +42,7 @@ HTTP_PORT = ${port}
 ROOT_URL = https://localhost:${port}/
 CERT_FILE = ${join(folder, 'cert.pem')}
 KEY_FILE = ${join(folder, 'key.pem')}
+LFS_START_SERVER = true
 DISABLE_SSH = true
 OFFLINE_MODE = true
 [database]

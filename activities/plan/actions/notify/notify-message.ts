@@ -3,7 +3,7 @@ import type { RenderScope } from '../../../../api/plan/template/render.js';
 import type { NotifyAction } from '../../../../api/plan/types.js';
 import type { RunIdentity } from '../../../../workflows/plan/contract.js';
 import { cutText } from '../../../../api/core/text.js';
-import { buildServiceRequest, withoutMentions } from '../../../core/messaging/requests.js';
+import { buildServiceRequest, escapeForSlack, withoutMentions } from '../../../core/messaging/requests.js';
 
 /** A notification and the run that it is about. */
 export interface NotifyMessage {
@@ -49,8 +49,7 @@ export function renderNotifyMessage(
 
 /** Escapes a value so that the chat service treats it as plain text. */
 const ESCAPES: Partial<Record<NotifyAction['type'], (text: string) => string>> = {
-  Slack: (text: string): string =>
-    text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
+  Slack: escapeForSlack,
   Lark: withoutMentions,
   WeCom: withoutMentions,
 };
@@ -115,8 +114,6 @@ export function buildNotifyRequest(
           data: eventData(message),
         }),
       };
-    case 'Slack':
-      return json({ text: message.text });
     default: {
       const source = `${message.run.namespace}/${message.run.name || message.run.plan.name}`;
       const severity = pagerDuty?.severity ?? 'critical';

@@ -15,8 +15,8 @@ import type { OutboundDeps } from '../../../core/http-exchange.js';
 import { findServiceRejection } from '../../../core/messaging/responses.js';
 import { listWebhookSecrets } from '../../../core/messaging/webhook-url.js';
 import { readSecretHeaders } from '../http/http-request.js';
-import { checkMailAllowed, sendMail } from './mail.js';
-import type { Mail, MailServer } from './mail.js';
+import { checkMailAllowed, mailPortOf, sendMail } from '../../../core/messaging/mail.js';
+import type { Mail, MailServer } from '../../../core/messaging/mail.js';
 import { buildNotifyRequest, renderNotifyMessage } from './notify-message.js';
 import type { NotifyMessage } from './notify-message.js';
 import { readSecretKey } from '../../../core/secrets.js';
@@ -161,8 +161,7 @@ async function post(
   outgoing: OutboundDeps,
 ): Promise<AttemptResult> {
   const result = await sendWithRedirects(sending, attempt, outgoing);
-  if (result.kind !== 'succeeded' || type === 'Webhook' || type === 'CloudEvents' || type === 'Slack')
-    return result;
+  if (result.kind !== 'succeeded' || type === 'Webhook' || type === 'CloudEvents') return result;
   const rejection = findServiceRejection(type, result.outputs?.httpResponse?.body ?? '');
   if (rejection === undefined) return result;
   const failure = { reason: `${type}Refused`, message: `${result.message ?? ''}; ${rejection.expected}` };
@@ -240,11 +239,6 @@ async function prepareMail(
   const [from = '', ...to] = addresses;
   return { kind: 'mail', mail: { server, message, from, to, redact: secrets.redact } };
 }
-
-const DEFAULT_PORTS = { TLS: 465, StartTLS: 587, None: 25 } as const;
-
-export const mailPortOf = ({ port, security = 'StartTLS' }: NonNullable<NotifyAction['email']>): number =>
-  port ?? DEFAULT_PORTS[security];
 
 async function readOptionalSecret(
   ref: SecretKey | undefined,

@@ -9,6 +9,7 @@ import { shippedArgument } from '../../core/shipped-argument.js';
 import { EVIDENCE_CHANGE } from './evidence.js';
 import { OPERATIONS_CHANGE } from './operations.js';
 import { PLACEMENTS_CHANGE } from './placements.js';
+import { WORKSPACES_CHANGE } from './workspaces.js';
 
 /** The observed state of the installation. */
 export interface UpgradeState {
@@ -25,6 +26,8 @@ export interface UpgradeState {
   placements?: readonly string[];
   /** Descriptions of the objects that release 0.2.0 would misread. */
   evidence?: readonly string[];
+  /** From `listWorkspaceFeaturesInUse`. */
+  workspaces?: readonly string[];
 }
 
 /** A reason why the upgrade is not safe. */
@@ -114,6 +117,7 @@ function findFeaturesInUse({
   operations = [],
   placements = [],
   evidence = [],
+  workspaces = [],
 }: UpgradeState): UpgradeBlocker[] {
   const features = [
     {
@@ -133,6 +137,12 @@ function findFeaturesInUse({
       uses: evidence,
       harm: 'an older bridge does not know select: All, undoes steps that may never have run, and drops such a hook',
       advice: 'remove select: All, and revert or delete these executions',
+    },
+    {
+      ...WORKSPACES_CHANGE,
+      uses: workspaces,
+      harm: 'an older release ignores these settings, and may destroy resources',
+      advice: 'remove these settings, and put a generated configuration into files',
     },
   ];
   return features

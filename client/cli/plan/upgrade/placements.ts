@@ -12,26 +12,18 @@ import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl, ManifestWork } from '../../../../api/placement/types.js';
 import { hasVolSync } from '../../../../api/placement/volsync.js';
 import type { KubeClient } from '../../../../kube/client.js';
-import { isKindNotFound } from '../../../../kube/error.js';
+import { listIfServed } from './list-if-served.js';
 
 /** The ID of this change in the changelog, and the first release that includes it. */
 export const PLACEMENTS_CHANGE = { id: 'placements', since: '0.2.0' } as const;
 
 /** Describes each such object, as in `placement shop/web uses VolSync`. */
 export async function listPlacementFeaturesInUse(kube: Pick<KubeClient, 'list'>): Promise<string[]> {
-  const list = async <T>(type: { apiVersion: string; kind: string }): Promise<T[]> => {
-    try {
-      return (await kube.list<T>(type)).items;
-    } catch (error) {
-      if (isKindNotFound(error)) return [];
-      throw error;
-    }
-  };
-  const controls = await list<DRPlacementControl>(DRPC);
+  const controls = await listIfServed<DRPlacementControl>(kube, DRPC);
   if (controls.length === 0) return [];
   const [works, rules] = await Promise.all([
-    list<ManifestWork>({ apiVersion: OCM_APIS.work, kind: 'ManifestWork' }),
-    list<PlacementRule>(PLACEMENT_RULE),
+    listIfServed<ManifestWork>(kube, { apiVersion: OCM_APIS.work, kind: 'ManifestWork' }),
+    listIfServed<PlacementRule>(kube, PLACEMENT_RULE),
   ]);
   const receiving = new Set(
     works.filter((work) => hasVolSync(vrgInWork(work))).map(({ metadata }) => metadata.name),

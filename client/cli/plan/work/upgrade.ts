@@ -21,6 +21,7 @@ import { listDeployedComponents, componentsFromPollers } from '../upgrade/compon
 import { listEvidenceInUse } from '../upgrade/evidence.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
 import { listPlacementFeaturesInUse } from '../upgrade/placements.js';
+import { listWorkspaceFeaturesInUse } from '../upgrade/workspaces.js';
 
 /** Options of `drover upgrade`. */
 export interface UpgradeOptions {
@@ -69,7 +70,10 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
         [...plans, ...(await listObjects(kube, 'DRWorkflow', undefined))],
         executions,
       ),
-      ...(target !== packageVersion() && { placements: await listPlacementFeaturesInUse(kube) }),
+      ...(target !== packageVersion() && {
+        placements: await listPlacementFeaturesInUse(kube),
+        workspaces: await listWorkspaceFeaturesInUse(kube),
+      }),
     };
     const assessment = assessUpgrade(upgradeState);
     if (options.output !== undefined)

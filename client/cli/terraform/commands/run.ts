@@ -108,3 +108,26 @@ export function addTfRun(tf: Command, perform: CommandRunner): void {
     );
   }
 }
+
+/** `drover tf rerun RUN`. */
+export function addTfRerun(tf: Command, perform: CommandRunner): void {
+  const command = tf
+    .command('rerun')
+    .summary('repeat a run that has ended')
+    .description(
+      'Create a run with the same spec. The run of a push or a pull request keeps its commit and updates the commit status, and its plan is applied only after an approval.',
+    )
+    .argument('<run>', 'name of the run')
+    .option('--name <name>', 'name of the new run (default: generated)')
+    .option('--reason <text>', 'why you repeat the run; stored as its description')
+    .option('--no-watch', 'create the run and exit without watching it');
+  addWatchOptions(command)
+    .addOption(yesOption())
+    .addOption(outputOption())
+    .action((run: string, options: RunOptions, self: Command) =>
+      perform(self, async (context) => (await import('../work/run.js')).repeatTfRun(context, run, options)),
+    );
+  addExamples(command, [
+    ['tf rerun network-x7k2p', 'plan again after you have fixed the cause of a failure'],
+  ]);
+}

@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
 import { addExamples, outputOption, type CommandRunner, yesOption } from '../../core/commands/shared.js';
-import type { OutputFormat } from '../../core/output-format.js';
+import type { DeliveriesOptions } from '../work/deliveries.js';
 import type { TriggersOptions } from '../work/triggers.js';
+import { addServerOptions } from './shared.js';
 
 /** `drover tf triggers RUN` and `drover tf deliveries RUN`. */
 export function addTfTriggersAndDeliveries(tf: Command, perform: CommandRunner): void {
@@ -30,11 +31,15 @@ export function addTfTriggersAndDeliveries(tf: Command, perform: CommandRunner):
     .summary('list the notifications of a run and their responses')
     .description('List the last ten deliveries of a run to notification targets.')
     .argument('<run>', 'name of the run')
-    .addOption(outputOption())
-    .action((run: string, options: { output?: OutputFormat }, self: Command) =>
-      perform(self, async (context) =>
-        (await import('../work/triggers.js')).listRunDeliveries(context, run, options.output),
-      ),
-    );
+    .option(
+      '--log',
+      'show each attempt with its redacted request and response; requires permission to read logs',
+    )
+    .addOption(outputOption());
+  addServerOptions(deliveries).action((run: string, options: DeliveriesOptions, self: Command) =>
+    perform(self, async (context) =>
+      (await import('../work/deliveries.js')).listRunDeliveries(context, run, options),
+    ),
+  );
   addExamples(deliveries, [['tf deliveries network-x7k2p', 'check whether the webhook was called']]);
 }

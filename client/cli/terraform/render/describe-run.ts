@@ -139,13 +139,17 @@ function taskLines({ status }: TerraformRun, outcomes: RunTaskOutcomes['tasks'])
 
 function resourceLines(run: TerraformRun): string[] {
   const { rows: changes, leftOut: omitted } = listChangeRows(run);
-  const rows = changes.map(({ action, address, applyStatus = '' }) => [
+  const hasIds = changes.some(({ resourceId }) => resourceId !== undefined);
+  const rows = changes.map(({ action, address, applyStatus = '', resourceId = '' }) => [
     action,
     oneLine(address),
     applyStatus,
+    ...(hasIds ? [oneLine(resourceId)] : []),
   ]);
   return [
-    ...(rows.length === 0 ? [] : renderTextTable(['ACTION', 'ADDRESS', 'APPLY'], rows)),
+    ...(rows.length === 0
+      ? []
+      : renderTextTable(['ACTION', 'ADDRESS', 'APPLY', ...(hasIds ? ['ID'] : [])], rows)),
     ...(omitted > 0 ? [`and ${omitted} more`] : []),
   ];
 }

@@ -4,7 +4,7 @@ import type { VariableSpec } from '../../../../api/terraform/schema/common.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { usageError } from '../../core/cli-error.js';
+import { CliError, usageError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { confirmAction } from '../../core/confirm.js';
 import type { CommandContext } from '../../core/context.js';
@@ -17,6 +17,7 @@ import { getTf, RUN_TYPE, parseTfName } from '../objects.js';
 import { generateTfRunName } from '../run-name.js';
 import { watchTfRun } from '../watch/watch-run.js';
 import { formatTfRunType } from '../../../../api/terraform/run-summary.js';
+import { hasTfRunEnded } from '../plan-summary.js';
 
 /** Options of `drover tf run` and `drover tf plan`. */
 export interface RunOptions {
@@ -45,10 +46,50 @@ export async function startTfRun(
   options: RunOptions,
 ): Promise<number> {
   const workspaceName = parseTfName(text, ['Workspace']).name;
-  if (!options.watch && context.options.timeout !== undefined)
-    throw usageError('--timeout limits the watch, so it cannot be used with --no-watch');
+  checkWatchOptions(context, options);
   const spec = await buildRunSpec(context, verb, workspaceName, options);
+  return createAndWatch(context, await context.openCluster(), spec, options);
+}
+
+/** Creates a run with the spec of one that has ended. */
+export async function repeatTfRun(
+  context: CommandContext,
+  text: string,
+  options: RunOptions,
+): Promise<number> {
+  const { name } = parseTfName(text, ['TerraformRun']);
+  checkWatchOptions(context, options);
   const cluster = await context.openCluster();
+  const run = await getTf({ ...cluster, formatCommand: context.formatCommand }, 'TerraformRun', name);
+  if (!hasTfRunEnded(run)) throw new CliError(`run "${name}" has not ended; wait for it, or cancel it first`);
+  const { type = 'plan_and_apply', vcs } = run.spec;
+  // Its commit may have been overtaken, and a repetition is not meant as a rollback.
+  const needsReview = type === 'plan_and_apply' && vcs !== undefined;
+  return createAndWatch(
+    context,
+    cluster,
+    {
+      ...run.spec,
+      type,
+      description: options.reason ?? run.spec.description,
+      ...(needsReview && { autoApply: false }),
+    },
+    options,
+  );
+}
+
+function checkWatchOptions(context: CommandContext, { watch }: RunOptions): void {
+  if (!watch && context.options.timeout !== undefined)
+    throw usageError('--timeout limits the watch, so it cannot be used with --no-watch');
+}
+
+async function createAndWatch(
+  context: CommandContext,
+  cluster: ClusterConnection,
+  spec: TerraformRunSpec,
+  options: RunOptions,
+): Promise<number> {
+  const workspaceName = spec.workspaceRef.name;
   const { kube, namespace } = cluster;
   const workspace = await getTf(
     { kube, namespace, formatCommand: context.formatCommand },
@@ -134,6 +175,7 @@ function buildConfirmation(
         `${metadata.name}, ${workspaceSpec.engine ?? 'terraform'}, ${status?.state ?? 'new'}, ${resources}`,
       ],
       ['run', `${name}, ${formatTfRunType({ spec })}`],
+      ...(spec.vcs === undefined ? [] : [['commit', spec.vcs.commit] as const]),
       ...(spec.targets === undefined ? [] : [['targets', spec.targets.join(', ')] as const]),
       ...(spec.replace === undefined ? [] : [['replace', spec.replace.join(', ')] as const]),
       ...(spec.configuration === undefined

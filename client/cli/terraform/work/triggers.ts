@@ -6,7 +6,7 @@ import type { OutputFormat } from '../../core/output-format.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { formatTfRunPhase } from '../plan-summary.js';
-import { deliveryLines, triggerLines } from '../render/describe-run.js';
+import { triggerLines } from '../render/describe-run.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf triggers`. */
@@ -62,21 +62,5 @@ export async function manageRunTriggers(
       yes: options.yes === true,
     },
   );
-  return EXIT.ok;
-}
-
-/** Lists the notification deliveries of a run. */
-export async function listRunDeliveries(
-  context: CommandContext,
-  text: string,
-  format: OutputFormat | undefined,
-): Promise<number> {
-  const { name } = parseTfName(text, ['TerraformRun']);
-  const { kube, namespace } = await context.openCluster();
-  const run = await getTf({ kube, namespace, formatCommand: context.formatCommand }, 'TerraformRun', name);
-  const all = run.status?.notifications ?? [];
-  if (format !== undefined) await printValue(context.terminal, all, format);
-  else if (all.length === 0) context.terminal.note(`no notifications were sent for run ${name}`);
-  else for (const line of deliveryLines(run, context.now())) context.terminal.out(line);
   return EXIT.ok;
 }

@@ -21,7 +21,7 @@ function requireUserToken(caller: ServerCaller): string {
 }
 
 /**
- * Returns the reviewer for the two routes that the console reads: logs and plan text. With `--log-api-tokens`, it
+ * Returns the reviewer for logs, deliveries and plan text. With `--log-api-tokens`, it
  * repeats a failed TokenReview without an audience (O10.12). A user who is authenticated but forbidden is not reviewed
  * again.
  */
@@ -39,7 +39,7 @@ export const createLogReviewer =
 export async function requireLogReader(
   reviewUser: ReviewUser,
   caller: ServerCaller,
-  { namespace, runName }: RunPin,
+  { namespace, runName }: Pick<RunPin, 'namespace' | 'runName'>,
 ): Promise<void> {
   await requireAccess(reviewUser, requireUserToken(caller), {
     verb: 'get',

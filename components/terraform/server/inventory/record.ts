@@ -31,7 +31,7 @@ export async function recordInventory(context: ServerContext, pin: RunPin): Prom
   const { store, log } = context;
   const { held } = await store.slots.slot(pin.workspace);
   if (held?.kind !== 'run' || held.holder !== pin.run) return;
-  const outcome = findOutcome(await store.operations.ofRun(pin.run));
+  const outcome = findRunOutcome(await store.operations.ofRun(pin.run));
   if (outcome === undefined) return;
   try {
     await appendInventory(context, pin, outcome);
@@ -47,7 +47,7 @@ export async function recordInventory(context: ServerContext, pin: RunPin): Prom
 }
 
 /** Returns undefined if the run neither finished an apply that it had started, nor found that there are no changes. */
-function findOutcome(operations: readonly OperationRow[]): string | undefined {
+export function findRunOutcome(operations: readonly OperationRow[]): string | undefined {
   const apply = operations.find(({ kind }) => kind === 'apply');
   if (apply === undefined) return planHasNoChanges(operations) ? NO_CHANGES : undefined;
   if (apply.nonce === undefined || apply.record.state === 'started') return undefined;

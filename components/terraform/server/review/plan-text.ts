@@ -11,7 +11,9 @@ import { RequestRefused } from '../http/refusal.js';
 import type { RouteResponse } from '../http/route.js';
 import { findRunArtefact, findStoredPlan } from '../runs/plans.js';
 import { buildSecretMask } from './secrets.js';
+import type { PlanExcerpt } from '../../../../api/terraform/review.js';
 
+const EXCERPT_LENGTH = 64 * 1024;
 const TYPE = 'text/plain; charset=utf-8';
 
 /** @throws RequestRefused `DigestMismatch`, `TooLarge` */
@@ -38,7 +40,7 @@ export async function storeMaskedPlanText(
 export async function readPlanText(
   store: StateStore,
   { run, workspace }: { run: string; workspace: string },
-): Promise<RouteResponse> {
+): Promise<Extract<RouteResponse, { kind: 'bytes' }>> {
   const plan = await findStoredPlan(store, run);
   if (plan === undefined) throw new RequestRefused('NotStored', 'the run has no completed plan');
   const row = await findRunArtefact(store, run, 'planText');
@@ -50,4 +52,18 @@ export async function readPlanText(
     'NotStored',
     "the plan was stored without its text, either by an older runner or for the reason given in the run's log",
   );
+}
+
+/** @throws RequestRefused `NotStored` */
+export async function readPlanExcerpt(
+  store: StateStore,
+  of: { run: string; workspace: string },
+): Promise<PlanExcerpt> {
+  const decoder = new TextDecoder();
+  let text = '';
+  for await (const chunk of (await readPlanText(store, of)).source) {
+    text += decoder.decode(chunk, { stream: true });
+    if (text.length > EXCERPT_LENGTH) break;
+  }
+  return { text: text.slice(0, EXCERPT_LENGTH), isCut: text.length > EXCERPT_LENGTH };
 }

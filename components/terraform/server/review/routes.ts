@@ -12,7 +12,7 @@ import { readPinnedRun } from '../runs/plans.js';
 import { runRoutePattern } from '../runs/routes.js';
 import { createWorkspaceRouter } from '../state/workspace-route.js';
 import { readPlanText } from './plan-text.js';
-import { listRunsOfState, readRunVariables } from './secrets.js';
+import { readSecretLists } from './secrets.js';
 
 interface RunOfWorkspace {
   run: string;
@@ -45,9 +45,10 @@ export function reviewRoutes(context: ServerContext): Route[] {
       const { workspace } = call;
       const newest = await store.versions.newest(workspace);
       if (newest === undefined) throw new RequestRefused('NotStored', 'the workspace has no state');
-      const runs = await listRunsOfState(store, workspace);
-      const variables = await Promise.all(runs.map((run) => readRunVariables(store, workspace, run)));
-      const outputs = await readStateOutputs(store.versions.read(workspace, newest), variables.flat());
+      const outputs = await readStateOutputs(
+        store.versions.read(workspace, newest),
+        await readSecretLists(store, workspace),
+      );
       return jsonResponse({ outputs } satisfies WorkspaceOutputs);
     }),
   ];

@@ -1,6 +1,9 @@
 /** Schemas for the request bodies of runs. */
 import { z } from 'zod';
-import { NOTIFICATION_TYPES } from '../../../../api/terraform/schema/notification-target.js';
+import {
+  NOTIFICATION_TYPES,
+  targetEmailSchema,
+} from '../../../../api/terraform/schema/notification-target.js';
 import { isObject } from '../../../../api/core/json.js';
 import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
 import type { EngineOptions } from '../../../../api/terraform/engine-options.js';
@@ -14,6 +17,8 @@ import type {
   SnapshotRequest,
   WorkspaceFacts,
 } from '../../../../api/terraform/run-pin.js';
+import type { SourceNotes } from '../../../../api/terraform/source-notes.js';
+import { runTaskSpecSchema } from '../../../../api/terraform/schema/run-task.js';
 
 const MAX_NAME = 253;
 const MAX_TEXT = 4096;
@@ -40,6 +45,7 @@ const runTask = z.object({
   overridable: z.boolean(),
   timeoutSeconds: seconds.min(1),
   maxRunSeconds: seconds.min(1),
+  payloadFormat: runTaskSpecSchema.shape.payloadFormat,
   hmacKeySecretRef: key.optional(),
   serviceAccountName: name.optional(),
 });
@@ -48,6 +54,7 @@ export const pinnedTargetBody = z.object({
   name,
   namespace: name,
   notificationType: z.enum(NOTIFICATION_TYPES),
+  email: targetEmailSchema.optional(),
   endpointUrl: text.optional(),
   endpointUrlFrom: key.optional(),
   secretRef: key.optional(),
@@ -95,6 +102,8 @@ export const snapshotBody: z.ZodType<SnapshotRequest> = z.object({
     .regex(/^[0-9a-f]{40}([0-9a-f]{24})?$/)
     .optional(),
   commitMessage: text.optional(),
+  // Passed through, because only workers write it and only the bridge and workers read it.
+  notes: z.custom<SourceNotes>(isObject).optional(),
 });
 
 export const permitBody: z.ZodType<RunPermit> = z.object({

@@ -2,9 +2,11 @@
 import { createHash } from 'node:crypto';
 import { MAX_OUTPUTS_BYTES } from '../../../../api/terraform/bounds.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
+import { collectSecretValues } from '../../../../api/terraform/sensitive-values.js';
 import type { StateStore } from '../../store/state-store.js';
 import { RequestRefused } from '../http/refusal.js';
 import type { RouteResponse } from '../http/route.js';
+import { readSecretLists } from '../review/secrets.js';
 import { scanStoredState } from '../state-reading.js';
 
 /**
@@ -16,15 +18,10 @@ import { scanStoredState } from '../state-reading.js';
  */
 export async function readRemoteOutputs(
   { versions }: Pick<StateStore, 'versions'>,
-  { run, specs }: Pick<RunPin, 'run' | 'specs'>,
+  pin: Pick<RunPin, 'run' | 'specs'>,
   dataName: string,
 ): Promise<RouteResponse> {
-  const source = specs?.remoteData.find((each) => each.dataName === dataName)?.workspace;
-  if (source === undefined)
-    throw new RequestRefused(
-      'Forbidden',
-      `the pin of run ${run} has no remote outputs named ${JSON.stringify(dataName)}`,
-    );
+  const source = requireSource(pin, dataName);
   const newest = await versions.newest(source);
   if (newest === undefined)
     throw new RequestRefused('NotStored', `the workspace of ${dataName} has no state`);
@@ -35,6 +32,23 @@ export async function readRemoteOutputs(
       : await readRange(versions.read(source, newest), outputs, MAX_OUTPUTS_BYTES);
   const digest = createHash('sha256').update(bytes).digest('hex');
   return { kind: 'bytes', source: once(bytes), digest, bytes: bytes.length, type: 'application/json' };
+}
+
+/** Only the worker learns all of them. It passes on those that the outputs contain. */
+export const readRemoteSecrets = async (
+  store: StateStore,
+  pin: RunPin,
+  dataName: string,
+): Promise<string[]> => collectSecretValues(await readSecretLists(store, requireSource(pin, dataName)));
+
+function requireSource({ run, specs }: Pick<RunPin, 'run' | 'specs'>, dataName: string): string {
+  const source = specs?.remoteData.find((each) => each.dataName === dataName)?.workspace;
+  if (source === undefined)
+    throw new RequestRefused(
+      'Forbidden',
+      `the pin of run ${run} has no remote outputs named ${JSON.stringify(dataName)}`,
+    );
+  return source;
 }
 
 /** Reads the bytes from `start` up to `end`. @throws RequestRefused `TooLarge` */

@@ -17,11 +17,13 @@ import { jsonResponse, type RouteResponse, type Route, type RouteRequest } from 
 import { recordInventory } from '../inventory/record.js';
 import type { WorkspaceRow } from '../../store/rows.js';
 import { grantBody, permitBody, pinBody, releaseBody, snapshotBody } from './bodies.js';
-import { readRemoteOutputs } from './remote-outputs.js';
+import { readRemoteOutputs, readRemoteSecrets } from './remote-outputs.js';
 import { decideSlotEnd } from './slot-end.js';
 import { mandatoryTaskGates } from '../tasks/pinned-tasks.js';
 import { findRunArtefact, findStoredPlan, readPinnedRun, readRunSnapshot, type PinnedRun } from './plans.js';
 import { findFormerWorkspace } from '../state/former-workspace.js';
+import { describeEarlierRuns, recordReachedCommit } from './earlier-runs.js';
+import { readPlanExcerpt } from '../review/plan-text.js';
 
 const MAX_PIN_BYTES = 4 * 1024 ** 2;
 const MAX_SMALL_BYTES = 256 * 1024;
@@ -80,6 +82,14 @@ export function runRoutes(context: ServerContext): Route[] {
       requirePurpose(caller, 'worker');
       return readRemoteOutputs(store, pin, parts[0] ?? '');
     }),
+    route('GET', 'remote-secrets/([^/]+)', async ({ caller, pin, parts }) => {
+      requirePurpose(caller, 'worker');
+      return jsonResponse({ secrets: await readRemoteSecrets(store, pin, parts[0] ?? '') });
+    }),
+    route('GET', 'earlier', async ({ caller, workspace }) => {
+      requirePurpose(caller, 'worker');
+      return jsonResponse(await describeEarlierRuns(store, workspace));
+    }),
     route('POST', 'snapshot', (call) => postSnapshot(context, call)),
     route('GET', 'snapshot', async ({ run, caller, pin }) => {
       requireRunReader(caller, pin);
@@ -89,6 +99,10 @@ export function runRoutes(context: ServerContext): Route[] {
       requireRunReader(caller, pin);
       const { digest, facts } = await orNotStored(findStoredPlan(store, run), `run ${run} has no plan`);
       return jsonResponse({ planDigest: digest, plan: facts });
+    }),
+    route('GET', 'plan-excerpt', async (call) => {
+      requirePurpose(call.caller, 'worker');
+      return jsonResponse(await readPlanExcerpt(store, call));
     }),
     route('PUT', 'permit', async ({ run, caller, pin, request }) => {
       requirePurpose(caller, 'bridge');
@@ -122,6 +136,7 @@ export function runRoutes(context: ServerContext): Route[] {
       requirePurpose(caller, 'worker');
       const { turn } = await readJsonBody(request, { schema: releaseBody, maxBytes: MAX_SMALL_BYTES });
       await recordInventory(context, pin);
+      await recordReachedCommit(store, pin);
       const row = await slots.release(workspace, { run, turn, decide: decideSlotEnd });
       return jsonResponse(await buildSlotView(context, workspace, row));
     }),
@@ -142,22 +157,25 @@ export function requireRunReader(caller: ServerCaller, pin: RunPin): void {
   if (caller.purpose !== 'bridge') requireWorker(caller, pin);
 }
 
-async function orNotStored<T>(found: Promise<T | undefined>, message: string): Promise<T> {
+export async function orNotStored<T>(found: Promise<T | undefined>, message: string): Promise<T> {
   const value = await found;
   if (value === undefined) throw new RequestRefused('NotStored', message);
   return value;
 }
 
-async function putPin(
-  { store }: ServerContext,
-  { caller, parts, request }: RouteRequest,
-): Promise<RouteResponse> {
+/** @throws RequestRefused unless the bridge has sent a pin of the run in the path */
+export async function readPinBody({ caller, parts, request }: RouteRequest): Promise<RunPin> {
   requirePurpose(caller, 'bridge');
   const [run = ''] = parts;
   const pin = await readJsonBody(request, { schema: pinBody, maxBytes: MAX_PIN_BYTES });
   if (pin.run !== run)
     throw new RequestRefused('BadRequest', `the pin belongs to run ${pin.run}, not to ${run}`);
-  const { workspace, namespace, workspaceName: name } = pin;
+  return pin;
+}
+
+async function putPin({ store }: ServerContext, call: RouteRequest): Promise<RouteResponse> {
+  const pin = await readPinBody(call);
+  const { run, workspace, namespace, workspaceName: name } = pin;
   await store.slots.locate(workspace, { namespace, name });
   return jsonResponse((await store.runs.pin(run, workspace, pin)).pin);
 }
@@ -166,7 +184,7 @@ async function putPin(
 async function postSnapshot({ store }: ServerContext, call: RunRequest): Promise<RouteResponse> {
   const { run, workspace, caller, request } = call;
   requirePurpose(caller, 'worker');
-  const { archive, variables, commit, commitMessage } = await readJsonBody(request, {
+  const { archive, variables, commit, commitMessage, notes } = await readJsonBody(request, {
     schema: snapshotBody,
     maxBytes: MAX_SMALL_BYTES,
   });
@@ -184,6 +202,7 @@ async function postSnapshot({ store }: ServerContext, call: RunRequest): Promise
     variables,
     lineage,
     serial,
+    notes,
     at: new Date().toISOString(),
     ...(lockFile !== undefined && { lockFile }),
     ...(commit !== undefined && { commit }),

@@ -74,6 +74,12 @@ spec:
                 enabled:
                   description: Whether the task is called (default true).
                   type: boolean
+                payloadFormat:
+                  description: standard (default), or iac_platform, which adds the objects task and workspace and prefixes the signature with sha512=.
+                  enum:
+                    - standard
+                    - iac_platform
+                  type: string
                 hmacKeySecretRef:
                   description: Secret key used to sign requests. If omitted, they are not signed.
                   type: object

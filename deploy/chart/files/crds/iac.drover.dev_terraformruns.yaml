@@ -234,8 +234,8 @@ spec:
                 configuration:
                   description: A configuration to use instead of the workspace's. Only for plan-only runs.
                   x-kubernetes-validations:
-                    - rule: "[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1"
-                      message: exactly one of files, configMapRef, git and archive must be set
+                    - rule: "[has(self.files), has(self.configMapRef), has(self.git), has(self.archive), has(self.generated)].filter(x, x).size() == 1"
+                      message: exactly one of files, configMapRef, git, archive and generated must be set
                   type: object
                   properties:
                     files:
@@ -266,7 +266,7 @@ spec:
                           maxLength: 2048
                           type: string
                         ref:
-                          description: Branch, tag or commit. It is resolved to a commit when a run starts.
+                          description: Branch, tag or commit. It is resolved to a commit when a run starts. A branch wins over a tag of the same name; write refs/tags/NAME for the tag.
                           pattern: ^[^\s~^:?*[\\-][^\s~^:?*[\\]*$
                           maxLength: 255
                           type: string
@@ -300,6 +300,149 @@ spec:
                       required:
                         - url
                         - sha256
+                    generated:
+                      description: Blocks from which Drover generates the configuration. It declares each terraform variable of the run.
+                      x-kubernetes-validations:
+                        - rule: has(self.resources) || has(self.modules) || has(self.outputs)
+                          message: at least one of resources, modules and outputs must be set; to remove everything, use a run with isDestroy
+                      type: object
+                      properties:
+                        providers:
+                          description: Providers and their settings.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Local name of the provider. Repeat it with config.alias for a further configuration.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              source:
+                                description: Source address, such as hashicorp/aws.
+                                minLength: 1
+                                maxLength: 2048
+                                type: string
+                              version:
+                                description: Version constraint.
+                                minLength: 1
+                                maxLength: 255
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - name
+                        resources:
+                          description: Resources.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              type:
+                                description: Type of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              name:
+                                description: Name of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - type
+                              - name
+                        data:
+                          description: Data sources.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              type:
+                                description: Type of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              name:
+                                description: Name of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - type
+                              - name
+                        modules:
+                          description: Module calls.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the call.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              source:
+                                description: Source of the module.
+                                minLength: 1
+                                maxLength: 2048
+                                type: string
+                              version:
+                                description: Version constraint.
+                                minLength: 1
+                                maxLength: 255
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - name
+                              - source
+                        outputs:
+                          description: Outputs.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the output.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              value:
+                                description: A string template, such as ${aws_vpc.main.id}.
+                                maxLength: 65536
+                                type: string
+                              description:
+                                description: What the output means.
+                                maxLength: 1000
+                                type: string
+                              sensitive:
+                                description: Whether the value is withheld (default false).
+                                type: boolean
+                            required:
+                              - name
+                              - value
                 reconcile:
                   description: Whether the run determines what an apply with an unknown outcome left behind (default false).
                   type: boolean
@@ -335,6 +478,9 @@ spec:
                           type: string
                         isFork:
                           description: Whether the commit comes from another repository.
+                          type: boolean
+                        isMergeQueue:
+                          description: Whether the commit is its merge in a merge queue.
                           type: boolean
                       required:
                         - number
@@ -579,6 +725,10 @@ spec:
                       resourceAddress:
                         description: Address of the resource.
                         maxLength: 4096
+                        type: string
+                      resourceId:
+                        description: The provider's ID of the resource, once the apply has ended.
+                        maxLength: 256
                         type: string
                       action:
                         description: Planned action.
@@ -829,12 +979,18 @@ spec:
                         isFork:
                           description: Whether the commit comes from another repository.
                           type: boolean
+                        isMergeQueue:
+                          description: Whether the commit is its merge in a merge queue.
+                          type: boolean
                       required:
                         - number
                     message:
                       description: Subject of the commit message.
                       maxLength: 200
                       type: string
+                    isBehind:
+                      description: Whether the pull request lacks commits of its base branch.
+                      type: boolean
                     commitUrl:
                       description: Web page of the commit, if the provider is known.
                       maxLength: 4096
@@ -842,7 +998,7 @@ spec:
                   required:
                     - commit
                 commitStatus:
-                  description: The latest commit status of a run that a push or a pull request started.
+                  description: The latest commit status of a run with spec.vcs.
                   type: object
                   properties:
                     state:

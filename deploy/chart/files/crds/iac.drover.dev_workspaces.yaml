@@ -104,8 +104,8 @@ spec:
                 configuration:
                   description: Source of the configuration. Set exactly one field.
                   x-kubernetes-validations:
-                    - rule: "[has(self.files), has(self.configMapRef), has(self.git), has(self.archive)].filter(x, x).size() == 1"
-                      message: exactly one of files, configMapRef, git and archive must be set
+                    - rule: "[has(self.files), has(self.configMapRef), has(self.git), has(self.archive), has(self.generated)].filter(x, x).size() == 1"
+                      message: exactly one of files, configMapRef, git, archive and generated must be set
                   type: object
                   properties:
                     files:
@@ -136,7 +136,7 @@ spec:
                           maxLength: 2048
                           type: string
                         ref:
-                          description: Branch, tag or commit. It is resolved to a commit when a run starts.
+                          description: Branch, tag or commit. It is resolved to a commit when a run starts. A branch wins over a tag of the same name; write refs/tags/NAME for the tag.
                           pattern: ^[^\s~^:?*[\\-][^\s~^:?*[\\]*$
                           maxLength: 255
                           type: string
@@ -170,6 +170,149 @@ spec:
                       required:
                         - url
                         - sha256
+                    generated:
+                      description: Blocks from which Drover generates the configuration. It declares each terraform variable of the run.
+                      x-kubernetes-validations:
+                        - rule: has(self.resources) || has(self.modules) || has(self.outputs)
+                          message: at least one of resources, modules and outputs must be set; to remove everything, use a run with isDestroy
+                      type: object
+                      properties:
+                        providers:
+                          description: Providers and their settings.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Local name of the provider. Repeat it with config.alias for a further configuration.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              source:
+                                description: Source address, such as hashicorp/aws.
+                                minLength: 1
+                                maxLength: 2048
+                                type: string
+                              version:
+                                description: Version constraint.
+                                minLength: 1
+                                maxLength: 255
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - name
+                        resources:
+                          description: Resources.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              type:
+                                description: Type of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              name:
+                                description: Name of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - type
+                              - name
+                        data:
+                          description: Data sources.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              type:
+                                description: Type of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              name:
+                                description: Name of the block.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - type
+                              - name
+                        modules:
+                          description: Module calls.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the call.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              source:
+                                description: Source of the module.
+                                minLength: 1
+                                maxLength: 2048
+                                type: string
+                              version:
+                                description: Version constraint.
+                                minLength: 1
+                                maxLength: 255
+                                type: string
+                              config:
+                                description: Arguments and nested blocks, in Terraform's JSON syntax. A string may contain ${…} expressions.
+                                x-kubernetes-preserve-unknown-fields: true
+                                type: object
+                            required:
+                              - name
+                              - source
+                        outputs:
+                          description: Outputs.
+                          minItems: 1
+                          maxItems: 500
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the output.
+                                pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
+                                maxLength: 253
+                                type: string
+                              value:
+                                description: A string template, such as ${aws_vpc.main.id}.
+                                maxLength: 65536
+                                type: string
+                              description:
+                                description: What the output means.
+                                maxLength: 1000
+                                type: string
+                              sensitive:
+                                description: Whether the value is withheld (default false).
+                                type: boolean
+                            required:
+                              - name
+                              - value
                 vcs:
                   description: Starts runs for pushes to the branch in configuration.git, and for pull requests into it.
                   x-kubernetes-validations:
@@ -177,6 +320,8 @@ spec:
                       message: at least one of pollInterval and webhookSecretRef must be set
                     - rule: has(self.provider) || !(has(self.webhookSecretRef) || has(self.statusTokenSecretRef))
                       message: provider is required for webhookSecretRef and statusTokenSecretRef
+                    - rule: has(self.statusTokenSecretRef) || !(has(self.requiredCheck) && self.requiredCheck || has(self.comment) && self.comment)
+                      message: requiredCheck and comment need statusTokenSecretRef
                   type: object
                   properties:
                     provider:
@@ -244,6 +389,15 @@ spec:
                       required:
                         - name
                         - key
+                    supersede:
+                      description: Whether a push cancels the queued runs of earlier pushes (default false).
+                      type: boolean
+                    requiredCheck:
+                      description: Whether a pull request that touches none of the paths gets a passing status, and merge queues are planned (default false).
+                      type: boolean
+                    comment:
+                      description: Whether a pull request gets a comment with the masked plan, which all of the repository's readers see (default false).
+                      type: boolean
                     apiUrl:
                       description: "Base URL of the provider's API (default: derived from the repository's URL)."
                       pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
@@ -465,6 +619,11 @@ spec:
                 autoApply:
                   description: Whether plans are applied without an approval (default false).
                   type: boolean
+                maxAutoDestroy:
+                  description: "A plan that destroys or replaces more resources waits for the acknowledgment DestroyLimit (default: no limit)."
+                  type: integer
+                  format: int64
+                  minimum: 0
                 planOnly:
                   description: Whether applies are forbidden in this workspace (default false).
                   type: boolean
@@ -560,7 +719,7 @@ spec:
                     type: object
                     properties:
                       dataName:
-                        description: Name of the terraform_remote_state data source.
+                        description: Name of the terraform_remote_state data source. If the root module has such a block, its backend is replaced.
                         pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 253
                         type: string
@@ -663,6 +822,29 @@ spec:
                 driftCheckEnabled:
                   description: Whether the real infrastructure is periodically compared with the state (default true).
                   type: boolean
+                driftIgnore:
+                  description: Changes that do not count as drift. A deletion always counts.
+                  maxItems: 100
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      resource:
+                        description: Address of a resource, an instance or a module.
+                        minLength: 1
+                        maxLength: 1024
+                        type: string
+                      attributes:
+                        description: 'Paths as in ignore_changes, such as tags["team"] or metadata[0].annotations (default: all).'
+                        minItems: 1
+                        maxItems: 50
+                        type: array
+                        items:
+                          minLength: 1
+                          maxLength: 255
+                          type: string
+                    required:
+                      - resource
                 driftCheckStartTime:
                   description: Start of the daily window for drift checks (default 07:00:00).
                   pattern: ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
@@ -838,10 +1020,84 @@ spec:
                               isFork:
                                 description: Whether the commit comes from another repository.
                                 type: boolean
+                              isMergeQueue:
+                                description: Whether the commit is its merge in a merge queue.
+                                type: boolean
                             required:
                               - number
+                          isReopened:
+                            description: Whether a plan that did not succeed is repeated.
+                            type: boolean
                         required:
                           - commit
+                    expected:
+                      description: A commit that a webhook has reported, and that the branch did not show yet.
+                      type: object
+                      properties:
+                        commit:
+                          description: ID of the commit.
+                          pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                          maxLength: 64
+                          type: string
+                        until:
+                          description: When the additional checks end.
+                          type: string
+                          format: date-time
+                      required:
+                        - commit
+                    closed:
+                      description: Recently closed pull requests.
+                      maxItems: 200
+                      type: array
+                      items:
+                        type: integer
+                        format: int64
+                        minimum: 1
+                    untouched:
+                      description: Pull requests without a run whose passing status is being sent.
+                      maxItems: 200
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          commit:
+                            description: ID of the commit.
+                            pattern: ^[0-9a-f]{40}([0-9a-f]{24})?$
+                            maxLength: 64
+                            type: string
+                          branch:
+                            description: Branch or tag of the commit. For a pull request, its source branch.
+                            maxLength: 255
+                            type: string
+                          pullRequest:
+                            description: The pull request, or merge request, that proposes the commit.
+                            type: object
+                            properties:
+                              number:
+                                description: Number of the pull request.
+                                type: integer
+                                format: int64
+                                minimum: 1
+                              url:
+                                description: Web page of the pull request.
+                                pattern: ^https?:\/\/[^\s/@]+(\/\S*)?$
+                                maxLength: 2048
+                                type: string
+                              isFork:
+                                description: Whether the commit comes from another repository.
+                                type: boolean
+                              isMergeQueue:
+                                description: Whether the commit is its merge in a merge queue.
+                                type: boolean
+                            required:
+                              - number
+                          check:
+                            description: Number of the check that found it.
+                            type: integer
+                            format: int64
+                        required:
+                          - commit
+                          - check
                     removed:
                       description: Unfinished runs whose commit a force-push has removed from the branch.
                       maxItems: 200

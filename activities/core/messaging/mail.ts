@@ -3,16 +3,14 @@ import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { domainToASCII } from 'node:url';
 import { createTransport } from 'nodemailer';
-import { errorMessage } from '../../../../api/core/errors.js';
-import type { Redactor } from '../../../../api/core/redact.js';
-import type { Policy } from '../../../../api/plan/policy.js';
-import { causesOf, codeOf } from '../../../core/causes.js';
-import { EgressRefused } from '../../../core/egress.js';
-import type { EgressPolicy } from '../../../core/egress.js';
-import type { Attempt, AttemptResult } from '../../attempt/handler.js';
-import { isNonTlsServerError } from '../../../core/http-faults.js';
-import type { NotifyMessage } from './notify-message.js';
-import { cutText, printable } from '../../../../api/core/text.js';
+import { errorMessage } from '../../../api/core/errors.js';
+import type { Redactor } from '../../../api/core/redact.js';
+import { causesOf, codeOf } from '../causes.js';
+import { EgressRefused } from '../egress.js';
+import type { EgressPolicy } from '../egress.js';
+import { isNonTlsServerError } from '../http-faults.js';
+import type { ServiceMessage } from './requests.js';
+import { cutText, printable } from '../../../api/core/text.js';
 
 /** Connection settings for an SMTP server. */
 export interface MailServer {
@@ -26,11 +24,31 @@ export interface MailServer {
 
 export interface Mail {
   server: MailServer;
-  message: NotifyMessage;
+  message: Pick<ServiceMessage, 'subject' | 'text' | 'time' | 'key'>;
   from: string;
   to: string[];
   redact: Redactor;
 }
+
+export type MailResult =
+  | { kind: 'succeeded'; message: string }
+  | { kind: 'failed'; reason: string; message: string; effect: 'None' }
+  | { kind: 'retry'; reason: string; message: string; round: 'Unclear' | 'Refused' }
+  | { kind: 'interrupted'; message: string; effect: 'None' | 'Unknown' };
+
+interface MailAttempt {
+  signal: AbortSignal;
+  /** Restricts hosts beyond the egress policy. */
+  policy?: Pick<EgressPolicy, 'refuseHost'>;
+  beforeEffect?: () => void;
+}
+
+const DEFAULT_PORTS = { TLS: 465, StartTLS: 587, None: 25 } as const;
+
+export const mailPortOf = ({
+  port,
+  security = 'StartTLS',
+}: Partial<Pick<MailServer, 'port' | 'security'>>): number => port ?? DEFAULT_PORTS[security];
 
 /** Idle timeout for the SMTP connection. The attempt's own timeout may end it sooner. */
 const IDLE_TIMEOUT_MS = 30_000;
@@ -40,12 +58,12 @@ const DETAIL_CHARACTERS = 300;
  * Sends an email over a connection opened by the egress policy. The Message-ID is derived from the idempotency key, so
  * that mail systems can drop duplicates.
  */
-export async function sendMail(mail: Mail, attempt: Attempt, egress: EgressPolicy): Promise<AttemptResult> {
+export async function sendMail(mail: Mail, attempt: MailAttempt, egress: EgressPolicy): Promise<MailResult> {
   const { server, message } = mail;
   const shown = describeMail(server);
   const refused = checkMailAllowed(server, attempt.policy, egress);
   if (refused !== undefined) return refused;
-  attempt.beforeEffect();
+  attempt.beforeEffect?.();
   let socket: Socket | undefined;
   try {
     socket = await egress.connect({ host: server.host, port: server.port, signal: attempt.signal });
@@ -118,9 +136,9 @@ const describeMail = ({ host, port }: MailServer): string => `the email via ${ho
 /** Returns a failure if the email is not allowed, as far as that is known before DNS resolution. */
 export function checkMailAllowed(
   server: MailServer,
-  policy: Policy,
+  policy: MailAttempt['policy'],
   egress: EgressPolicy,
-): Extract<AttemptResult, { kind: 'failed' }> | undefined {
+): Extract<MailResult, { kind: 'failed' }> | undefined {
   const refuse = (reason: string, why: string) =>
     ({
       kind: 'failed',
@@ -128,7 +146,7 @@ export function checkMailAllowed(
       message: `${describeMail(server)} is not allowed: ${why}`,
       effect: 'None',
     }) as const;
-  const forbidden = policy.refuseHost(server.host, server.port);
+  const forbidden = policy?.refuseHost(server.host, server.port);
   if (forbidden !== undefined) return refuse('PolicyRefused', forbidden);
   const refused = egress.refuseHost(server.host, server.port);
   return refused === undefined ? undefined : refuse('EgressRefused', refused);
@@ -137,7 +155,7 @@ export function checkMailAllowed(
 const CERTIFICATE = /certificate|self-signed|SSL routines/i;
 
 /** SMTP 4yz replies are transient and 5yz replies are permanent (RFC 5321, 4.2.1). */
-function classifyMailError(error: unknown, shown: string, redact: Redactor): AttemptResult {
+function classifyMailError(error: unknown, shown: string, redact: Redactor): MailResult {
   const chain = causesOf(error);
   const codes = new Set(chain.map(codeOf));
   const responseCode = chain.map(smtpCodeOf).find((code) => code !== undefined);

@@ -1,0 +1,80 @@
+/**
+ * The one list of values that a run must not show (T5.5). It is stored with the run's variables, so the runner, the
+ * worker and the server all read the same list.
+ */
+import { isObject, parseJson } from '../core/json.js';
+import { listScalarTexts } from './json-values.js';
+import type { Variable } from './operation-terms.js';
+
+/** Shorter parts of a secret are often ordinary words. */
+const MIN_PART_LENGTH = 8;
+
+/** Returns the strings to redact: sensitive values, the string literals in sensitive expressions, and their parts. */
+export function collectSecretValues(variables: readonly Variable[]): string[] {
+  const texts = variables
+    .filter(({ sensitive }) => sensitive)
+    .flatMap(({ value, valueFormat, variableType, key }) => {
+      // Its secrets have entries of their own, and its URL is none.
+      if (variableType === 'git' && key === 'access') return [value];
+      const literals = valueFormat === 'hcl' ? extractStringLiterals(value) : [];
+      return [value, ...literals].flatMap((text) => [
+        text,
+        text.trim(),
+        ...listLongLines([text, ...listCredentials(parseStructure(text))]),
+      ]);
+    });
+  return [...new Set(texts)];
+}
+
+/** Engines print a multi-line string line by line, and a string that contains JSON field by field. */
+export const listSecretParts = (value: string): string[] =>
+  listLongLines([value, ...listScalarTexts(parseStructure(value))]);
+
+const parseStructure = (text: string): unknown => (/^\s*[[{]/.test(text) ? parseJson(text) : undefined);
+
+const listLongLines = (texts: readonly string[]): string[] =>
+  texts
+    .flatMap((text) => [text, ...text.split('\n')])
+    .map((text) => text.trim())
+    .filter((text) => text.length >= MIN_PART_LENGTH);
+
+const CREDENTIAL_KEY = /(secret|token|pass(word|wd|phrase)?|pwd|key|auth|credentials?)$/i;
+
+/** A key file also names its project and its hosts, and the outputs that contain those must stay readable. */
+function listCredentials(value: unknown): string[] {
+  if (Array.isArray(value)) return value.flatMap(listCredentials);
+  if (!isObject(value)) return [];
+  return Object.entries(value).flatMap(([key, inner]) => {
+    if (!CREDENTIAL_KEY.test(key)) return listCredentials(inner);
+    // A short `key` is usually the name of a tag.
+    return key.toLowerCase() === 'key' ? listLongLines(listScalarTexts(inner)) : listScalarTexts(inner);
+  });
+}
+
+/** Within a sensitive object or list, short values such as a port are no secrets of their own. */
+export const listOutputSecrets = (value: unknown): string[] =>
+  typeof value === 'object'
+    ? [...listCredentials(value), ...listLongLines(listScalarTexts(value))]
+    : listScalarTexts(value);
+
+/** Adds values to the list without passing them to the engine. */
+export const toMaskedEntries = (variableType: 'remote' | 'former', values: readonly string[]): Variable[] =>
+  [...new Set(values)].map((value) => ({
+    key: '',
+    value,
+    variableType,
+    valueFormat: 'string',
+    sensitive: true,
+  }));
+
+const extractStringLiterals = (expression: string): string[] =>
+  [...expression.matchAll(/"((?:[^"\\]|\\.)*)"/gs)].map(([, inner = '']) => unescapeHcl(inner));
+
+const unescapeHcl = (text: string): string =>
+  text
+    .replaceAll(/\\(?:u([0-9a-fA-F]{4})|(.))/gs, (_, hex: string | undefined, letter: string | undefined) =>
+      hex === undefined ? (UNESCAPED[letter ?? ''] ?? letter ?? '') : String.fromCharCode(parseInt(hex, 16)),
+    )
+    .replaceAll(/([$%])\1\{/g, '$1{');
+
+const UNESCAPED: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
