@@ -7,6 +7,7 @@ import type { KubeMeta, KubeObject } from '../../../../kube/object.js';
 import { hookId } from '../../attempt/clean-up.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import { withMarks } from '../../objects/marks.js';
+import { withDrillMark } from '../objects/drill-objects.js';
 
 /** Namespace for Jobs that do not specify one (S1.15). */
 const DEFAULT_JOB_NAMESPACE = 'default';
@@ -82,7 +83,7 @@ export function planJob(block: JobAction, attempt: Attempt): JobPlan | Failed {
     },
     attempt,
   );
-  return { job: { ...job, metadata: { ...job.metadata, namespace } }, ttlSeconds };
+  return { job: { ...job, metadata: { ...withDrillMark(job, attempt).metadata, namespace } }, ttlSeconds };
 }
 
 /** Marks the pods as well, because they outlive a deleted Job and are then its only trace. */

@@ -2,19 +2,20 @@
  * Frees a claim that a drill created, so that a real run can replace it (O4.10). Kubernetes keeps a claim while a pod
  * mounts it, and the drill's clean-up may be waiting for the real run.
  */
-import { LABELS } from '../../../../api/core/group.js';
+import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
 import { keyOf } from '../../../../kube/client.js';
 import { isConflict, KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { getObjectIfServed } from '../../objects/objects.js';
-import { isCreatedByDrill } from './drill-objects.js';
 
 const POD = { apiVersion: 'v1', kind: 'Pod' };
 /** Ends a cycle of owner references. */
 const MAX_OWNERS = 5;
 
-type Pod = KubeObject & { spec: { volumes?: { persistentVolumeClaim?: { claimName: string } }[] } };
+type Pod = KubeObject & {
+  spec: { restartPolicy?: string; volumes?: { persistentVolumeClaim?: { claimName: string } }[] };
+};
 
 /** @returns why a user of the claim could not be found or deleted */
 export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Promise<string | undefined> {
@@ -35,16 +36,20 @@ export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Pr
 }
 
 /** A drill's workload must not start on the real data. This run's own only needs a new pod. Any other is left alone. */
-async function stopUser(pod: KubeObject, attempt: Attempt): Promise<void> {
+async function stopUser(pod: Pod, attempt: Attempt): Promise<void> {
   const owners = await listControllers(pod, attempt);
   // A controller can copy its marks to what it creates, so the outermost one decides.
   const marked = [pod, ...owners].findLast(
     ({ metadata }) => metadata.labels?.[LABELS.execution] !== undefined,
   );
   if (marked === undefined) return;
-  if (isCreatedByDrill(marked, attempt)) await deleteUnlessReplaced(marked, attempt);
-  else if (marked !== pod && marked.metadata.labels?.[LABELS.execution] === attempt.task.run.uid)
-    await deleteUnlessReplaced(pod, attempt);
+  const writer = marked.metadata.labels?.[LABELS.execution];
+  // A Job that has worked on the drill's claim would stay complete, so its pod must block the replacement.
+  const isRestarted = marked !== pod && pod.spec.restartPolicy === 'Always';
+  // Any drill counts, because each nested plan has its own.
+  if (marked.metadata.annotations?.[ANNOTATIONS.createdByDrill] === writer)
+    await deleteUnlessReplaced(marked, attempt);
+  else if (isRestarted && writer === attempt.task.run.uid) await deleteUnlessReplaced(pod, attempt);
 }
 
 /** Innermost first. */

@@ -146,8 +146,9 @@ export function checkCreateCollision(
   attempt: Attempt,
 ): ObjectEffect | undefined {
   const key = keyOf(wanted);
+  if (isCreatedByDrill(found, attempt)) return undefined;
   if (found.metadata.deletionTimestamp !== undefined) return stillTerminating(found, 'None');
-  if (isMarkedBy(found, attempt.key) || isCreatedByDrill(found, attempt)) return undefined;
+  if (isMarkedBy(found, attempt.key)) return undefined;
   const isOfPreempted = attempt.task.run.supersedes?.includes(
     found.metadata.labels?.[LABELS.execution] ?? '',
   );

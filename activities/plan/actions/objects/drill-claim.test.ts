@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
+import { releaseDrillClaim } from './drill-claim.js';
+
+const object = (kind, metadata = {}) => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { namespace: 'ns', name: 'a', uid: kind, ...metadata },
+});
+
+it.each([
+  ["another nested drill's workload", 'drill', 'drill', 'Always', ['Owner']],
+  ['a workload that a drill only changed', undefined, 'drill', 'Always', []],
+  ["a drill's workload that another run has written", 'drill', 'other', 'Always', []],
+  ["the run's own workload", undefined, 'real', 'Always', ['Pod']],
+  ["the run's own Job", undefined, 'real', 'Never', []],
+])('a claim that is mounted by %s [O4.10]', async (_, creator, writer, restartPolicy, expected) => {
+  const owner = object('Owner', {
+    labels: { [LABELS.execution]: writer },
+    annotations: { [ANNOTATIONS.createdByDrill]: creator },
+  });
+  const pod = {
+    ...object('Pod', { ownerReferences: [{ uid: 'Owner', controller: true }] }),
+    spec: { restartPolicy, volumes: [{ persistentVolumeClaim: { claimName: 'a' } }] },
+  };
+  const deleted = [];
+  const kube = {
+    list: () => Promise.resolve({ items: [pod] }),
+    get: () => Promise.resolve(owner),
+    delete: ({ kind }) => Promise.resolve(deleted.push(kind)),
+  };
+  await releaseDrillClaim(object('PersistentVolumeClaim'), {
+    kube,
+    beforeEffect: () => undefined,
+    task: { run: { uid: 'real' } },
+  });
+  expect(deleted).toEqual(['PersistentVolumeClaim', ...expected]);
+});
