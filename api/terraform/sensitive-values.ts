@@ -51,10 +51,13 @@ function listCredentials(value: unknown): string[] {
   });
 }
 
-/** Within a sensitive object or list, short values such as a port are no secrets of their own. */
-export const listOutputSecrets = (value: unknown): string[] =>
+/** Within a sensitive object or list, short values such as a port, and `shown` ones, count only as credentials. */
+export const listOutputSecrets = (value: unknown, shown?: ReadonlySet<string>): string[] =>
   typeof value === 'object'
-    ? [...listCredentials(value), ...listLongLines(listScalarTexts(value))]
+    ? [
+        ...listCredentials(value),
+        ...listLongLines(listScalarTexts(value)).filter((text) => shown?.has(text) !== true),
+      ]
     : listScalarTexts(value);
 
 /** Adds values to the list without passing them to the engine. */

@@ -33,8 +33,7 @@ export const readOutputTexts = async (state: AsyncIterable<Uint8Array>): Promise
   listOutputTexts(await readRawOutputs(state));
 
 /**
- * Sorts the texts for a workspace that reads these outputs: it hides what their owner hides, and nothing that their
- * owner shows.
+ * Sorts the texts for a workspace that reads these outputs, which must hide what their owner hides.
  *
  * @param secrets of the owner's runs
  */
@@ -46,9 +45,14 @@ export async function readSharedTexts(
   const withSecrets = outputs.filter(containsAnyOf(secrets));
   const { plain } = listOutputTexts(outputs.filter((output) => !withSecrets.includes(output)));
   const shown = new Set(plain);
+  // The redactor also matches a secret that is cut short, but the reader must not learn the rest.
+  const withoutEllipses = (text: string): string => text.replaceAll('…', '_');
+  const whole = withSecrets.map((output) => ({ ...output, json: withoutEllipses(output.json) }));
   const sensitive = [
-    ...listOutputTexts(outputs).sensitive.filter((text) => !shown.has(text)),
-    ...secrets.filter((secret) => withSecrets.some(containsAnyOf([secret]))),
+    ...outputs.flatMap(({ json, isSensitive }) =>
+      isSensitive ? listOutputSecrets(parseJsonExactly(json), shown) : [],
+    ),
+    ...secrets.filter((secret) => whole.some(containsAnyOf([withoutEllipses(secret)]))),
   ];
   return { sensitive, plain };
 }

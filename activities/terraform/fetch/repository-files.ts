@@ -1,11 +1,11 @@
 /** Turns a checkout into the files of a run, and notes everything in which they differ (T23.5, T23.7, T23.8). */
-import { isEngineGenerated } from '../../../api/terraform/archive.js';
 import type { EarlierRuns, SourceNotes } from '../../../api/terraform/source-notes.js';
 import { IGNORE_FILE } from '../../../api/terraform/terraformignore.js';
 import { fetchFailure } from './download.js';
 import type { GitOptions } from './git-command.js';
 import { resolveLfsFiles, type MissingFile } from './lfs.js';
 import { findNamedPaths, isWithin, type RootModule } from './references.js';
+import { findStateFile } from './root-module.js';
 import { disableStrayLinks, fitRepository, formatPaths } from './select-files.js';
 import type { SourceEntry } from './source.js';
 
@@ -35,7 +35,11 @@ export async function selectRepositoryFiles(
   );
   const states = entries
     .map(({ path }) => path)
-    .filter((path) => path.endsWith('.tfstate') && isEngineGenerated(path) && !isWithin(path, root.workdir));
+    .filter(
+      (path) =>
+        /(?<!\.terraform)(^|\/)terraform\.tfstate$/.test(path) &&
+        findStateFile([path], root.workdir) === undefined,
+    );
   const named =
     missing.length + converted.length + states.length === 0 ? [] : await findNamedPaths(entries, root);
   const isUsed = (path: string): boolean => named.some((folder) => isWithin(path, folder));
