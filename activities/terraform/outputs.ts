@@ -7,7 +7,7 @@ import { shortenAddress, type WithheldOutput } from '../../api/terraform/plan-fa
 import type { StateOutput } from '../../api/terraform/review.js';
 import { MAX_WITHHELD_OUTPUTS } from '../../api/terraform/schema/review.js';
 import { MAX_OUTPUT_BYTES } from '../../api/terraform/schema/run.js';
-import { readOutputTexts, readStateOutputs } from '../../api/terraform/state-outputs.js';
+import { readOutputSecrets, readStateOutputs } from '../../api/terraform/state-outputs.js';
 import type { OperationEndUpdate } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
 import { createSecretRedactor, REDACTED } from '../../api/core/redact.js';
@@ -30,9 +30,7 @@ export const readPublicOutputs = (
     const variables = await server.variables(operation);
     const read = (): AsyncIterable<Uint8Array> => createReadStream(file, { highWaterMark: 1 << 18 });
     const outputs = await readStateOutputs(read(), variables);
-    const hidden = outputs.some((output) => 'withheld' in output)
-      ? (await readOutputTexts(read())).sensitive
-      : [];
+    const hidden = outputs.some((output) => 'withheld' in output) ? await readOutputSecrets(read()) : [];
     const attributes = new Set<string>();
     await readStateResources(
       read(),

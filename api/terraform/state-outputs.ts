@@ -29,8 +29,8 @@ async function readRawOutputs(state: AsyncIterable<Uint8Array>): Promise<RawOutp
 /** The strings and numbers in the outputs of a state. */
 export type OutputTexts = Record<'sensitive' | 'plain', string[]>;
 
-export const readOutputTexts = async (state: AsyncIterable<Uint8Array>): Promise<OutputTexts> =>
-  listOutputTexts(await readRawOutputs(state));
+export const readOutputSecrets = async (state: AsyncIterable<Uint8Array>): Promise<string[]> =>
+  listSecrets(await readRawOutputs(state));
 
 /**
  * Sorts the texts for a workspace that reads these outputs, which must hide what their owner hides.
@@ -43,15 +43,14 @@ export async function readSharedTexts(
 ): Promise<OutputTexts> {
   const outputs = await readRawOutputs(state);
   const withSecrets = outputs.filter(containsAnyOf(secrets));
-  const { plain } = listOutputTexts(outputs.filter((output) => !withSecrets.includes(output)));
-  const shown = new Set(plain);
+  const plain = outputs
+    .filter((output) => !output.isSensitive && !withSecrets.includes(output))
+    .flatMap(({ json }) => listScalarTexts(parseJsonExactly(json)));
   // The redactor also matches a secret that is cut short, but the reader must not learn the rest.
   const withoutEllipses = (text: string): string => text.replaceAll('…', '_');
   const whole = withSecrets.map((output) => ({ ...output, json: withoutEllipses(output.json) }));
   const sensitive = [
-    ...outputs.flatMap(({ json, isSensitive }) =>
-      isSensitive ? listOutputSecrets(parseJsonExactly(json), shown) : [],
-    ),
+    ...listSecrets(outputs, new Set(plain)),
     ...secrets.filter((secret) => whole.some(containsAnyOf([withoutEllipses(secret)]))),
   ];
   return { sensitive, plain };
@@ -63,13 +62,10 @@ function containsAnyOf(secrets: readonly string[]): (output: RawOutput) => boole
   return ({ json }) => [json, ...listKeysAndStrings(JSON.parse(json))].some((text) => redact(text) !== text);
 }
 
-function listOutputTexts(outputs: readonly RawOutput[]): OutputTexts {
-  const list = (wanted: boolean): string[] =>
-    outputs.flatMap(({ json, isSensitive }) =>
-      isSensitive === wanted ? (wanted ? listOutputSecrets : listScalarTexts)(parseJsonExactly(json)) : [],
-    );
-  return { sensitive: list(true), plain: list(false) };
-}
+const listSecrets = (outputs: readonly RawOutput[], shown?: ReadonlySet<string>): string[] =>
+  outputs.flatMap(({ json, isSensitive }) =>
+    isSensitive ? listOutputSecrets(parseJsonExactly(json), shown) : [],
+  );
 
 /**
  * Reads the outputs of a state. An output that contains one of the run's secrets is withheld, even if the

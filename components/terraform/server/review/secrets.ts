@@ -2,7 +2,7 @@
 import { listScalarTexts } from '../../../../api/terraform/json-values.js';
 import { parseOperationId, type Variable } from '../../../../api/terraform/operation-terms.js';
 import { createSecretMask, type SecretMask } from '../../../../api/terraform/secret-mask.js';
-import { readOutputTexts } from '../../../../api/terraform/state-outputs.js';
+import { readOutputSecrets } from '../../../../api/terraform/state-outputs.js';
 import {
   listSensitiveTexts,
   readStateResources,
@@ -49,7 +49,7 @@ async function readSecretList(store: StateStore, workspace: string, run: string)
   for (const { workspace: source } of (await readPinnedRun(store, run)).pin.specs?.remoteData ?? []) {
     const newest = source === undefined ? undefined : await store.versions.newest(source);
     if (source === undefined || newest === undefined) continue;
-    const { sensitive } = await readOutputTexts(store.versions.read(source, newest));
+    const sensitive = await readOutputSecrets(store.versions.read(source, newest));
     variables.push(...toMaskedEntries('remote', sensitive));
   }
   return variables;
