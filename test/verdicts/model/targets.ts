@@ -32,7 +32,7 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
       zones.flatMap((zone) =>
         items.map((item) => ({
           thing: `${zone}-${name}-${item}`,
-          before: existsBefore ? 'before' : 'nobody',
+          before: existsBefore ? 'before' : 'absent',
         })),
       ),
     );
@@ -54,7 +54,7 @@ export async function startTargets(generated: Case, kube: KubeClient, id: string
     }));
     const versionOf = ({ object }: { object?: KubeObject }) => Number(object?.metadata.resourceVersion ?? 0);
     for (const { thing, before, object } of found.sort((a, b) => versionOf(a) - versionOf(b))) {
-      const by = object?.data.by ?? 'nobody';
+      const by = object?.data.by ?? 'absent';
       if (by === before) state.delete(thing);
       else if (state.get(thing) !== by) {
         state.set(thing, by);
