@@ -30,6 +30,7 @@ export const readPublicOutputs = (
     const variables = await server.variables(operation);
     const read = (): AsyncIterable<Uint8Array> => createReadStream(file, { highWaterMark: 1 << 18 });
     const outputs = await readStateOutputs(read(), variables);
+    if (!moves.some(({ id }) => id)) return fitOutputs(outputs);
     const hidden = outputs.some((output) => 'withheld' in output) ? await readOutputSecrets(read()) : [];
     const attributes = new Set<string>();
     await readStateResources(

@@ -51,14 +51,19 @@ function listCredentials(value: unknown): string[] {
   });
 }
 
-/** Within a sensitive object or list, short values such as a port, and `shown` ones, count only as credentials. */
-export const listOutputSecrets = (value: unknown, shown?: ReadonlySet<string>): string[] =>
-  typeof value === 'object'
-    ? [
-        ...listCredentials(value),
-        ...listLongLines(listScalarTexts(value)).filter((text) => shown?.has(text) !== true),
-      ]
-    : listScalarTexts(value);
+/**
+ * Within a sensitive object or list, which may be encoded as JSON, short values such as a port, and `shown` ones, count
+ * only as credentials.
+ */
+export function listOutputSecrets(value: unknown, shown?: ReadonlySet<string>): string[] {
+  const texts = listScalarTexts(value);
+  const own =
+    typeof value === 'object'
+      ? [...listCredentials(value), ...listLongLines(texts).filter((text) => shown?.has(text) !== true)]
+      : texts;
+  const encoded = texts.map(parseStructure).filter((inner) => inner !== undefined);
+  return [...new Set([...own, ...encoded.flatMap((inner) => listOutputSecrets(inner, shown))])];
+}
 
 /** Adds values to the list without passing them to the engine. */
 export const toMaskedEntries = (variableType: 'remote' | 'former', values: readonly string[]): Variable[] =>
