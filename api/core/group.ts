@@ -84,6 +84,8 @@ export const ANNOTATIONS = {
   cancelStamp: `${GROUP}/cancel-stamp`,
   /** On an object that a fenced drill created: the drill's UID. */
   createdByDrill: `${GROUP}/created-by-drill`,
+  /** The UID of a fenced drill. It equals the execution label until a real run writes the object. */
+  writtenByDrill: `${GROUP}/written-by-drill`,
   /** Set on executions by admission: the identities that the requester may have the execution act as. */
   authorizedAs: `${GROUP}/authorized-as`,
   /** On executions: an answer to an approval. Admission removes it and records it in `approvals`. */

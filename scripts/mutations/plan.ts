@@ -157,7 +157,7 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     breaks: 'unknown fields are dropped silently',
     edits: [
       {
-        file: 'activities/plan/actions/objects/object-effect.ts',
+        file: 'activities/plan/actions/objects/object-write.ts',
         from: "direction === 'undo' ? undefined : fieldValidation",
         to: "direction === 'undo' || fieldValidation === 'Strict' ? undefined : fieldValidation",
       },

@@ -253,29 +253,40 @@ describe.concurrent('drills', () => {
   const scale = (name) =>
     toAction('scale', deployment(name), { replicas: 1 }, { operation: 'Patch', subresource: 'scale' });
 
-  it("a real run deletes the drill's workload that keeps its claim [O4.10]", async ({ expect }) => {
-    const claim = { ...fenced('db'), kind: 'PersistentVolumeClaim' };
-    const { name } = await holdDrill([
-      toAction('claim', claim, {
-        accessModes: ['ReadWriteOnce'],
-        resources: { requests: { storage: '1Gi' } },
-      }),
-      toAction('app', deployment('db'), mounting('db')),
-      scale('db'),
-    ]);
-    const listPods = async () =>
-      (await stack.kube.list({ ...MAP, kind: 'Pod' }, { namespace: bench.objects, labelSelector: 'name=db' }))
-        .items;
-    await poll(listPods, (pods) => pods.length > 0);
-    // The test plays the controller that protects a claim.
-    const protect = (finalizers) => stack.kube.patch(claim, { metadata: { finalizers } }, { kind: 'merge' });
-    await protect(['example.com/in-use']);
-    const real = await stack.execute(name, { runMode: 'Emergency' });
-    await poll(listPods, (pods) => pods.length === 0);
-    await protect(null);
-    expect((await stack.ended(real)).status.phase).toBe('Succeeded');
-    await protect(null);
-  });
+  const toJob = (name) => {
+    const { metadata, spec } = mounting(name).template;
+    const template = { spec: { template: { metadata, spec: { ...spec, restartPolicy: 'Never' } } } };
+    return { name: 'job', type: 'Job', job: { namespace: bench.objects, template } };
+  };
+
+  it.for<[string, string, ((name) => object)[]]>([
+    ['workload', 'Apply', [() => toAction('app', deployment('workload'), mounting('workload')), scale]],
+    ['job', 'Create', [toJob]],
+  ])(
+    "a real run deletes the drill's %s that keeps its claim, and retries its %s [O4.10]",
+    async ([user, operation, steps], { expect }) => {
+      const claim = { ...fenced(user), kind: 'PersistentVolumeClaim' };
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+      const retried = { timeout: '8s', retryPolicy: { limit: 10, interval: '1s' } };
+      const { name } = await holdDrill([
+        { ...toAction('claim', claim, spec, { operation }), ...retried },
+        ...steps.map((step) => step(user)),
+      ]);
+      const selection = { namespace: bench.objects, labelSelector: `name=${user}` };
+      const listPods = async () => (await stack.kube.list({ ...MAP, kind: 'Pod' }, selection)).items;
+      await poll(listPods, (pods) => pods.length > 0);
+      // The test plays the controller that protects a claim.
+      const protect = (finalizers) =>
+        stack.kube.patch(claim, { metadata: { finalizers } }, { kind: 'merge' });
+      const ofDrill = await protect(['example.com/in-use']);
+      const real = await stack.execute(name, { runMode: 'Emergency' });
+      await poll(listPods, (pods) => pods.length === 0);
+      await stack.until(real, ({ status }) => JSON.stringify(status).includes('still Terminating'));
+      await protect(null);
+      expect((await stack.ended(real)).status.phase).toBe('Succeeded');
+      expect((await protect(null)).metadata.uid).not.toBe(ofDrill.metadata.uid);
+    },
+  );
 
   it('a clean-up does not scale down what a real run has written [O4.10]', async ({ expect }) => {
     const ofDrill = [

@@ -27,6 +27,7 @@ export function withMarks(object: KubeObject, source: MarkSource): KubeObject {
       annotations: {
         ...metadata.annotations,
         [ANNOTATIONS.key]: source.key,
+        ...(source.task.run.fence !== undefined && { [ANNOTATIONS.writtenByDrill]: source.task.run.uid }),
         ...(member !== undefined && {
           [ANNOTATIONS.cluster]: member.cluster,
           [ANNOTATIONS.clusterId]: member.clusterId,
@@ -37,7 +38,12 @@ export function withMarks(object: KubeObject, source: MarkSource): KubeObject {
 }
 
 const MARK_LABELS = [LABELS.execution, LABELS.action, LABELS.subscription] as const;
-const MARK_ANNOTATIONS = [ANNOTATIONS.key, ANNOTATIONS.cluster, ANNOTATIONS.clusterId] as const;
+export const MARK_ANNOTATIONS = [
+  ANNOTATIONS.key,
+  ANNOTATIONS.cluster,
+  ANNOTATIONS.clusterId,
+  ANNOTATIONS.writtenByDrill,
+] as const;
 
 /** Removes all actions' marks, and any label or annotation map that becomes empty as a result. */
 export function withoutMarks(object: KubeObject): KubeObject {

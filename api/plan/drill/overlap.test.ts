@@ -7,11 +7,11 @@ const post = (path: string, body?: string) => ({
   type: 'HTTP',
   http: { method: 'POST', url: `https://a.example/${path}`, body },
 });
-const apply = (name: string) => ({
+const apply = (name: string, kind = 'ConfigMap') => ({
   type: 'KubernetesResource',
   resource: {
     operation: 'Apply',
-    manifest: `{ apiVersion: v1, kind: ConfigMap, metadata: { name: '${name}' } }`,
+    manifest: `{ apiVersion: v1, kind: ${kind}, metadata: { name: '${name}' } }`,
   },
 });
 
@@ -47,6 +47,25 @@ it.each<[string, object[], string[]]>([
     'a rollback of its own',
     [{ ...post('{{ .params.zone }}'), rollback: post('stop/{{ .params.zone }}') }],
     [],
+  ],
+  [
+    'a rollback Job that mounts the same claim',
+    [
+      apply('db', 'PersistentVolumeClaim'),
+      {
+        ...post('seed'),
+        rollback: {
+          type: 'Job',
+          job: {
+            namespace: 'ns',
+            template: {
+              spec: { template: { spec: { volumes: [{ persistentVolumeClaim: { claimName: 'db' } }] } } },
+            },
+          },
+        },
+      },
+    ],
+    ['a0', 'a1'],
   ],
   ['the same rollback hook', [post('start'), { ...post('stop'), hookType: 'post-rollback' }], ['a1']],
   [

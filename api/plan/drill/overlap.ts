@@ -216,7 +216,16 @@ function listWrites(action: Action, scope: RenderScope, { plan }: Snapshot, isUn
       body: toText({ body }),
       subject: `the target of the same ${action.type} action`,
     },
+    ...listWritableClaims(action.job?.template).map((claim) =>
+      toWrite('PersistentVolumeClaim', render(action.job?.namespace) || 'default', render(claim)),
+    ),
   ];
+}
+
+function listWritableClaims(value: unknown): unknown[] {
+  if (Array.isArray(value)) return value.flatMap(listWritableClaims);
+  if (!isObject(value) || value.readOnly === true) return [];
+  return 'claimName' in value ? [value.claimName] : Object.values(value).flatMap(listWritableClaims);
 }
 
 function toPart(value: unknown): string {

@@ -8,13 +8,13 @@ import { isObject } from '../../../../api/core/json.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { describeKey } from '../../../../kube/object.js';
+import type { EffectBounds, ObjectEffect } from '../objects/object-effect.js';
 import { APPS, checkClusternetKind } from './clusternet.js';
 import type { ClusternetSpecResult } from '../../../../api/plan/actions/clusternet-body.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { FINALIZER_WAIT_MS } from '../objects/object-action.js';
 import type { ObjectHandlerOptions } from '../objects/object-action.js';
-import { executeObjectTask } from '../objects/object-effect.js';
-import type { EffectBounds, ObjectEffect } from '../objects/object-effect.js';
+import { executeObjectTask } from '../objects/object-write.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import {
   createObjectHandler,

@@ -5,6 +5,7 @@ import { keyOf } from '../../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
+import type { EffectBounds, ObjectEffect } from '../objects/object-effect.js';
 import { DRIFT_AFTER_MS } from './child-check.js';
 import { renderSubscriptionSpec } from '../../../../api/plan/actions/clusternet-body.js';
 import { APPS, bindingOf, listManagedClusters, checkClusternetKind } from './clusternet.js';
@@ -16,8 +17,7 @@ import type { ObjectHandlerOptions } from '../objects/object-action.js';
 import type { PerformedTasks } from '../objects/object-perform.js';
 import { undoObjectTasks } from '../objects/object-undo-all.js';
 import { deleteObject } from '../../objects/object-delete.js';
-import { executeObjectTask, fieldValidationFor } from '../objects/object-effect.js';
-import type { EffectBounds, ObjectEffect } from '../objects/object-effect.js';
+import { executeObjectTask, fieldValidationFor } from '../objects/object-write.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import {
   createObjectHandler,

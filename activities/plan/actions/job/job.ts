@@ -20,7 +20,7 @@ import { renderJobNamespace, planJob } from './job-template.js';
 import type { JobPlan } from './job-template.js';
 import { reportWhileJobBlocked, waitForJob } from './job-wait.js';
 import { fromKubeError } from '../../../core/kube-errors.js';
-import { fieldValidationFor } from '../objects/object-effect.js';
+import { fieldValidationFor } from '../objects/object-write.js';
 import { addObjectContext } from '../objects/object-errors.js';
 
 /** Timeout for the create request. */

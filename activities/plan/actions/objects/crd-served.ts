@@ -7,9 +7,9 @@ import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { isCrdObject } from './documents.js';
 import type { Attempt } from '../../attempt/handler.js';
-import type { ObjectEffect } from './object-effect.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { getObjectIfServed } from '../../objects/objects.js';
+import type { ObjectEffect } from './object-effect.js';
 
 /** Maximum wait. One API server takes less than a second, and multiple replicas take a few seconds. */
 const SERVED_MS = 30_000;

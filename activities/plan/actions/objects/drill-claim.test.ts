@@ -12,27 +12,34 @@ it.each([
   ["another nested drill's workload", 'drill', 'drill', 'Always', ['Owner']],
   ['a workload that a drill only changed', undefined, 'drill', 'Always', []],
   ["a drill's workload that another run has written", 'drill', 'other', 'Always', []],
+  ["a drill's workload that another drill has written", 'first', 'drill', 'Always', ['Owner']],
+  ["a drill's rollback Job", undefined, 'drill', 'Never', ['Pod']],
   ["the run's own workload", undefined, 'real', 'Always', ['Pod']],
-  ["the run's own Job", undefined, 'real', 'Never', []],
-])('a claim that is mounted by %s [O4.10]', async (_, creator, writer, restartPolicy, expected) => {
-  const owner = object('Owner', {
-    labels: { [LABELS.execution]: writer },
-    annotations: { [ANNOTATIONS.createdByDrill]: creator },
-  });
-  const pod = {
-    ...object('Pod', { ownerReferences: [{ uid: 'Owner', controller: true }] }),
-    spec: { restartPolicy, volumes: [{ persistentVolumeClaim: { claimName: 'a' } }] },
-  };
-  const deleted = [];
-  const kube = {
-    list: () => Promise.resolve({ items: [pod] }),
-    get: () => Promise.resolve(owner),
-    delete: ({ kind }) => Promise.resolve(deleted.push(kind)),
-  };
-  await releaseDrillClaim(object('PersistentVolumeClaim'), {
-    kube,
-    beforeEffect: () => undefined,
-    task: { run: { uid: 'real' } },
-  });
-  expect(deleted).toEqual(['PersistentVolumeClaim', ...expected]);
-});
+  ["the run's own Job", undefined, 'real', 'Never', [], 'used'],
+])(
+  'a claim that is mounted by %s [O4.10]',
+  async (_, creator, writer, restartPolicy, expected, result = 'released') => {
+    const owner = object('Owner', {
+      labels: { [LABELS.execution]: writer },
+      annotations: { [ANNOTATIONS.createdByDrill]: creator, [ANNOTATIONS.writtenByDrill]: 'drill' },
+    });
+    const pod = {
+      ...object('Pod', { ownerReferences: [{ uid: 'Owner', controller: true }] }),
+      status: { phase: restartPolicy === 'Never' ? 'Succeeded' : 'Running' },
+      spec: { nodeName: 'n', restartPolicy, volumes: [{ persistentVolumeClaim: { claimName: 'a' } }] },
+    };
+    const deleted = [];
+    const kube = {
+      list: () => Promise.resolve({ items: [pod] }),
+      get: () => Promise.resolve(owner),
+      delete: ({ kind }) => Promise.resolve(deleted.push(kind)),
+    };
+    const { kind } = await releaseDrillClaim(object('PersistentVolumeClaim'), {
+      kube,
+      beforeEffect: () => undefined,
+      task: { run: { uid: 'real' } },
+    });
+    expect(deleted).toEqual(['PersistentVolumeClaim', ...expected]);
+    expect(kind).toBe(result);
+  },
+);

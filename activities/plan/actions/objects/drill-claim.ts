@@ -2,54 +2,71 @@
  * Frees a claim that a drill created, so that a real run can replace it (O4.10). Kubernetes keeps a claim while a pod
  * mounts it, and the drill's clean-up may be waiting for the real run.
  */
-import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
+import { LABELS } from '../../../../api/core/group.js';
 import { keyOf } from '../../../../kube/client.js';
 import { isConflict, KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { getObjectIfServed } from '../../objects/objects.js';
+import { findCreatingDrill, isLastWrittenByDrill } from './drill-objects.js';
 
 const POD = { apiVersion: 'v1', kind: 'Pod' };
 /** Ends a cycle of owner references. */
 const MAX_OWNERS = 5;
 
 type Pod = KubeObject & {
-  spec: { restartPolicy?: string; volumes?: { persistentVolumeClaim?: { claimName: string } }[] };
+  spec: {
+    nodeName?: string;
+    restartPolicy?: string;
+    volumes?: { persistentVolumeClaim?: { claimName: string } }[];
+  };
+  status?: { phase?: string };
 };
 
-/** @returns why a user of the claim could not be found or deleted */
-export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Promise<string | undefined> {
-  if (claim.apiVersion !== 'v1' || claim.kind !== 'PersistentVolumeClaim') return undefined;
+type Release =
+  | { kind: 'released' }
+  | { kind: 'forbidden'; message: string }
+  /** A pod of the real run has started on the drill's claim, and would not run again on the new one. */
+  | { kind: 'used'; pod: string };
+
+export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Promise<Release> {
+  if (claim.apiVersion !== 'v1' || claim.kind !== 'PersistentVolumeClaim') return { kind: 'released' };
   const { namespace = '', name } = claim.metadata;
   try {
     // From here on, no further pod is scheduled with it.
     await deleteUnlessReplaced(claim, attempt);
     const { items } = await attempt.kube.list<Pod>(POD, { namespace, signal: attempt.signal });
-    for (const pod of items)
-      if (pod.spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === name) === true)
-        await stopUser({ ...pod, ...POD }, attempt);
-    return undefined;
+    for (const pod of items) {
+      if (pod.spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === name) !== true)
+        continue;
+      if ((await stopUser({ ...pod, ...POD }, attempt)) === 'used')
+        return { kind: 'used', pod: pod.metadata.name };
+    }
+    return { kind: 'released' };
   } catch (error) {
-    if (error instanceof KubeError && error.code === 403) return error.message;
+    if (error instanceof KubeError && error.code === 403)
+      return { kind: 'forbidden', message: error.message };
     throw error;
   }
 }
 
 /** A drill's workload must not start on the real data. This run's own only needs a new pod. Any other is left alone. */
-async function stopUser(pod: Pod, attempt: Attempt): Promise<void> {
+async function stopUser(pod: Pod, attempt: Attempt): Promise<'used' | undefined> {
   const owners = await listControllers(pod, attempt);
   // A controller can copy its marks to what it creates, so the outermost one decides.
   const marked = [pod, ...owners].findLast(
     ({ metadata }) => metadata.labels?.[LABELS.execution] !== undefined,
   );
-  if (marked === undefined) return;
-  const writer = marked.metadata.labels?.[LABELS.execution];
-  // A Job that has worked on the drill's claim would stay complete, so its pod must block the replacement.
+  if (marked === undefined) return undefined;
+  const isOwn = marked.metadata.labels?.[LABELS.execution] === attempt.task.run.uid;
   const isRestarted = marked !== pod && pod.spec.restartPolicy === 'Always';
-  // Any drill counts, because each nested plan has its own.
-  if (marked.metadata.annotations?.[ANNOTATIONS.createdByDrill] === writer)
-    await deleteUnlessReplaced(marked, attempt);
-  else if (isRestarted && writer === attempt.task.run.uid) await deleteUnlessReplaced(pod, attempt);
+  if (isOwn && !isRestarted) return pod.spec.nodeName === undefined ? undefined : 'used';
+  // The pod of a drill's rollback Job keeps the claim even after it has ended.
+  const isLeftOver =
+    isLastWrittenByDrill(marked) && ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '');
+  if (findCreatingDrill(marked) !== undefined) await deleteUnlessReplaced(marked, attempt);
+  else if (isOwn || isLeftOver) await deleteUnlessReplaced(pod, attempt);
+  return undefined;
 }
 
 /** Innermost first. */

@@ -12,12 +12,21 @@ export function withDrillMark(object: KubeObject, { task: { run, direction } }: 
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** Not if another run has written it since. */
-export function isCreatedByDrill({ metadata }: KubeObject, { task: { run, direction } }: OfRun): boolean {
-  const drill = metadata.annotations?.[ANNOTATIONS.createdByDrill] ?? '';
-  return (
-    direction === 'forward' &&
-    run.drills?.includes(drill) === true &&
-    metadata.labels?.[LABELS.execution] === drill
-  );
+/** Any drill counts, because each nested plan has its own. */
+export function isLastWrittenByDrill({ metadata }: KubeObject): boolean {
+  const drill = metadata.annotations?.[ANNOTATIONS.writtenByDrill];
+  return drill !== undefined && metadata.labels?.[LABELS.execution] === drill;
+}
+
+/** The UID of the drill that created an object, unless a real run has written it last. */
+export const findCreatingDrill = (object: KubeObject): string | undefined =>
+  isLastWrittenByDrill(object) ? object.metadata.annotations?.[ANNOTATIONS.createdByDrill] : undefined;
+
+export const isCreatedByDrill = (object: KubeObject, { task: { run, direction } }: OfRun): boolean =>
+  direction === 'forward' && run.drills?.includes(findCreatingDrill(object) ?? '') === true;
+
+/** Puts last what runs only once, so that it does not start on a drill's claim that the same manifest replaces. */
+export function withJobsLast(objects: KubeObject[], { task }: OfRun): KubeObject[] {
+  const runsOnce = ({ kind }: KubeObject): number => Number(kind === 'Job' || kind === 'Pod');
+  return task.run.drills === undefined ? objects : objects.toSorted((a, b) => runsOnce(a) - runsOnce(b));
 }

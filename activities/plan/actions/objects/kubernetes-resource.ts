@@ -4,10 +4,11 @@ import { keyOf } from '../../../../kube/client.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { findCrdSpec, sortForOperation, assignNamespaces, readManifest } from './documents.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
+import { withJobsLast } from './drill-objects.js';
 import { FINALIZER_WAIT_MS } from './object-action.js';
 import type { ObjectHandlerOptions, OutputsBuilder } from './object-action.js';
-import { executeObjectTask, checkCreateCollision } from './object-effect.js';
-import type { ObjectEffect } from './object-effect.js';
+import { checkCreateCollision, type ObjectEffect } from './object-effect.js';
+import { executeObjectTask } from './object-write.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { createObjectHandler } from './object-handler.js';
 import type { ObjectHandler } from './object-handler.js';
@@ -83,7 +84,8 @@ async function render(attempt: Attempt, purpose: 'act' | 'find'): Promise<Render
   const { namespace } = task.run;
   const located = await assignNamespaces(kube, manifest.objects, { namespace, defined });
   if (!located.ok) return located;
-  const tasks = sortForOperation(operation, located.objects).map((object): ObjectTask => ({
+  const objects = operation === 'Delete' ? located.objects : withJobsLast(located.objects, attempt);
+  const tasks = sortForOperation(operation, objects).map((object): ObjectTask => ({
     operation,
     object,
     force,

@@ -2,11 +2,8 @@
  * The five operations on one object: Create, Apply, Patch, Replace and Delete. Each is safe to retry after a lost
  * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
-import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
-import { describeLosses, KEEP_OMITTED_ITEMS_HINT, findLostItems } from '../../../../api/core/named-lists.js';
-import type { LostItems } from '../../../../api/core/named-lists.js';
+import { findLostItems } from '../../../../api/core/named-lists.js';
 import type { ObjectTask } from '../../objects/object-task.js';
-import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { FieldValidation } from '../../../../kube/client.js';
 import { isAlreadyExists, isConflict, isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
@@ -17,39 +14,23 @@ import { describeRemovedFields, findRemovedFields } from './managed-fields.js';
 import { isMarkedBy, withMarks } from '../../objects/marks.js';
 import { patchBody, buildReplaceBody, withoutManagedFields, withResourceVersion } from './object-body.js';
 import { deleteObject, replacedMessage } from '../../objects/object-delete.js';
-import { matchesManifest, referenceTo } from '../../objects/objects.js';
+import { referenceTo } from '../../objects/objects.js';
+import type { ObjectEffect, EffectBounds } from './object-effect.js';
+import {
+  checkCreateCollision,
+  formatRemovedFields,
+  formatLostListItems,
+  doneEffect,
+  stillTerminating,
+  notFoundEffect,
+  describeFinalizers,
+} from './object-effect.js';
 import { describeConflicts, ownershipConflicts, conflictsWithOtherManagers } from './ownership.js';
 import { checkWriteDoesSomething, mayDoNothing, reviewWrite } from './write-review.js';
 import { partOf, writeSubresource } from './subresource.js';
 import type { SubresourceTask } from './subresource.js';
 import { releaseDrillClaim } from './drill-claim.js';
 import { isCreatedByDrill, withDrillMark } from './drill-objects.js';
-
-/** The result of one operation. `KubeError`s are thrown instead. */
-export type ObjectEffect =
-  | {
-      kind: 'done';
-      reference: ObjectReference;
-      /** Whether the object did not exist before. */
-      created: boolean;
-      /** The object as stored by the server, or null if it was deleted. */
-      stored: KubeObject | null;
-      /** Set if no other write happened between recording the prior state and this write. */
-      exact?: true;
-      /** For a write to a subresource: the part that it now has. */
-      part?: Record<string, unknown>;
-      /** The selected object was gone, so nothing was written. */
-      untouched?: true;
-      /** Additional information for the user. */
-      note?: string;
-    }
-  | { kind: 'failed'; reason: string; message: string; effect: 'Done' | 'None' }
-  | { kind: 'retry'; reason: string; message: string; effect: 'Done' | 'None' };
-
-export interface EffectBounds {
-  /** Timeout when waiting for a deleted object's finalizers. */
-  finalizerWaitMs: number;
-}
 
 /** Number of read-modify-write tries within one attempt. */
 const WRITE_TRIES = 5;
@@ -86,7 +67,7 @@ async function writePart(task: SubresourceTask, attempt: Attempt): Promise<Objec
   const { stored, takenOver } = written;
   const notes = [takenOver && `took ownership from other managers: ${takenOver}`];
   return {
-    ...done(keyOf(task.object), stored, { created: false, notes }),
+    ...doneEffect(keyOf(task.object), stored, { created: false, notes }),
     part: partOf(stored, task.subresource),
   };
 }
@@ -137,31 +118,6 @@ function operate(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): Prom
 }
 
 /**
- * Returns why an existing object blocks a Create, or undefined if it does not. An object created by this action is
- * adopted, and so is an equal one of a run that this run has preempted.
- */
-export function checkCreateCollision(
-  found: KubeObject,
-  wanted: KubeObject,
-  attempt: Attempt,
-): ObjectEffect | undefined {
-  const key = keyOf(wanted);
-  if (isCreatedByDrill(found, attempt)) return undefined;
-  if (found.metadata.deletionTimestamp !== undefined) return stillTerminating(found, 'None');
-  if (isMarkedBy(found, attempt.key)) return undefined;
-  const isOfPreempted = attempt.task.run.supersedes?.includes(
-    found.metadata.labels?.[LABELS.execution] ?? '',
-  );
-  if (isOfPreempted === true && matchesManifest(wanted, found)) return undefined;
-  return {
-    kind: 'failed',
-    reason: 'AlreadyExists',
-    message: `${describeKey(key)} already exists and does not belong to this action (${describeOrigin(found)}); it was not changed. Remove or rename it, or use operation Apply to take it over`,
-    effect: 'None',
-  };
-}
-
-/**
  * The field validation mode for a write. An undo is not validated, so restoring the prior state is never rejected for
  * its fields.
  */
@@ -186,7 +142,7 @@ async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
       withMarks(withDrillMark(object, attempt), attempt),
       writeOptions(task, attempt),
     );
-    return done(key, stored, { created: true, notes: reviewNotes(task, attempt, stored) });
+    return doneEffect(key, stored, { created: true, notes: reviewNotes(task, attempt, stored) });
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
   }
@@ -202,7 +158,7 @@ async function create(task: ObjectTask, attempt: Attempt, bounds: EffectBounds):
   if (isCreatedByDrill(found, attempt)) return replaceDrillObject(found, task, attempt, bounds);
   const created = isMarkedBy(found, attempt.key);
   const note = `already created by ${created ? 'an earlier attempt' : 'the preempted run'}`;
-  return checkCreateCollision(found, object, attempt) ?? done(key, found, { created, notes: [note] });
+  return checkCreateCollision(found, object, attempt) ?? doneEffect(key, found, { created, notes: [note] });
 }
 
 async function replaceDrillObject(
@@ -211,10 +167,14 @@ async function replaceDrillObject(
   attempt: Attempt,
   bounds: EffectBounds,
 ): Promise<ObjectEffect> {
-  const refusal = await releaseDrillClaim(found, attempt);
+  const release = await releaseDrillClaim(found, attempt);
+  if (release.kind === 'used') {
+    const message = `${describeKey(keyOf(task.object))} is a drill's and is being deleted, but pod ${release.pod} of this run has already used it; delete the pod or its Job, and run the plan again with the claim created first`;
+    return { kind: 'failed', reason: 'Conflict', message, effect: 'Done' };
+  }
   if ((found.metadata.finalizers ?? []).length > 0)
     attempt.reportProgress(
-      `waiting until ${describeKey(keyOf(task.object))}, which a drill created, is deleted${describeFinalizers(found)}; delete what still uses it${refusal === undefined ? '' : ` (${refusal})`}`,
+      `waiting until ${describeKey(keyOf(task.object))}, which a drill created, is deleted${describeFinalizers(found)}; delete what still uses it${release.kind === 'forbidden' ? ` (${release.message})` : ''}`,
     );
   const removed = await remove({ ...task, prior: undefined }, attempt, bounds, found.metadata.uid);
   return removed.kind === 'done' ? operate(task, attempt, bounds) : removed;
@@ -261,7 +221,7 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
   if (attempt.task.run.drills !== undefined && written.stored.metadata.deletionTimestamp !== undefined)
     return stillTerminating(written.stored, 'Done');
   const removed = findRemovedFields(before.object, written.stored, manager);
-  return done(key, written.stored, {
+  return doneEffect(key, written.stored, {
     created: !before.existed,
     exact: written.exact,
     notes: [
@@ -271,14 +231,6 @@ async function apply(task: ObjectTask, attempt: Attempt, bounds: EffectBounds): 
     ],
   });
 }
-
-/** The message for fields that an apply removes. */
-export const formatRemovedFields = (verb: string, fields: string): string =>
-  `${verb} fields that this action set earlier and no longer specifies: ${fields}`;
-
-/** The message for list items that a merge patch removes. */
-export const formatLostListItems = (losses: readonly LostItems[]): string =>
-  `a merge patch replaces whole lists, so omitted items are removed: ${describeLosses(losses)}; ${KEEP_OMITTED_ITEMS_HINT}`;
 
 async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> {
   const { object, patchType = 'merge', prior } = task;
@@ -297,7 +249,7 @@ async function patch(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect> 
       lost.length === 0 ? undefined : formatLostListItems(lost),
       ...reviewNotes(task, attempt, stored),
     ];
-    return done(key, stored, { created: false, exact, notes });
+    return doneEffect(key, stored, { created: false, exact, notes });
   } catch (error) {
     if (isNotFound(error)) return notFoundEffect(key, 'patched', 'Apply');
     throw error;
@@ -315,7 +267,7 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
     try {
       const body = buildReplaceBody(withMarks(object, attempt), current);
       const stored = await kube.replace(body, writeOptions(task, attempt));
-      return done(key, stored, { created: false, notes: reviewNotes(task, attempt, stored) });
+      return doneEffect(key, stored, { created: false, notes: reviewNotes(task, attempt, stored) });
     } catch (error) {
       if (isNotFound(error)) return notFoundEffect(key, 'replaced', 'Apply or Create');
       if (!isConflict(error) || tries >= WRITE_TRIES) throw error;
@@ -411,50 +363,4 @@ async function writeWithPrecondition(
     }
   }
   return { stored: await send(undefined), exact: false };
-}
-
-function done(
-  key: ObjectKey,
-  stored: KubeObject,
-  more: { created: boolean; exact?: boolean; notes?: readonly (string | undefined)[] },
-): Extract<ObjectEffect, { kind: 'done' }> {
-  const notes = (more.notes ?? []).filter((note) => note !== undefined);
-  return {
-    kind: 'done',
-    reference: referenceTo(key, stored.metadata.uid),
-    created: more.created,
-    stored,
-    ...(more.exact === true && { exact: true }),
-    ...(notes.length > 0 && { note: `${describeKey(key)}: ${notes.join('; ')}` }),
-  };
-}
-
-const stillTerminating = (object: KubeObject, effect: 'Done' | 'None'): ObjectEffect => ({
-  kind: 'retry',
-  reason: 'StillTerminating',
-  message: `${describeKey(keyOf(object))} is still being deleted${describeFinalizers(object)}; it can be created when it is gone`,
-  effect,
-});
-
-function notFoundEffect(key: ObjectKey, verb: string, instead: string): ObjectEffect {
-  return {
-    kind: 'failed',
-    reason: 'NotFound',
-    message: `${describeKey(key)} does not exist, so it cannot be ${verb}; correct kind, namespace and name, or use operation ${instead}`,
-    effect: 'None',
-  };
-}
-
-function describeOrigin(found: KubeObject): string {
-  const execution = found.metadata.labels?.[LABELS.execution];
-  if (execution !== undefined) {
-    return `created by execution ${execution}, key ${found.metadata.annotations?.[ANNOTATIONS.key] ?? 'unknown'}`;
-  }
-  const manager = found.metadata.managedFields?.[0]?.manager;
-  return `created ${found.metadata.creationTimestamp ?? 'at an unknown time'}${manager === undefined ? '' : ` by "${manager}"`}`;
-}
-
-function describeFinalizers(object: KubeObject): string {
-  const { finalizers } = object.metadata;
-  return finalizers === undefined || finalizers.length === 0 ? '' : ` (finalizers: ${finalizers.join(', ')})`;
 }

@@ -1,6 +1,7 @@
 /** Parses field ownership conflicts reported by server-side apply. */
-import { ANNOTATIONS, FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
+import { FIELD_MANAGER, LABELS } from '../../../../api/core/group.js';
 import { KubeError } from '../../../../kube/error.js';
+import { MARK_ANNOTATIONS } from '../../objects/marks.js';
 
 /** A field owned by another manager. */
 export interface OwnershipConflict {
@@ -22,9 +23,7 @@ export function ownershipConflicts(error: unknown): OwnershipConflict[] | undefi
 /** Fields that every action writes with its own values. */
 const MARKS: ReadonlySet<string> = new Set([
   ...[LABELS.execution, LABELS.action, LABELS.subscription].map((label) => `metadata.labels.${label}`),
-  ...[ANNOTATIONS.key, ANNOTATIONS.cluster, ANNOTATIONS.clusterId].map(
-    (annotation) => `metadata.annotations.${annotation}`,
-  ),
+  ...MARK_ANNOTATIONS.map((annotation) => `metadata.annotations.${annotation}`),
 ]);
 
 /**
