@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ObjectKey } from '../../kube/object.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
+import { fakeNodeName } from '../../local/fake-node/node.js';
 import { drover } from '../support/drover.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';
 import { restartDeadComponents, stop } from '../support/stack-processes.js';
@@ -254,8 +255,12 @@ describe.concurrent('drills', () => {
     toAction('scale', deployment(name), { replicas: 1 }, { operation: 'Patch', subresource: 'scale' });
 
   const toJob = (name) => {
+    // No volume is ever bound here, so the scheduler would keep the pod pending.
+    const nodeName = fakeNodeName;
     const { metadata, spec } = mounting(name).template;
-    const template = { spec: { template: { metadata, spec: { ...spec, restartPolicy: 'Never' } } } };
+    const template = {
+      spec: { template: { metadata, spec: { ...spec, restartPolicy: 'Never', nodeName } } },
+    };
     return { name: 'job', type: 'Job', job: { namespace: bench.objects, template } };
   };
 
@@ -287,6 +292,18 @@ describe.concurrent('drills', () => {
       expect((await protect(null)).metadata.uid).not.toBe(ofDrill.metadata.uid);
     },
   );
+
+  it('a real run replaces what a drill created and then replaced [O4.10]', async ({ expect }) => {
+    const { name } = await holdDrill([
+      writeMap('twice', 'Apply'),
+      { ...writeMap('twice', 'Replace'), name: 'again' },
+      { ...call('twice', '', { rollback: call('undo-twice', 'held') }), when: 'runMode == "Drill"' },
+    ]);
+    const { uid } = (await stack.kube.get(fenced('twice'))).metadata;
+    expect((await run(name, { runMode: 'Emergency' })).status.phase).toBe('Succeeded');
+    expect((await stack.kube.get(fenced('twice'))).metadata.uid).not.toBe(uid);
+    recorder.release('/undo-twice');
+  });
 
   it('a clean-up does not scale down what a real run has written [O4.10]', async ({ expect }) => {
     const ofDrill = [

@@ -18,9 +18,9 @@ export interface RootModule {
 /** Files that also count in the directories above the workdir. */
 const INHERITED_FILES = ['.terraform-version', '.opentofu-version', '.gitattributes', IGNORE_FILE];
 
-/** A string that starts with `./`, `../` or a `path` variable, up to its end or its first computed part. */
+/** A string that starts with `./`, `../`, a `path` variable or the directory of local states, up to its end or its first computed part. */
 const RELATIVE_PATH =
-  /(?<source>\bsource"?[ \t]*[=:][ \t]*)?"(?:\$\{path\.(?<base>module|root|cwd)\}\/|(?=\.\.?[/"]))(?<path>[^"\n$%*?]*)(?<end>"?)/g;
+  /(?<source>\bsource"?[ \t]*[=:][ \t]*)?"(?:\$\{path\.(?<base>module|root|cwd)\}\/|(?=\.\.?[/"]|terraform\.tfstate\.d\/))(?<path>[^"\n$%*?]*)(?<end>"?)/g;
 /** A path that goes up from a computed directory, as in `format("%s/../x", path.module)` or `"${local.here}/../x"`. */
 const COMPUTED_BASE = /(?:%[sv]|(?<!\$\{path\.(?:module|root|cwd))\})\/(?<path>\.\.[^"\n$%*?]*)(?<end>"?)/g;
 const SOURCE = /\bsource"?\s*[=:]\s*"([^"\n]*)/g;

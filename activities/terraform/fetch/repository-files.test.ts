@@ -5,7 +5,7 @@ import { createInMemoryFile as file } from './source.js';
 it.each([
   ['../net.terraform', 'net.terraform', true],
   ['../${var.stack}', 'net', true],
-  ['./terraform.tfstate.d/net', 'app/terraform.tfstate.d/net', true],
+  ['terraform.tfstate.d/${var.stack}', 'app/terraform.tfstate.d/net', true],
   ['../net', 'app', false],
   ['../net', 'app/.terraform/modules/m', false],
   ['../net', 'other', false],

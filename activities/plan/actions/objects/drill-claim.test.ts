@@ -16,6 +16,8 @@ it.each([
   ["a drill's rollback Job", undefined, 'drill', 'Never', ['Pod']],
   ["the run's own workload", undefined, 'real', 'Always', ['Pod']],
   ["the run's own Job", undefined, 'real', 'Never', [], 'used'],
+  ['the Job of another nested run', undefined, 'other', 'Never', [], 'used'],
+  ['a workload that a real run may have taken over between two drills', 'old', 'drill', 'Always', []],
 ])(
   'a claim that is mounted by %s [O4.10]',
   async (_, creator, writer, restartPolicy, expected, result = 'released') => {
@@ -37,7 +39,7 @@ it.each([
     const { kind } = await releaseDrillClaim(object('PersistentVolumeClaim'), {
       kube,
       beforeEffect: () => undefined,
-      task: { run: { uid: 'real' } },
+      task: { direction: 'forward', run: { uid: 'real', drills: ['first'] } },
     });
     expect(deleted).toEqual(['PersistentVolumeClaim', ...expected]);
     expect(kind).toBe(result);

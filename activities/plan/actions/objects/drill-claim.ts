@@ -8,7 +8,7 @@ import { isConflict, KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { Attempt } from '../../attempt/handler.js';
 import { getObjectIfServed } from '../../objects/objects.js';
-import { findCreatingDrill, isLastWrittenByDrill } from './drill-objects.js';
+import { findCreatingDrill, isLastWrittenByDrill, isCreatedByDrill } from './drill-objects.js';
 
 const POD = { apiVersion: 'v1', kind: 'Pod' };
 /** Ends a cycle of owner references. */
@@ -26,7 +26,7 @@ type Pod = KubeObject & {
 type Release =
   | { kind: 'released' }
   | { kind: 'forbidden'; message: string }
-  /** A pod of the real run has started on the drill's claim, and would not run again on the new one. */
+  /** A pod of a real run has started on the drill's claim, and would not run again on the new one. */
   | { kind: 'used'; pod: string };
 
 export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Promise<Release> {
@@ -58,14 +58,17 @@ async function stopUser(pod: Pod, attempt: Attempt): Promise<'used' | undefined>
     ({ metadata }) => metadata.labels?.[LABELS.execution] !== undefined,
   );
   if (marked === undefined) return undefined;
-  const isOwn = marked.metadata.labels?.[LABELS.execution] === attempt.task.run.uid;
+  const writer = marked.metadata.labels?.[LABELS.execution];
   const isRestarted = marked !== pod && pod.spec.restartPolicy === 'Always';
-  if (isOwn && !isRestarted) return pod.spec.nodeName === undefined ? undefined : 'used';
+  // Any real run counts, because each nested plan has its own.
+  if (!isLastWrittenByDrill(marked) && !isRestarted)
+    return pod.spec.nodeName === undefined ? undefined : 'used';
   // The pod of a drill's rollback Job keeps the claim even after it has ended.
   const isLeftOver =
     isLastWrittenByDrill(marked) && ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '');
-  if (findCreatingDrill(marked) !== undefined) await deleteUnlessReplaced(marked, attempt);
-  else if (isOwn || isLeftOver) await deleteUnlessReplaced(pod, attempt);
+  if (findCreatingDrill(marked) === writer || isCreatedByDrill(marked, attempt))
+    await deleteUnlessReplaced(marked, attempt);
+  else if (writer === attempt.task.run.uid || isLeftOver) await deleteUnlessReplaced(pod, attempt);
   return undefined;
 }
 

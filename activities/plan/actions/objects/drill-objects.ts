@@ -5,10 +5,15 @@ import type { Attempt } from '../../attempt/handler.js';
 
 type OfRun = Pick<Attempt, 'task'>;
 
-/** For the write that creates an object. */
-export function withDrillMark(object: KubeObject, { task: { run, direction } }: OfRun): KubeObject {
-  if (run.fence === undefined || direction !== 'forward') return object;
-  const annotations = { ...object.metadata.annotations, [ANNOTATIONS.createdByDrill]: run.uid };
+/** For the write that creates an object, or that takes the place of `replaced`. */
+export function withDrillMark(
+  object: KubeObject,
+  { task: { run, direction } }: OfRun,
+  replaced?: KubeObject,
+): KubeObject {
+  const creator = replaced === undefined ? run.uid : findCreatingDrill(replaced);
+  if (run.fence === undefined || direction !== 'forward' || creator === undefined) return object;
+  const annotations = { ...object.metadata.annotations, [ANNOTATIONS.createdByDrill]: creator };
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 

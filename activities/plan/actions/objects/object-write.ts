@@ -169,7 +169,7 @@ async function replaceDrillObject(
 ): Promise<ObjectEffect> {
   const release = await releaseDrillClaim(found, attempt);
   if (release.kind === 'used') {
-    const message = `${describeKey(keyOf(task.object))} is a drill's and is being deleted, but pod ${release.pod} of this run has already used it; delete the pod or its Job, and run the plan again with the claim created first`;
+    const message = `${describeKey(keyOf(task.object))} is a drill's and is being deleted, but pod ${release.pod} of a real run has already used it; delete the pod or its Job, and run the plan again with the claim created first`;
     return { kind: 'failed', reason: 'Conflict', message, effect: 'Done' };
   }
   if ((found.metadata.finalizers ?? []).length > 0)
@@ -265,7 +265,7 @@ async function replace(task: ObjectTask, attempt: Attempt): Promise<ObjectEffect
     if (current === undefined) return notFoundEffect(key, 'replaced', 'Apply or Create');
     attempt.beforeEffect();
     try {
-      const body = buildReplaceBody(withMarks(object, attempt), current);
+      const body = buildReplaceBody(withMarks(withDrillMark(object, attempt, current), attempt), current);
       const stored = await kube.replace(body, writeOptions(task, attempt));
       return doneEffect(key, stored, { created: false, notes: reviewNotes(task, attempt, stored) });
     } catch (error) {
