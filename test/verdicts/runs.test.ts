@@ -297,7 +297,7 @@ describe.concurrent('drills', () => {
     const { name } = await holdDrill([
       writeMap('twice', 'Apply'),
       { ...writeMap('twice', 'Replace'), name: 'again' },
-      { ...call('twice', '', { rollback: call('undo-twice', 'held') }), when: 'runMode == "Drill"' },
+      { ...call('after-twice', '', { rollback: call('undo-twice', 'held') }), when: 'runMode == "Drill"' },
     ]);
     const { uid } = (await stack.kube.get(fenced('twice'))).metadata;
     expect((await run(name, { runMode: 'Emergency' })).status.phase).toBe('Succeeded');

@@ -39,7 +39,7 @@ export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Pr
     for (const pod of items) {
       if (pod.spec.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === name) !== true)
         continue;
-      if ((await stopUser({ ...pod, ...POD }, attempt)) === 'used')
+      if ((await stopUser({ ...pod, ...POD }, claim, attempt)) === 'used')
         return { kind: 'used', pod: pod.metadata.name };
     }
     return { kind: 'released' };
@@ -51,7 +51,7 @@ export async function releaseDrillClaim(claim: KubeObject, attempt: Attempt): Pr
 }
 
 /** A drill's workload must not start on the real data. This run's own only needs a new pod. Any other is left alone. */
-async function stopUser(pod: Pod, attempt: Attempt): Promise<'used' | undefined> {
+async function stopUser(pod: Pod, claim: KubeObject, attempt: Attempt): Promise<'used' | undefined> {
   const owners = await listControllers(pod, attempt);
   // A controller can copy its marks to what it creates, so the outermost one decides.
   const marked = [pod, ...owners].findLast(
@@ -60,13 +60,16 @@ async function stopUser(pod: Pod, attempt: Attempt): Promise<'used' | undefined>
   if (marked === undefined) return undefined;
   const writer = marked.metadata.labels?.[LABELS.execution];
   const isRestarted = marked !== pod && pod.spec.restartPolicy === 'Always';
+  const isOlder = (marked.metadata.creationTimestamp ?? '') < (claim.metadata.creationTimestamp ?? '');
   // Any real run counts, because each nested plan has its own.
   if (!isLastWrittenByDrill(marked) && !isRestarted)
-    return pod.spec.nodeName === undefined ? undefined : 'used';
+    return pod.spec.nodeName === undefined || isOlder ? undefined : 'used';
   // The pod of a drill's rollback Job keeps the claim even after it has ended.
   const isLeftOver =
     isLastWrittenByDrill(marked) && ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '');
-  if (findCreatingDrill(marked) === writer || isCreatedByDrill(marked, attempt))
+  const creator = findCreatingDrill(marked);
+  // A real run may have taken over an older workload between two drills.
+  if (creator === writer || (creator !== undefined && !isOlder) || isCreatedByDrill(marked, attempt))
     await deleteUnlessReplaced(marked, attempt);
   else if (writer === attempt.task.run.uid || isLeftOver) await deleteUnlessReplaced(pod, attempt);
   return undefined;
