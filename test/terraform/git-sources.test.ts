@@ -184,12 +184,13 @@ it('the SSH key is not offered to another host, even if that host is known [T23.
     reason: 'InitFailed',
     message: expect.stringContaining('Permission denied'),
   });
+  // The worker logs in to look up the branch and to fetch it.
   expect(
     ssh
       .log()
       .slice(before)
       .match(/Accepted publickey/g),
-  ).toHaveLength(1);
+  ).toHaveLength(2);
 });
 
 it('an unknown or changed host key, or a wrong private key, gives the cause and the fix [T23.1] [T23.2]', async () => {

@@ -105,13 +105,13 @@ describe('the CRDs reject, with a helpful message,', () => {
       'a configuration with no source',
       'Workspace',
       workspace({ configuration: {} }),
-      /exactly one of files, configMapRef, git and archive/,
+      /exactly one of files, configMapRef, git, archive and generated/,
     ],
     [
       'a configuration with two sources',
       'Workspace',
       workspace({ configuration: { ...CONFIGURATION, configMapRef: { name: 'x' } } }),
-      /exactly one of files, configMapRef, git and archive/,
+      /exactly one of files, configMapRef, git, archive and generated/,
     ],
     [
       'a repository over plain http',
