@@ -295,14 +295,14 @@ describe.concurrent('drills', () => {
 
   it('a real run replaces what a drill created and then replaced [O4.10]', async ({ expect }) => {
     const { name } = await holdDrill([
-      writeMap('twice', 'Apply'),
-      { ...writeMap('twice', 'Replace'), name: 'again' },
-      { ...call('after-twice', '', { rollback: call('undo-twice', 'held') }), when: 'runMode == "Drill"' },
+      writeMap('anew', 'Apply'),
+      { ...writeMap('anew', 'Replace'), name: 'again' },
+      { ...call('after-anew', '', { rollback: call('undo-anew', 'held') }), when: 'runMode == "Drill"' },
     ]);
-    const { uid } = (await stack.kube.get(fenced('twice'))).metadata;
+    const { uid } = (await stack.kube.get(fenced('anew'))).metadata;
     expect((await run(name, { runMode: 'Emergency' })).status.phase).toBe('Succeeded');
-    expect((await stack.kube.get(fenced('twice'))).metadata.uid).not.toBe(uid);
-    recorder.release('/undo-twice');
+    expect((await stack.kube.get(fenced('anew'))).metadata.uid).not.toBe(uid);
+    recorder.release('/undo-anew');
   });
 
   it('a clean-up does not scale down what a real run has written [O4.10]', async ({ expect }) => {
