@@ -82,6 +82,8 @@ export const ANNOTATIONS = {
   cancelReason: `${GROUP}/cancel-reason`,
   /** Set on executions by admission: the force and the reason that `cancel-requested-by` has asked for. */
   cancelStamp: `${GROUP}/cancel-stamp`,
+  /** On objects whose CRD has no `status.waits`: what they wait for, as JSON. */
+  waits: `${GROUP}/waits`,
   /** On an object that a fenced drill created: the drill's UID. */
   createdByDrill: `${GROUP}/created-by-drill`,
   /** The UID of a fenced drill. It equals the execution label until a real run writes the object. */

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { MAX_WAITS, type WaitRecord } from './wait.js';
 
 /** A Go-style duration such as `90s`, `5m`, `1h30m`, `500ms`. */
 export const DURATION = /^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$/;
@@ -52,6 +53,22 @@ export const conditionsSchema = z
 
 /** An optional RFC 3339 timestamp. */
 export const time = (text: string) => z.iso.datetime({ offset: true }).optional().describe(text);
+
+export const waitsSchema = z
+  .array(
+    z.object({
+      reason: z.string().describe('Stable CamelCase reason.'),
+      step: z.string().optional().describe('The step that waits. Absent if the whole object does.'),
+      since: z.string().optional().describe('When the wait began.'),
+      until: z.string().optional().describe('When the wait ends by itself.'),
+      subjects: z.array(z.string()).optional().describe(`Names of what is awaited, at most ${MAX_WAITS}.`),
+      requests: z.array(z.string()).optional().describe('The requests that end the wait.'),
+      message: z.string().optional().describe('The wait in words, which may change in any release.'),
+      cause: z.string().optional().describe('Why it became necessary, in words.'),
+    }) satisfies z.ZodType<WaitRecord>,
+  )
+  .optional()
+  .describe(`What the object waits for. Lists the first ${MAX_WAITS} waits.`);
 
 /** The fields of Kubernetes object metadata that Drover reads. */
 export interface ObjectMeta {

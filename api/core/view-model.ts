@@ -2,6 +2,7 @@
  * What a user is shown of an object, independent of the medium (O10.7). Each system derives it with a pure function.
  * All text is untrusted: a renderer must escape it. Times are RFC 3339.
  */
+import type { WaitRecord } from './wait.js';
 
 export type Tone = 'idle' | 'running' | 'waiting' | 'success' | 'warning' | 'failure';
 
@@ -29,6 +30,9 @@ export interface ViewModel {
   durations?: ViewDurations | undefined;
 }
 
+/** What a full description adds to a view. A fact or table takes the place of one with the same label or ID. */
+export type ViewDetails = Partial<Pick<ViewModel, 'facts' | 'tables' | 'steps'>>;
+
 export interface ViewStep {
   id: string;
   parent?: string | undefined;
@@ -47,16 +51,14 @@ export interface ViewStep {
   message?: string | undefined;
   /** Whether the step changed anything: Done, None, Unknown or Undone. */
   effect?: string | undefined;
+  /** Only in a full description. */
+  detail?: string | undefined;
 }
 
-/** Something that a person must decide. */
-export interface ViewWait {
+/** Something that a person must decide. `kind` is the reason of its record. */
+export interface ViewWait extends Omit<WaitRecord, 'reason' | 'cause'> {
   kind: string;
-  /** The ID of the step that waits. Absent if the whole object does. */
-  step?: string | undefined;
   message: string;
-  since?: string | undefined;
-  until?: string | undefined;
 }
 
 export interface ViewProblem {

@@ -11,7 +11,9 @@ import type {
   ViewStep,
   ViewTable,
   ViewUrl,
+  ViewWait,
 } from './view-model.js';
+import { MAX_WAITS, type WaitRecord } from './wait.js';
 
 /** Who looks at an object. */
 export interface ViewerOptions {
@@ -105,3 +107,31 @@ export const chainSteps = (steps: readonly SequenceStep[]): ViewStep[] =>
 
 /** For example `1 resource` or `3 resources`. */
 export const countOf = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`;
+
+/** The form in which the bridge stores waits that follow from other fields of a status. */
+export const toWaitRecords = (waits: readonly ViewWait[]): WaitRecord[] =>
+  waits
+    .slice(0, MAX_WAITS)
+    .map(({ kind, message: _, subjects, ...wait }) => ({
+      reason: kind,
+      ...wait,
+      subjects: subjects?.slice(0, MAX_WAITS),
+    }));
+
+/** A table of plain cells. Without columns, each row is a line of text. */
+export const toPlainTables = (
+  title: string,
+  columns: string[],
+  rows: readonly (readonly (string | undefined)[])[],
+  note?: string,
+): ViewTable[] =>
+  toTables({
+    id: title.toLowerCase(),
+    title,
+    columns,
+    rows: rows.map((row) => ({ cells: row.map((cell = '') => cell) })),
+    note,
+  });
+
+export const joinParts = (separator: string, ...parts: (string | false | undefined)[]): string =>
+  parts.filter(Boolean).join(separator);

@@ -1,7 +1,8 @@
 /** Troubleshooting advice for each condition reason in M1.4. */
+import { isLegacySendFailure, parseLegacyInterruption } from './legacy.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
-import { CANNOT_SEND, isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
+import { isMigrationEndPhase, MIGRATION_STAGES } from './stages.js';
 import { WORKS_CONDITION, WORKS_STAY_BEHIND } from './works-warning.js';
 
 /** One problem and the next step to take. */
@@ -52,10 +53,18 @@ const ADVICE: Record<string, string> = {
   Progressing: 'The bridge retries automatically; see its log for details.',
 };
 
-function findAdvice({ type, reason, message }: Record<'type' | 'reason' | 'message', string>): string {
-  if (/^(RunTerminated|RunLost|AbandonedByPreviousController)/.test(message))
+function findAdvice(
+  { type, reason, message }: Record<'type' | 'reason' | 'message', string>,
+  status: Migration['status'],
+): string {
+  const isSet = (name: string): boolean => findMigrationCondition({ status }, name)?.status === 'True';
+  const isRepair = type === MIGRATION_STAGES.Rollbacking.type || type === MIGRATION_STAGES.Cleaning.type;
+  if (
+    (isSet('Interrupted') && reason === 'Error' && !isRepair) ||
+    parseLegacyInterruption(message) !== undefined
+  )
     return 'Nothing was rolled back automatically. Follow the instructions in the message.';
-  if (reason === 'Waiting' && message.startsWith(CANNOT_SEND))
+  if (reason === 'Waiting' && (isSet('SendBlocked') || isLegacySendFailure(message)))
     return 'Fix the cause in the message. The migration resumes automatically, and does not time out meanwhile.';
   return ADVICE[`${type} ${reason}`] ?? ADVICE[reason] ?? ADVICE[type] ?? '';
 }
@@ -83,6 +92,6 @@ export function explainMigration({ metadata, status }: Migration): MigrationExpl
       condition: type,
       reason,
       message,
-      next: findAdvice({ type, reason, message }).replaceAll('NAME', metadata.name),
+      next: findAdvice({ type, reason, message }, status).replaceAll('NAME', metadata.name),
     }));
 }

@@ -1,3 +1,4 @@
+import { parseLegacyInterruption } from './legacy.js';
 import { findMigrationCondition, readMigrationRunRecord } from './run-record.js';
 import type { Migration } from './schema.js';
 import {
@@ -10,6 +11,11 @@ import {
 
 /** The only reason for ignoring a request that is not an error. */
 export const NOTHING_LEFT = 'nothing is left to do';
+
+/** Whether the migration failed because its run was terminated or lost, so that status may lag behind the hubs. */
+export const wasInterrupted = (migration: Pick<Migration, 'status'>): boolean =>
+  findMigrationCondition(migration, 'Interrupted') !== undefined ||
+  parseLegacyInterruption(findMigrationCondition(migration, 'Succeeded')?.message) !== undefined;
 
 /** Returns the reason why a request does not start another epoch (M6.4), or undefined if it does. */
 export function reasonToIgnoreRequest(
@@ -27,11 +33,10 @@ export function reasonToIgnoreRequest(
     findMigrationCondition(migration, MIGRATION_STAGES[stage].type)?.status === 'False';
   const clusters = Object.values(results);
   if (hasFailed('Cleaning') || clusters.some(({ result }) => result === 'CleanupPending')) return undefined;
-  const wasInterrupted =
-    /^Run(Terminated|Lost)/.test(findMigrationCondition(migration, 'Succeeded')?.message ?? '') &&
+  const isUnsettled =
+    wasInterrupted(migration) &&
     findMigrationCondition(migration, MIGRATION_STAGES.Rollbacking.type) === undefined;
-  return request === 'rollback' &&
-    (wasInterrupted || hasFailed('Rollbacking') || clusters.some(hasPendingWork))
+  return request === 'rollback' && (isUnsettled || hasFailed('Rollbacking') || clusters.some(hasPendingWork))
     ? undefined
     : NOTHING_LEFT;
 }

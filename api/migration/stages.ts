@@ -47,9 +47,6 @@ export interface MigrationFailure {
   message: string;
 }
 
-/** Starts the message of a waiting stage whose order the gateway cannot deliver. */
-export const CANNOT_SEND = 'cannot send to';
-
 /** The possible outcomes for a cluster. */
 export const CLUSTER_OUTCOMES = [
   'Pending',

@@ -1,24 +1,17 @@
 /** The view model of a ManagedClusterMigration (O10.7). This pure function loads no schema. */
-import { parseCancelAnnotation } from '../core/cancel.js';
 import { ANNOTATIONS } from '../core/group.js';
 import { toFacts } from '../core/view-model.js';
-import type { Tone, ViewModel, ViewOperation, ViewProblem, ViewTable, ViewWait } from '../core/view-model.js';
+import type { Tone, ViewModel, ViewOperation, ViewProblem, ViewTable } from '../core/view-model.js';
 import { failuresFirst, toAnnotationWrites, toPermission } from '../core/view-parts.js';
 import { explainMigration } from './explain.js';
 import { MIGRATION_ANNOTATIONS, MIGRATION_NAME } from './names.js';
-import { reasonToIgnoreRequest } from './requests.js';
 import { areResultsDamaged, parseClusterResults } from './results.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration } from './schema.js';
-import {
-  CLUSTER_OUTCOMES,
-  clusterNamesWhere,
-  formatFirstFive,
-  hasPendingWork,
-  isMigrationEndPhase,
-} from './stages.js';
+import { CLUSTER_OUTCOMES, clusterNamesWhere, formatFirstFive, isMigrationEndPhase } from './stages.js';
 import type { ClusterOutcome, ClusterResults } from './stages.js';
 import { listMigrationSteps, stageOfCondition } from './view-steps.js';
+import { describeOpenRequest, canCancel, listRepairWaits } from './waits.js';
 import { WORKS_CONDITION } from './works-warning.js';
 
 export interface MigrationViewOptions {
@@ -26,11 +19,14 @@ export interface MigrationViewOptions {
   results?: Record<string, string> | undefined;
 }
 
+const NOT_PICKED_UP =
+  "no bridge has picked it up; check the bridge's --systems and --migration-namespaces, and the migration's Events";
+
 export function buildMigrationView(migration: Migration, options: MigrationViewOptions = {}): ViewModel {
   const { metadata, spec, status } = migration;
   const phase = status?.phase ?? 'Pending';
   const results = parseClusterResults(options.results);
-  const repairs = listRepairs(migration, results);
+  const waits = listRepairWaits(migration, results);
   const problems = listMigrationProblems(migration);
   const steps = listMigrationSteps(migration);
   const { reason, message } = isMigrationEndPhase(phase)
@@ -38,15 +34,16 @@ export function buildMigrationView(migration: Migration, options: MigrationViewO
     : (steps.find(({ id }) => id === phase) ?? {});
   return {
     phase,
-    tone: repairs.length > 0 ? 'waiting' : toneOfMigration(phase, problems),
+    tone: waits.length > 0 ? 'waiting' : toneOfMigration(phase, problems),
     reason,
-    message,
+    message: status === undefined ? NOT_PICKED_UP : message,
     steps,
-    waits: repairs.slice(0, 1).map((repair) => describeRepairWait(migration, repair, results)),
+    waits,
     problems,
-    operations: [...repairs, ...(canCancel(migration) ? (['cancel'] as const) : [])].map((id) =>
-      toOperation(migration, id),
-    ),
+    operations: [
+      ...waits.flatMap(({ requests }) => requests),
+      ...(canCancel(migration) ? (['cancel'] as const) : []),
+    ].map((id) => toOperation(migration, id)),
     audit: [],
     // Global Hub's own CRD admits objects without a spec.
     facts: toFacts({
@@ -90,36 +87,6 @@ const listMigrationProblems = (migration: Migration): ViewProblem[] =>
         };
       }),
   );
-
-type Repair = 'rollback' | 'clean';
-
-const listRepairs = (migration: Migration, results: ClusterResults): Repair[] =>
-  describeOpenRequest(migration) !== undefined
-    ? []
-    : (['rollback', 'clean'] as const).filter(
-        (one) => reasonToIgnoreRequest(one, migration, results) === undefined,
-      );
-
-/** The bridge removes a request's annotation when it acts on it. A cancel stays until the next request. */
-function describeOpenRequest({ metadata: { annotations = {} }, status }: Migration): string | undefined {
-  const isCancelled = parseCancelAnnotation(annotations) !== undefined && !isMigrationEndPhase(status?.phase);
-  return annotations[MIGRATION_ANNOTATIONS.request] ?? (isCancelled ? 'cancel' : undefined);
-}
-
-/** Rollbacking and Cleaning continue after a cancel (M6.1). */
-const canCancel = (migration: Migration): boolean =>
-  !['Rollbacking', 'Cleaning', 'Completed', 'Failed'].includes(migration.status?.phase ?? '') &&
-  describeOpenRequest(migration) === undefined;
-
-function describeRepairWait(migration: Migration, repair: Repair, results: ClusterResults): ViewWait {
-  const pending = formatFirstFive(clusterNamesWhere(results, hasPendingWork));
-  const left = `the migration ended with work left${pending === '' ? '' : ` for ${pending}`}`;
-  return {
-    kind: repair === 'rollback' ? 'Rollback' : 'CleanUp',
-    message: `${left}; fix the cause, then request a ${repair === 'rollback' ? 'rollback' : 'clean-up'}`,
-    since: findMigrationCondition(migration, 'Finished')?.lastTransitionTime,
-  };
-}
 
 const TEXTS = {
   cancel: {

@@ -22,12 +22,3 @@ export const isDrpcIdle = (control: DRPlacementControl): boolean =>
   control.status?.progression === 'Completed' &&
   findRamenCondition(control, 'Progressing')?.reason === 'Idle' &&
   findRamenCondition(control, 'Available')?.status === 'True';
-
-/** The message of the Protected condition while the primary cluster does not respond. */
-export const describeUnavailable = (cluster: string): string => `${cluster} is unavailable`;
-
-/**
- * Separator in the Progressing message, followed by the reason why a spec was rejected while a plan is running. The
- * Available condition still describes that plan (P2).
- */
-export const REFUSED_MEANWHILE = '; the newest spec is refused: ';

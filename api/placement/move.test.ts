@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { REFUSED_MEANWHILE } from './control.js';
 import { moveStateOf, type PlacementMove } from './move.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
 import type { DRPlacementControl } from './types.js';
@@ -41,7 +40,7 @@ it.each([
   [{ home: 'east' }, 'moving', 'moving'],
   [{ available: 'ValidationFailed', observed: 1 }, 'moving', 'moving'],
   [{ available: 'ValidationFailed' }, 'Refused', 'Refused'],
-  [{ message: `R4${REFUSED_MEANWHILE}why` }, 'Refused', 'Refused'],
+  [{ message: `R4; the newest spec is refused: why` }, 'Refused', 'Refused'],
   [{ step: 'Paused' }, 'WaitForUser', 'WaitForUser'],
   [{ asked: 'east' }, 'Superseded', 'Superseded'],
 ])('a move with %j is %s until Available, and %s until Completed [P15.2]', (given, ...wanted) => {

@@ -1,8 +1,9 @@
 /** Requests a move of a DRPlacementControl and reads its progress. Shared by the CLI and plan actions. Pure. */
-import { findRamenCondition, primaryClusterOf, isDrpcIdle, REFUSED_MEANWHILE } from './control.js';
+import { findRamenCondition, primaryClusterOf, isDrpcIdle } from './control.js';
 import { RAMEN_ANNOTATIONS } from './names.js';
 import { recordedPlanOf, type PlacementAction } from './recorded-plan.js';
 import type { DRPlacementControl, DrpcSpec } from './types.js';
+import { findSpecRefusal } from './waits.js';
 
 /** The move that a spec requests. Without an action, the application stays where it was deployed. */
 export interface PlacementMove {
@@ -93,8 +94,7 @@ export function moveStateOf(
   };
   if (status === undefined || status.observedGeneration !== metadata.generation) return moving;
   if (status.phase === 'Deleting') return moving;
-  const refusal =
-    available?.reason === 'ValidationFailed' ? available.message : progressing.split(REFUSED_MEANWHILE)[1];
+  const refusal = available?.reason === 'ValidationFailed' ? available.message : findSpecRefusal(control);
   if (refusal !== undefined) return { kind: 'failed', reason: 'Refused', message: refusal };
   if (findRamenCondition(control, 'Progressing')?.reason === 'Paused')
     return { kind: 'failed', reason: 'WaitForUser', message: progressing };

@@ -2,7 +2,7 @@
  * Names, annotations and status values of the placement CRDs: Ramen's, plus Drover's additions (P1). Workflows import
  * this file, so it contains no schemas.
  */
-import { GROUP } from '../core/group.js';
+import { GROUP, ANNOTATIONS } from '../core/group.js';
 
 export const RAMEN_GROUP = 'ramendr.openshift.io';
 export const RAMEN_API = `${RAMEN_GROUP}/v1alpha1`;
@@ -72,6 +72,7 @@ export const PLACEMENT_ANNOTATIONS = {
 export const RECORDED_ANNOTATIONS: readonly string[] = [
   PLACEMENT_ANNOTATIONS.plan,
   PLACEMENT_ANNOTATIONS.steps,
+  ANNOTATIONS.waits,
   RAMEN_ANNOTATIONS.lastAction,
   RAMEN_ANNOTATIONS.lastCluster,
   RAMEN_ANNOTATIONS.appNamespace,

@@ -1,5 +1,7 @@
 /** Parses the manual requests in the `resolve` and `abandon` annotations (P11.3, P12.3, P13.2). */
 import { PLACEMENT_ANNOTATIONS } from './names.js';
+import type { RecordedPlan } from './recorded-plan.js';
+import { outlineOf } from './steps.js';
 
 /** A request for the workflow. */
 export type PlacementStepRequest =
@@ -39,4 +41,11 @@ export function parsePlacementRequest({
         'PLAN/STEP/retry or PLAN/STEP/skip, such as 3/F5/retry, or adopt',
       )
     : { verb: how === 'skip' ? 'skip' : 'retry', plan: Number(plan), step };
+}
+
+/** The values of `resolve` that any stuck step accepts. Only the final sync sends the last writes to VolSync claims. */
+export function listStepRequests({ plan, volSync }: RecordedPlan, step: string): string[] {
+  const { skippable, runsFinalSync } = outlineOf(step);
+  const verbs = skippable && !(runsFinalSync && volSync) ? ['retry', 'skip'] : ['retry'];
+  return verbs.map((verb) => `${plan}/${step}/${verb}`);
 }

@@ -1,6 +1,7 @@
 /** Where an application runs and what is at risk, for status messages and the CLI (P10.7). Pure. */
 import type { RecordedPlan } from './recorded-plan.js';
 import type { PlacementStepName } from './steps.js';
+import { outlineOf } from './steps.js';
 
 export interface PlacementPosition {
   /** The running plan and its step. */
@@ -19,8 +20,6 @@ export interface PlacementSituation {
   risk?: string;
 }
 
-const AFTER_PLACING: ReadonlySet<PlacementStepName> = new Set(['D4', 'S1', 'F8', 'F9', 'F10', 'R8']);
-
 export function describeSituation({
   running,
   primary,
@@ -38,7 +37,7 @@ export function describeSituation({
   const peer = plan.clusters.find((cluster) => cluster !== target) ?? target;
   const noReplica = (cluster: string): string =>
     `It cannot fail over until ${cluster} is ready and has synced`;
-  if (AFTER_PLACING.has(step)) return { where: runsOn(target), risk: noReplica(peer) };
+  if (outlineOf(step).followsPlacing) return { where: runsOn(target), risk: noReplica(peer) };
   switch (plan.sequence) {
     case 'deploy':
       return { where: `The application is being set up on ${target}`, risk: noReplica(peer) };
@@ -57,16 +56,19 @@ export function describeSituation({
       };
     case 'test':
       return {
-        where: step === 'T1' ? `${runsOn(home)}, and a test copy runs on ${target}` : runsOn(home),
+        where: outlineOf(step).holdsTest
+          ? `${runsOn(home)}, and a test copy runs on ${target}`
+          : runsOn(home),
         risk: `Its new writes do not reach ${target} until the test ends`,
       };
     case 'revert':
       return { where: runsOn(home), risk: noReplica(target) };
     case 'relocate':
-      if (step === 'R2' || step === 'R3') return { where: `${runsOn(home)} and is about to be stopped` };
+      if (outlineOf(step).source === 'running')
+        return { where: `${runsOn(home)} and is about to be stopped` };
       return {
         where: `The application is down: it has left ${home} and has not started on ${target}`,
-        ...((step === 'R4' || step === 'R5') && { risk: `Its last writes may exist only on ${home}` }),
+        ...(outlineOf(step).source === 'stopped' && { risk: `Its last writes may exist only on ${home}` }),
       };
   }
 }

@@ -6,48 +6,65 @@ import { isObject, parseJson } from '../core/json.js';
 import type { PlacementSequenceName, RecordedPlan } from './recorded-plan.js';
 
 export interface PlacementStepOutline {
-  /**
-   * The text for summaries such as `F5 promote west`. `{target}`, `{home}` and `{old}` stand for clusters. Stored in
-   * carried state: see `workflows/placement/upgrade-messages.ts`.
-   */
+  /** The text for summaries such as `F5 promote west`. `{target}`, `{home}` and `{old}` stand for clusters. */
   title: string;
   /** The user may skip this step (P11.3). */
   skippable?: true;
+  /** Its proof confirms the target as the primary, unless the plan is a test. */
+  restoresTarget?: true;
+  makesAvailable?: true;
+  makesPeerReady?: true;
+  /** The application already runs on the target. */
+  followsPlacing?: true;
+  cleansOldPrimary?: 'demote' | 'release';
+  /** Where a relocation's application is on its source: still running, or stopped with writes that exist only there. */
+  source?: 'running' | 'stopped';
+  clearsDecision?: true;
+  runsFinalSync?: true;
+  /** It lasts until the user ends the test or keeps its copy. */
+  holdsTest?: true;
 }
 
 export const PLACEMENT_OUTLINE = {
   D1: { title: 'begin' },
-  D2: { title: 'create on {target}', skippable: true },
-  D3: { title: 'place on {target}' },
-  D4: { title: 'set up {old}' },
+  D2: { title: 'create on {target}', skippable: true, restoresTarget: true },
+  D3: { title: 'place on {target}', makesAvailable: true },
+  D4: { title: 'set up {old}', makesPeerReady: true, followsPlacing: true },
   F2: { title: 'begin the failover to {target}' },
   F3: { title: 'check prerequisites for leaving {home}', skippable: true },
   F4: { title: 'retain the decision on {home}' },
   F5: { title: 'promote {target}' },
-  F6: { title: 'restore on {target}' },
+  F6: { title: 'restore on {target}', restoresTarget: true, makesAvailable: true },
   F7: { title: 'place on {target}' },
-  F8: { title: 'demote {old}' },
-  F9: { title: 'release {old}' },
-  F10: { title: 'protect {target}' },
+  F8: { title: 'demote {old}', followsPlacing: true, cleansOldPrimary: 'demote' },
+  F9: { title: 'release {old}', followsPlacing: true, cleansOldPrimary: 'release' },
+  F10: { title: 'protect {target}', makesPeerReady: true, followsPlacing: true },
   FH: { title: 'stay on {target}' },
-  R2: { title: 'prepare the final sync on {home}' },
-  R3: { title: 'remove the decision for {home}' },
-  R4: { title: 'run the final sync on {home}', skippable: true },
-  R5: { title: 'demote {home}' },
-  R6: { title: 'promote {target}' },
-  R7: { title: 'place on {target}' },
-  R8: { title: 'protect {target}' },
+  R2: { title: 'prepare the final sync on {home}', source: 'running' },
+  R3: { title: 'remove the decision for {home}', source: 'running', clearsDecision: true },
+  R4: { title: 'run the final sync on {home}', skippable: true, source: 'stopped', runsFinalSync: true },
+  R5: { title: 'demote {home}', source: 'stopped' },
+  R6: { title: 'promote {target}', restoresTarget: true },
+  R7: { title: 'place on {target}', makesAvailable: true },
+  R8: { title: 'protect {target}', makesPeerReady: true, followsPlacing: true },
   RH: { title: 'stay on {target}' },
-  S1: { title: 'stop receiving on {target}' },
-  T1: { title: 'test on {target}' },
+  S1: { title: 'stop receiving on {target}', followsPlacing: true },
+  T1: { title: 'test on {target}', holdsTest: true },
   P1: { title: 'keep {target}' },
   V1: { title: 'demote {target}' },
   V2: { title: 'keep only the decision for {home}' },
   V3: { title: 'resync {target}' },
-  V4: { title: 'end the test' },
+  V4: { title: 'end the test', makesPeerReady: true },
 } as const satisfies Record<string, PlacementStepOutline>;
 
 export type PlacementStepName = keyof typeof PLACEMENT_OUTLINE;
+
+/** The properties of a step. Gates, the steps of a deletion and the end of a plan have none. */
+export const outlineOf = (name = ''): Partial<PlacementStepOutline> =>
+  Object.hasOwn(PLACEMENT_OUTLINE, name) ? PLACEMENT_OUTLINE[name as PlacementStepName] : {};
+
+/** Where a request waits before its plan begins. */
+export const REQUEST_GATES = { failover: 'F1', relocate: 'R1' } as const;
 
 /**
  * The steps of each kind of plan. F1 and R1 are gates that a request passes before its plan begins: see

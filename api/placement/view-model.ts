@@ -3,13 +3,15 @@ import { readConditions, toConditionTables } from '../core/conditions-view.js';
 import { toFacts } from '../core/view-model.js';
 import type { Tone, ViewFact, ViewModel, ViewProblem, ViewWait } from '../core/view-model.js';
 import { failuresFirst } from '../core/view-parts.js';
-import { findRamenCondition, isDrpcIdle, primaryClusterOf, REFUSED_MEANWHILE } from './control.js';
+import { findRamenCondition, isDrpcIdle, primaryClusterOf } from './control.js';
 import { describeMove, moveOf } from './move.js';
 import { recordedPlanOf } from './recorded-plan.js';
+import { outlineOf } from './steps.js';
 import type { DRPlacementControl, RamenCondition } from './types.js';
 import { listPlacementOperations } from './view/operations.js';
 import { findPlanPosition, listPlacementSteps } from './view/steps.js';
 import { cleanupClusterOf } from './situation.js';
+import { findSpecRefusal } from './waits.js';
 
 export function buildPlacementView(control: DRPlacementControl): ViewModel {
   const { status } = control;
@@ -51,7 +53,7 @@ function listPlacementWaits(control: DRPlacementControl): ViewWait[] {
   if (stuck?.status === 'True') return from('Stuck', stuck);
   if (progressing?.reason === 'Paused') return from(progressing.reason, progressing);
   const { name, namespace = '' } = control.metadata;
-  if (step === 'T1') {
+  if (outlineOf(step).holdsTest) {
     const command = (verb: string): string => `"drover placement ${verb} ${name} -n ${namespace}"`;
     const message = `a test copy runs on ${plan?.target}; end the test with ${command('revert-test')}, or keep the copy with ${command('promote')}`;
     return [
@@ -81,7 +83,7 @@ function listPlacementProblems(control: DRPlacementControl, isWaiting: boolean):
   if (isIdle && available?.status === 'False') add('Available=False', 'failure', available);
   if (isIdle && isProtected?.status === 'False')
     add('The application is not protected', 'warning', isProtected);
-  const [, refusal] = progressing?.message?.split(REFUSED_MEANWHILE) ?? [];
+  const refusal = findSpecRefusal(control);
   if (refusal !== undefined)
     problems.push({ subject: 'The newest spec is refused', tone: 'failure', message: refusal });
   if (progressing?.reason === 'WaitingForOldHome')

@@ -1,9 +1,9 @@
-/** Reasons of `Progressing=False` that last until a user creates a rescue. */
-export const HOLDS: ReadonlySet<string> = new Set([
-  'AwaitingRescue',
-  'Archived',
-  'TaskUnknown',
-  'SelectLoop',
-  'StatusUnknown',
-  'NoPrimary',
+/** Reasons of `Progressing=False` that last until a user creates a rescue, and the rescues that help. */
+export const HOLDS: ReadonlyMap<string, string[]> = new Map([
+  ['AwaitingRescue', ['retry', 'skip', 'reset']],
+  ['Archived', ['retry', 'skip', 'reset']],
+  ['TaskUnknown', ['skip', 'reset']],
+  ['SelectLoop', ['retry']],
+  ['StatusUnknown', ['reset']],
+  ['NoPrimary', ['retry', 'reset']],
 ]);

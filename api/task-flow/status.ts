@@ -1,6 +1,6 @@
 /** The fields that the kit adds to every status (F5). */
 import { z } from 'zod';
-import { conditionsSchema, time } from '../core/schema.js';
+import { conditionsSchema, time, waitsSchema } from '../core/schema.js';
 
 const text = (description: string) => z.string().describe(description);
 
@@ -41,6 +41,7 @@ const contextSchema = z
       ),
     deadline: time('When the task fails if it has not finished. Absent while the deadline clock is stopped.'),
     message: text('What the task is waiting for, or the last error.'),
+    waits: waitsSchema,
   })
   .partial()
   .describe('The flow in progress. Absent when there is none.');

@@ -76,22 +76,25 @@ const currentStepOf = ({ operationContext: context }: FlowStatus): string | unde
   context?.tasks === undefined ? undefined : String(currentTaskIndexOf(context));
 
 /** The `kind` of the wait is the reason of the Progressing condition. */
-function findHold(status: FlowStatus): ViewWait | undefined {
+export function findHold(status: FlowStatus): ViewWait | undefined {
   if (findViewedCondition(status, 'Finished')?.status === 'True') return undefined;
   const step = currentStepOf(status);
+  const { task = '', taskStatus, failureRule } = status.operationContext ?? {};
+  const subjects = task === '' ? [] : [task];
   const progressing = findViewedCondition(status, 'Progressing');
   if (progressing !== undefined) {
     const { reason, message, lastTransitionTime: since } = progressing;
     return progressing.status === 'False' && HOLDS.has(reason)
-      ? { kind: reason, step, message, since }
+      ? { kind: reason, step, message, since, subjects, requests: HOLDS.get(reason) }
       : undefined;
   }
-  const { task = '', taskStatus, failureRule } = status.operationContext ?? {};
   if (taskStatus !== 'failed' || failureRule?.failureStrategy !== 'Pause') return undefined;
   return {
     kind: 'AwaitingRescue',
     step,
     message: `task "${task}" failed; retry it, skip it or reset the status`,
+    subjects,
+    requests: HOLDS.get('AwaitingRescue'),
   };
 }
 
@@ -101,7 +104,12 @@ function listPauses(object: Typed<FlowObject>): ViewWait[] {
   const command = `drover flow resume ${kind.toLowerCase()}/${metadata.name} -n ${metadata.namespace ?? ''}`;
   const since = findViewedCondition(status, 'Paused')?.lastTransitionTime;
   return [
-    { kind: 'Pause', message: `a user has paused the object, so no task starts until "${command}"`, since },
+    {
+      kind: 'Pause',
+      message: `a user has paused the object, so no task starts until "${command}"`,
+      since,
+      requests: ['resume'],
+    },
   ];
 }
 

@@ -77,7 +77,14 @@ function listTfRunProblems(run: TerraformRun, waits: readonly ViewWait[]): ViewP
     problems.push({ subject: 'The infrastructure has drifted', tone: 'warning', message });
   const obstacle = findRunObstacle(run);
   if (obstacle !== undefined && obstacle.reason !== 'Queued' && waits.length === 0)
-    problems.push({ subject: 'The run is not progressing', step, tone: 'warning', ...obstacle });
+    problems.push({
+      subject: 'The run is not progressing',
+      step,
+      tone: 'warning',
+      reason: obstacle.reason,
+      message: obstacle.message,
+      since: obstacle.since,
+    });
   return failuresFirst(problems);
 }
 

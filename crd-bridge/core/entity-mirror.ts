@@ -1,6 +1,8 @@
 import { ApplicationFailure } from '@temporalio/common';
+import { ANNOTATIONS } from '../../api/core/group.js';
 import { isObject } from '../../api/core/json.js';
 import type { Sealer } from '../../api/core/seal.js';
+import type { WaitRecord } from '../../api/core/wait.js';
 import type { Workflows } from '../../client/runs/workflows.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
@@ -22,6 +24,8 @@ export interface EntityProjection<T extends Cacheable> {
   withMark(status: object, source: string, mark: UpdateMark): object;
   /** Whether the workflow may write this label or annotation. */
   recordable(key: string): boolean;
+  /** For a CRD without `status.waits`: the waits of an update, which go into an annotation before its status. */
+  waits?(update: unknown): WaitRecord[] | undefined;
   /** Throws a retryable error while writes are not allowed. */
   admit?(): void;
   /**
@@ -86,10 +90,20 @@ export function createEntityMirror<T extends Cacheable>(
     return current === object ? undefined : current.status;
   }
 
-  const batch = createWriteBatcher<MirrorEnvelope>({
-    mutex,
-    write: (updates) => writeStatus(options, updates, project),
-  });
+  async function write(updates: readonly MirrorEnvelope[], how?: { confirm: true }): Promise<void> {
+    const last = updates.at(-1);
+    if (last !== undefined && projection.waits !== undefined) {
+      const waits = projection.waits(last.update) ?? [];
+      const change = { [ANNOTATIONS.waits]: waits.length === 0 ? null : JSON.stringify(waits) };
+      await writer.metadata(cache, last.object, (object) =>
+        isOutdated(object, last)
+          ? undefined
+          : { annotations: mergeRecordable(object.metadata.annotations, change, projection) },
+      );
+    }
+    await writeStatus(options, updates, project, how);
+  }
+  const batch = createWriteBatcher<MirrorEnvelope>({ mutex, write });
   const inOrder = async (updates: readonly MirrorEnvelope[]): Promise<void> => {
     for (const envelope of updates) await batch(keyOf(envelope), envelope);
   };
@@ -115,7 +129,7 @@ export function createEntityMirror<T extends Cacheable>(
           });
         }
         if (status === undefined) return;
-        await writeStatus(options, [{ ...envelope, update: status }], project, { confirm: true });
+        await write([{ ...envelope, update: status }], { confirm: true });
       });
     },
     release: (envelope) =>

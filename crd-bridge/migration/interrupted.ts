@@ -13,7 +13,8 @@ import { applyMigrationUpdate } from './write.js';
 export async function endInterruptedMigration(
   deps: MigrationControllerDeps,
   cached: Migration,
-  cause: string,
+  cause: 'RunTerminated' | 'RunLost',
+  detail: string,
 ): Promise<void> {
   const { namespace, name, uid } = migrationObjectRef(cached);
   // The run may have written its final status through another replica.
@@ -27,14 +28,14 @@ export async function endInterruptedMigration(
     return;
   const phase = readMigrationRunRecord(migration)?.endsIn ?? 'Failed';
   const reason = stage === 'Validating' ? 'Cancelled' : 'Error';
-  const message = `${cause}; nothing was undone on the hubs; run "drover migration ${phase === 'Failed' ? 'rollback' : 'clean'} ${name}"`;
+  const message = `${cause}: ${detail}; nothing was undone on the hubs; run "drover migration ${phase === 'Failed' ? 'rollback' : 'clean'} ${name}"`;
   const pending = clusterNamesWhere(
     await loadClusterResults(deps.kube, migration),
     ({ result }) => result === 'Pending',
   );
   await applyMigrationUpdate(deps, migration, {
     phase,
-    stages: { [stage]: { reason, message } },
+    stages: { [stage]: { reason, message, cause } },
     warnings: [{ reason: `${stage}Failed`, message }],
     clusters: Object.fromEntries(
       pending.map((cluster) => [

@@ -74,14 +74,15 @@ export function createMigrationKind(deps: MigrationControllerDeps): RunKind<Migr
         await showBlocked(migration, 'RunTerminated', 'the run has ended; waiting for its batches to stop');
         return BATCH_POLL_MS;
       }
-      await endInterruptedMigration(deps, migration, `RunTerminated: workflow ${workflowId} is ${state}`);
+      await endInterruptedMigration(deps, migration, 'RunTerminated', `workflow ${workflowId} is ${state}`);
       return undefined;
     },
     lost: (migration) =>
       endInterruptedMigration(
         deps,
         migration,
-        `RunLost: workflow ${currentMigrationWorkflowId(cluster, migration)} was not found in Temporal`,
+        'RunLost',
+        `workflow ${currentMigrationWorkflowId(cluster, migration)} was not found in Temporal`,
       ),
     mismatch: (migration, connected) =>
       showBlocked(

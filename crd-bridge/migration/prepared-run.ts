@@ -1,4 +1,5 @@
 import type { HubLinks } from '../../api/migration/hub-link.js';
+import { wasInterrupted } from '../../api/migration/requests.js';
 import {
   findMigrationCondition,
   buildRunRecordCondition,
@@ -40,7 +41,7 @@ export async function prepareMigrationRun(
   const failedIn = (['Initializing', 'Deploying'] as const).find(
     (stage) =>
       findMigrationCondition(migration, MIGRATION_STAGES[stage].type)?.status === 'False' &&
-      !findMigrationCondition(migration, 'Succeeded')?.message.startsWith('Run'),
+      !wasInterrupted(migration),
   );
   const input: MigrationInput = {
     voucher: issueMigrationToken(
@@ -85,7 +86,8 @@ export async function prepareMigrationRun(
         await endInterruptedMigration(
           deps,
           migration,
-          `RunLost: another client has started a workflow with ID ${workflowId}`,
+          'RunLost',
+          `another client has started a workflow with ID ${workflowId}`,
         );
         return false;
       }

@@ -105,7 +105,11 @@ export function mergeMigrationStatus(
   const next = {
     ...withMigrationConditions(
       status,
-      [...stages.filter((stage) => stage.reason !== 'Waiting' || !hasStageEnded(stage)), ...works],
+      [
+        ...stages.filter((stage) => stage.reason !== 'Waiting' || !hasStageEnded(stage)),
+        ...works,
+        ...buildCauseConditions(status, Object.values(update.stages)),
+      ],
       now,
     ),
     phase,
@@ -117,12 +121,28 @@ export function mergeMigrationStatus(
   );
 }
 
+const listStageConditions = (status: Status): ConditionUpdate[] =>
+  Object.values(MIGRATION_STAGES).flatMap(({ type }) => findMigrationCondition({ status }, type) ?? []);
+
+const hasFailed = ({ status, reason }: ConditionUpdate): boolean =>
+  status === 'False' && reason !== 'Waiting';
+
+function buildCauseConditions(status: Status, states: readonly MigrationStageState[]): ConditionUpdate[] {
+  const { cause: reason, message = '' } = states.find(({ cause }) => cause !== undefined) ?? {};
+  if (reason === 'CannotSend') return [{ type: 'SendBlocked', status: 'True', reason, message }];
+  const updates: ConditionUpdate[] = [];
+  if (findMigrationCondition({ status }, 'SendBlocked') !== undefined)
+    updates.push({ type: 'SendBlocked', status: 'False', reason: 'NotBlocked', message: '' });
+  // After a stage has failed, status shows how far the run got.
+  if (reason !== undefined && !listStageConditions(status).some(hasFailed))
+    updates.push({ type: 'Interrupted', status: 'True', reason, message });
+  return updates;
+}
+
 /** The first failed stage supplies the reason why the migration failed. */
 function buildFinalConditions(status: MigrationStatus): ConditionUpdate[] {
-  const stages = Object.values(MIGRATION_STAGES).flatMap(
-    ({ type }) => findMigrationCondition({ status }, type) ?? [],
-  );
-  const failed = stages.find((stage) => stage.status === 'False' && stage.reason !== 'Waiting');
+  const stages = listStageConditions(status);
+  const failed = stages.find(hasFailed);
   const isCompleted = status.phase === 'Completed';
   const { reason, message } = isCompleted
     ? { reason: 'Completed', message: 'all clusters have been migrated' }

@@ -1,8 +1,10 @@
 /** The bridge's writes to a migration, including its Events. */
+import { ANNOTATIONS } from '../../api/core/group.js';
 import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration, MigrationStatus } from '../../api/migration/schema.js';
 import { isMigrationEndPhase, type MigrationFailure } from '../../api/migration/stages.js';
+import { listMigrationWaitRecords } from '../../api/migration/waits.js';
 import type { MigrationUpdate, MigrationWarning } from '../../workflows/migration/contract.js';
 import type { ConditionUpdate } from '../core/conditions.js';
 import { refOf } from '../core/object-ref.js';
@@ -131,13 +133,16 @@ export const hasLeftoverFinalizer = (migration: Migration): boolean =>
   isMigrationIdle(migration) &&
   nonMigrationFinalizers(migration).length < (migration.metadata.finalizers?.length ?? 0);
 
-/** Restores the run record annotations, and removes the finalizer from an idle migration. */
+/** Copies the run record and the waits into annotations, and removes the finalizer from an idle migration. */
 export async function syncMigrationMetadata(
   { cluster, writer, migrations }: MigrationControllerDeps,
   migration: Migration,
 ): Promise<void> {
   await writer.metadata(migrations, refOf(migration), (current) => {
     const stale = staleRecordAnnotations(cluster, current);
+    const waits = JSON.stringify(readMigrationRunRecord(current) ? listMigrationWaitRecords(current) : []);
+    if (waits !== (current.metadata.annotations?.[ANNOTATIONS.waits] ?? '[]'))
+      stale[ANNOTATIONS.waits] = waits;
     return {
       ...(Object.keys(stale).length > 0 && { annotations: { ...current.metadata.annotations, ...stale } }),
       ...(hasLeftoverFinalizer(current) && { finalizers: nonMigrationFinalizers(current) }),

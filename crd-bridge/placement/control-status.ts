@@ -2,12 +2,7 @@
  * Builds the status of a DRPlacementControl from its workflow's reports and the view of the primary cluster (P10).
  * Pure.
  */
-import {
-  describeUnavailable,
-  findRamenCondition,
-  primaryClusterOf,
-  vrgNamespaceOf,
-} from '../../api/placement/control.js';
+import { findRamenCondition, primaryClusterOf, vrgNamespaceOf } from '../../api/placement/control.js';
 import {
   isManagedClusterAvailable,
   isVrg,
@@ -38,7 +33,7 @@ const MAX_SKEW_MS = 60_000;
 
 /**
  * Sets conditions on a status. All five are always present and in order, because one of Ramen's printer columns reads
- * the second (P1.2).
+ * the second (P1.2). PrimaryUnreachable follows them while it is True.
  */
 export function setDrpcConditions(
   status: DrpcStatus | undefined,
@@ -57,7 +52,7 @@ export function setDrpcConditions(
     ...status,
     conditions: DRPC_CONDITIONS.map(
       (type) => conditions.find((one) => one.type === type) ?? initialCondition(type),
-    ),
+    ).concat(conditions.filter(({ type, status: is }) => type === 'PrimaryUnreachable' && is === 'True')),
   };
 }
 
@@ -96,7 +91,22 @@ export function applyObservedStatus(
   caches: Pick<PlacementCaches, 'managed' | 'views'>,
   now: string,
 ): DrpcStatus {
-  const status = applyProtectionStatus(control, caches, now);
+  const primary = primaryClusterOf(control);
+  // A move away from the cluster needs no reminder, and must not cost another write.
+  const isDown =
+    primary !== undefined &&
+    !isLeaving(control, primary) &&
+    !isManagedClusterAvailable(caches.managed.get(undefined, primary));
+  const outage = {
+    status: isDown ? 'True' : 'False',
+    reason: 'ClusterUnreachable',
+    message: `${primary} is unavailable`,
+  } as const;
+  const status = setDrpcConditions(
+    applyProtectionStatus(control, caches, now),
+    { PrimaryUnreachable: outage },
+    now,
+  );
   if (control.metadata.deletionTimestamp === undefined) return status;
   const withDeletion = (condition: RamenCondition): RamenCondition => {
     const { type, message = '' } = condition;
@@ -128,7 +138,7 @@ function applyProtectionStatus(
     return { ...withProtected('Unknown', 'Unknown', message), ...NOTHING_SYNCED };
   }
   if (!isManagedClusterAvailable(caches.managed.get(undefined, primary)))
-    return withProtected('Unknown', 'Unknown', describeUnavailable(primary));
+    return withProtected('Unknown', 'Unknown', `${primary} is unavailable`);
   const view = caches.views.get(primary, vrgViewName(metadata.name, vrgNamespaceOf(control)));
   const state = view === undefined ? 'processing' : viewState(view);
   // The view is recreated for every fresh read, so this state is temporary.

@@ -153,6 +153,7 @@ function controlProjection(deps: PlacementControllerDeps): EntityProjection<DRPl
       lastUpdateTime: new Date(sequence).toISOString(),
     }),
     recordable: (key) => RECORDED_ANNOTATIONS.includes(key),
+    waits: (update) => (update as PlacementUpdate).waits,
     admit: () => assertRamenStopped(deps),
     written(control, report) {
       const { events, ended = [] } = report.update as PlacementUpdate;

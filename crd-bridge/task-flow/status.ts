@@ -1,8 +1,10 @@
 /** Merges a workflow's view into the status of its object. */
 import { canonicalJson } from '../../api/core/json.js';
+import { toWaitRecords } from '../../api/core/view-parts.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import type { FlowStatus } from '../../api/task-flow/status.js';
+import { findHold } from '../../api/task-flow/view-model.js';
 import type { ContextView, FlowView } from '../../workflows/task-flow/contract.js';
 import { setCondition } from '../core/conditions.js';
 
@@ -64,5 +66,7 @@ export function applyFlowView(kind: Kind, object: FlowObject, view: FlowView, no
     observedGeneration: view.observedGeneration ?? present?.observedGeneration,
     conditions,
   };
+  const hold = findHold(status);
+  status.operationContext &&= { ...status.operationContext, waits: hold && toWaitRecords([hold]) };
   return JSON.parse(JSON.stringify(status)) as object;
 }

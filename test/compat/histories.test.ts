@@ -10,6 +10,7 @@ import { traceHeaders } from '../../workflows/core/contract-trace.js';
 import { readWorkflowBundles, type WorkflowBundle } from './bundles.js';
 import { readHistories, type RecordedHistory } from './histories.js';
 import { releasesWith } from './releases.js';
+import { rewordBundle } from './reworded.js';
 
 const bundles = readWorkflowBundles();
 const exportedTypes = bundles.flatMap(({ workflowTypes }) => workflowTypes);
@@ -38,6 +39,18 @@ describe('recorded histories', () => {
 describe('today’s workflow code', { timeout: 600_000 }, () => {
   it('replays every recorded history [S6.1] [S6.21] [M11.1] [O11.1]', async () => {
     expect(await replay(recorded)).toEqual([]);
+  });
+
+  it('replays them with every sentence reworded, apart from the placements of earlier releases [O10.7]', async () => {
+    for (const bundle of bundles) {
+      const own = recorded.filter(
+        ({ workflowType: type }) =>
+          bundle.workflowTypes.includes(type) && type !== 'drPlacement' && type !== 'drCluster',
+      );
+      expect(await replayOnBundle({ ...bundle, code: rewordBundle(bundle.code) }, own, undefined)).toEqual(
+        [],
+      );
+    }
   });
 
   it('replays them inside a trace, because tracing can be switched on while runs are live', async () => {

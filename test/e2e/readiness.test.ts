@@ -103,7 +103,7 @@ describe('a plan with readiness checks', () => {
       /has spec\.readiness\.gate and is not ready.*cannot create resource "configmaps"/,
     );
     expect((await cli('get', 'plans')).out).toContain('RecoveryReady=False');
-    expect((await cli('describe', 'shop')).out).toMatch(/ActionsAccepted +yes +False/);
+    expect((await cli('describe', 'shop')).out).toMatch(/ActionsAccepted +Failed +Yes/);
     expect(await scrape()).toMatch(/plans_by_readiness\{status="False",reason="ChecksFailed".*\} [1-9]/);
     await setPermission(true);
     expect((await cli('ready', 'shop', '--now')).code).toBe(0);

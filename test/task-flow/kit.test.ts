@@ -91,7 +91,7 @@ describe.concurrent('the cache operator', LONG_TIMEOUT, () => {
       items: [{ taskStatus: 'failed' }, { taskStatus: 'pending' }],
     });
     expect((await runDroverInNamespace(testNamespace, 'flow', 'describe', 'cache/c')).text).toMatch(
-      /Plan: +leaving c-[^]*AwaitingRescue[^]*drover flow retry cache\/c/,
+      /AwaitingRescue[^]*Plan: +leaving c-[^]*drover flow retry cache\/c/,
     );
     await testNamespace.patch(Cache, 'c', { spec: { image: 'cache:2' } });
     expect(await runDroverInNamespace(testNamespace, 'flow', 'retry', 'cache/c')).toMatchObject({ code: 0 });

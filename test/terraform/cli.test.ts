@@ -70,7 +70,7 @@ describe('drover tf', () => {
     const digest = await getPlanDigest('first');
     expect(shown).toContain(digest);
     expect(shown).toContain(`tf approve first --digest ${digest.slice(0, 12)}`);
-    expect(await expectExit(0, 'describe', 'workspace/network')).toMatch(/Held by: +run .*first/);
+    expect(await expectExit(0, 'describe', 'workspace/network')).toMatch(/held by: +run .*first/);
 
     const wrong = await tf('approve', 'first', '--digest', '0123456789ab', '--yes');
     expect(wrong).toMatchObject({ code: 3 });

@@ -141,7 +141,9 @@ describe('deliveries', () => {
     expect(condition(waiting, 'InventorySynced')?.message).toMatch(
       /^inventory 1 of run .* 2 more after it: .* HTTP 503/,
     );
-    expect(await env.out('describe', `workspace/${name}`)).toMatch(/Inventory: +DeliveryFailed: .*HTTP 503/);
+    expect(await env.out('describe', `workspace/${name}`)).toMatch(
+      /InventorySynced +False +DeliveryFailed .*HTTP 503/,
+    );
     const failed = recorder.of(`/${target}`).map(({ body }) => body);
     expect([failed.length > 1, new Set(failed).size]).toEqual([true, 1]);
 

@@ -58,7 +58,7 @@ describe.each(ENGINE_NAMES)('with %s', (engine) => {
     await env.apply(name);
     const run = await env.plan(name, { variables: variablesOf({ grown: true }) });
     expect(await env.out('describe', run)).toMatch(
-      /APPLY\n +delete +terraform_data\.volume\[0\][^]*and 11 more/,
+      /APPLY\n +delete +terraform_data\.volume\[0\][^]*11 further changes/,
     );
     const prompt = await readPrompt(run);
     expect(prompt).toMatch(/1 to destroy; digest \w+\n +delete terraform_data\.volume\[0\][^]*and 191 more/);

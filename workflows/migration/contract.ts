@@ -81,6 +81,8 @@ export interface MigrationInput {
 
 export interface MigrationStageState {
   reason: MigrationFailure['reason'] | 'Waiting' | 'Done';
+  /** What Global Hub's reasons cannot express. The bridge stores it in a condition of its own. */
+  cause?: 'RunTerminated' | 'RunLost' | 'CannotSend' | undefined;
   message: string;
 }
 

@@ -4,7 +4,7 @@
 import { PROTOCOL_ADVICE } from '../../api/migration/hub-link.js';
 import type { HubRole } from '../../api/migration/messages.js';
 import { HUB_ANNOTATIONS } from '../../api/migration/names.js';
-import { CANNOT_SEND, type MigrationFailure } from '../../api/migration/stages.js';
+import type { MigrationFailure } from '../../api/migration/stages.js';
 import type { SendEventInput, HubReport } from './contract-events.js';
 import { followsOutage, registeringGraceMs } from './deadline.js';
 import { MIGRATION_CANCELLED, type StepCall } from './ports.js';
@@ -196,7 +196,7 @@ async function send(
     if (answer.failure.reason === 'Error') return { isLast, refusal: answer.failure.message };
     const { message } = answer.failure;
     if (shown === undefined || (message !== shown && events.reportsEveryBlock()))
-      ledger.setBlocked(`${CANNOT_SEND} ${hub}: ${message}`);
+      ledger.setBlocked(`cannot send to ${hub}: ${message}`, 'CannotSend');
     shown = message;
     // Back off, so that an outage of several days does not fill the history.
     await events.until(() => isStopped(run), failures * 1000);

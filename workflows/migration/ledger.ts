@@ -16,7 +16,7 @@ export interface MigrationLedger {
   /** Starts a stage or updates its progress message. */
   setProgress(stage: MigrationStage, message: string): void;
   /** Reports what is blocking the current stage. */
-  setBlocked(message: string): void;
+  setBlocked(message: string, cause?: 'CannotSend'): void;
   /** Ends the current stage successfully. */
   pass(message: string): void;
   /** Ends the current stage with a failure. */
@@ -57,8 +57,10 @@ export function createMigrationLedger(
       stages[stage] = { reason: 'Waiting', message };
       ports.mirror(update());
     },
-    setBlocked(message) {
-      this.setProgress(stage, message);
+    setBlocked(message, cause) {
+      phase = stage;
+      stages[stage] = { reason: 'Waiting', message, cause };
+      ports.mirror(update());
     },
     pass(message) {
       stages[stage] = { reason: 'Done', message };

@@ -17,6 +17,7 @@ import {
   queuePlacementEvent,
   placementTimesFor,
   writePlacementObject,
+  noteRefusal,
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { reportPaused } from './pause.js';
@@ -184,7 +185,12 @@ async function refuseAdoption(placement: PlacementContext): Promise<boolean> {
   const { generation } = effects.desired();
   state.observed = Math.max(state.observed, generation);
   const reason = judgement?.kind === 'Refused' ? 'ValidationFailed' : 'Error';
-  const isChanged = state.shown.available?.message !== message;
+  const { available } = state.shown;
+  const isChanged = noteRefusal(
+    placement,
+    message,
+    available?.reason === reason ? available.message : undefined,
+  );
   state.shown = {
     ...state.shown,
     phase: 'Initiating',
@@ -318,6 +324,7 @@ async function applyAdoption(
       discardOwnPlans(placement);
       state.plan = Math.max(state.plan, recorded?.plan ?? 0);
       const { kind, message, reason, remedy } = adoption;
+      placement.texts.pause = message;
       state.paused = {
         answer: kind,
         message,

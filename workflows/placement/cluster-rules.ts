@@ -122,8 +122,14 @@ const isActivating = ({ conditions, claims }: DrClusterObservation['maintenanceM
 
 const keyOf = ({ reason, message }: PlacementEvent): string => `${reason}: ${message}`;
 
+/** An earlier workflow run may have had another wording, so its Events count by their reasons. */
+export const withoutEventMessages = (memory: ClusterMemory): ClusterMemory => ({
+  ...memory,
+  told: memory.told.flatMap((key) => key.split(':', 1)),
+});
+
 const newEvents = ({ told }: ClusterMemory, event: PlacementEvent | undefined): PlacementEvent[] =>
-  event === undefined || told.includes(keyOf(event)) ? [] : [event];
+  event === undefined || told.includes(keyOf(event)) || told.includes(event.reason) ? [] : [event];
 
 function deletionActions(
   obs: DrClusterObservation,

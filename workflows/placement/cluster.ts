@@ -3,11 +3,16 @@ import type { EntityEnd, EntityInput } from '../core/contract-entity.js';
 import { openEntity } from '../core/entity.js';
 import type { Entity } from '../core/entity.js';
 import { hubRefusalOf, runPlacementActivity, type FailureListener } from './activities.js';
-import { decideDrClusterActions, refusedDrClusterActions, withHubError } from './cluster-rules.js';
+import {
+  decideDrClusterActions,
+  refusedDrClusterActions,
+  withHubError,
+  withoutEventMessages,
+} from './cluster-rules.js';
 import type { ClusterMemory, DrClusterActions } from './cluster-rules.js';
 import type { DrClusterDesired, DrClusterUpdate, PlacementAuthority } from './contract.js';
 import type { RemoveResult, WriteResult } from './contract-activities.js';
-import { upgradeDrClusterMessages } from './upgrade-messages.js';
+import { upgradeDrClusterMessages, COMPARES_FIELDS } from './upgrade-messages.js';
 import { pollAfter, withDefaultTimes } from './waits.js';
 
 /** Interval between checks of the S3 store (P14.2). */
@@ -35,9 +40,10 @@ export async function drCluster(input: EntityInput<DrClusterDesired, ClusterMemo
         return shown.update;
       },
     });
-    let memory: ClusterMemory = upgradeDrClusterMessages(
-      input.carried?.state ?? { wasFenced: false, told: [] },
-    );
+    const carried = input.carried?.state ?? { wasFenced: false, told: [] };
+    let memory: ClusterMemory = patched(COMPARES_FIELDS)
+      ? withoutEventMessages(carried)
+      : upgradeDrClusterMessages(carried);
     let inProgressSince: number | undefined;
     let refusal: HubError | undefined;
     const show = (update: DrClusterUpdate, error: HubError | undefined): void => {

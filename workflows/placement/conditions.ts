@@ -1,6 +1,5 @@
 /** The conditions that depend on what a placement is waiting for (P10.4, P10.7). Pure. */
 import type { PlacementCondition, PlacementUpdate } from './contract.js';
-import { REFUSED_MEANWHILE } from '../../api/placement/control.js';
 import { stepNameOf, stepSummaryOf } from './plan.js';
 import { pauseAdviceFor } from './waits.js';
 import { situationOf } from './explain.js';
@@ -22,7 +21,7 @@ export function progressingOf({
       ? ''
       : `; ${request.action} to ${request.target} is waiting: ${request.until}${advice}`;
   if (running !== undefined && name !== undefined) {
-    const refusal = refused === undefined ? '' : `${REFUSED_MEANWHILE}${refused.message}`;
+    const refusal = refused === undefined ? '' : `; the newest spec is refused: ${refused.message}`;
     const reason = waiting?.reason === 'WaitingForOldHome' ? waiting.reason : name;
     return {
       status: 'True',
@@ -58,22 +57,16 @@ export function explainConditions(
   placement: PlacementContext,
   conditions: PlacementUpdate['conditions'],
 ): PlacementUpdate['conditions'] {
-  const { waiting, state } = placement;
+  const { waiting, failing, state } = placement;
   const { Available, Progressing, Stuck } = conditions;
-  const explain = (
-    condition: PlacementCondition | undefined,
-    { message, explanation = message }: { message?: string; explanation?: string } = {},
-  ): PlacementCondition | undefined =>
-    message === undefined || condition?.message.startsWith(message) !== true
-      ? condition
-      : { ...condition, message: `${explanation}${condition.message.slice(message.length)}` };
   // While the application is moving, Available only repeats the phase.
   const isMoving =
     state.running !== undefined && Available?.status === 'False' && Available.message === Available.reason;
+  const explained = { ...placement, waiting: waiting && { ...waiting, message: waiting.explanation } };
   return {
     ...conditions,
     Available: isMoving ? { ...Available, message: situationOf(placement).where } : Available,
-    Stuck: explain(Stuck, state.stuck),
-    Progressing: explain(Progressing, waiting),
+    Stuck: Stuck && { ...Stuck, message: failing ?? state.stuck?.explanation ?? Stuck.message },
+    Progressing: Progressing && { ...Progressing, ...progressingOf(explained) },
   };
 }

@@ -1,4 +1,5 @@
 /** The table that decides what happens when the spec changes while a plan is running (P9). */
+import { outlineOf } from '../../api/placement/steps.js';
 import { stepAt } from './steps.js';
 import type { RunningPlan } from './state.js';
 import type { PlacementStepName } from './steps.js';
@@ -140,7 +141,7 @@ function commonRowOf(plan: RunningPlan, cleared: boolean): ConflictRow {
     case 'revert':
       return 'Revert';
     case 'test':
-      if (name === 'T1') return 'Test';
+      if (outlineOf(name).holdsTest) return 'Test';
       return isBeforeRetaining(plan, name) ? 'Test F1–F3' : 'Test F4–F7';
     case 'promote':
     case 'failover':
@@ -169,4 +170,6 @@ const isBeforeRetaining = ({ part }: RunningPlan, name: PlacementStepName | unde
 
 /** Whether the retained decision may already have been removed. */
 const isReleasing = ({ part }: RunningPlan, name: PlacementStepName | undefined): boolean =>
-  name === 'F10' || name === undefined || (name === 'F9' && part !== 'gate');
+  outlineOf(name).makesPeerReady ||
+  name === undefined ||
+  (outlineOf(name).cleansOldPrimary === 'release' && part !== 'gate');

@@ -1,4 +1,5 @@
 /** What all parts of a placement's reconcile loop share: its side effects, its in-memory context and its waits. */
+import type { WaitRecord } from '../../api/core/wait.js';
 import type { Desired, Retirement } from '../core/contract-entity.js';
 import type {
   PlacementDesired,
@@ -64,7 +65,7 @@ export interface PlacementContext {
   /** The response of the S3 stores for the current wait. */
   store?: StoreAnswer;
   /** The current wait. `message` identifies it when status is compared, and users see `explanation`. */
-  waiting?: { reason: string; step: string; message: string; explanation: string };
+  waiting?: { reason: string; step: string; message: string; explanation: string; record?: WaitRecord };
   request?: {
     generation: number;
     action: string;
@@ -97,6 +98,11 @@ export interface PlacementContext {
   ended: NonNullable<PlacementUpdate['ended']>;
   /** The last update sent, as JSON without its Events and ended steps. */
   sent: string;
+  /** Whether `sent` omits the messages. False only in the workflow runs of releases up to 0.2.0. */
+  comparesFields: boolean;
+  /** Messages of carried state that this workflow run has built itself. */
+  texts: { refusal?: string; pause?: string; peer?: string };
+  sentTexts: string;
   /** Whether the primary cluster was unresponsive as of that update. */
   wasPrimaryDown: boolean;
 }

@@ -13,6 +13,7 @@ import { knownDecision } from './plan.js';
 import type { PlacementState } from './state.js';
 import { buildPlacementUpdate } from './status.js';
 import type { StuckReason } from './terms.js';
+import { isOverrulable, listWaitRecords, toWaitRecord } from './wait-records.js';
 import {
   STUCK_REASONS,
   stuckAdviceFor,
@@ -22,7 +23,7 @@ import {
   withDefaultTimes,
 } from './waits.js';
 import { noteVolSyncWrite, observeVolSync } from './volsync.js';
-import { explainWait } from './explain.js';
+import { explainWait, findFix } from './explain.js';
 import { explainConditions, progressingOf } from './conditions.js';
 import type { PlacementContext, PlacementEffects, PlacementWait } from './context-types.js';
 
@@ -52,13 +53,44 @@ export function queuePlacementEvent(
 
 const EXPLAINS_OUTAGE = 'placement-explains-outage';
 
+const omitMessages = (key: string, value: unknown): unknown => (key === 'message' ? '' : value);
+
+/**
+ * The texts that can change while no field does. None is carried from an earlier workflow run, so on replay both sides of
+ * a comparison have the same wording.
+ */
+const listOwnTexts = ({ texts, waiting, request, failing }: PlacementContext): string =>
+  JSON.stringify({
+    ...texts,
+    failing,
+    request: request && [request.generation, request.until],
+    wait: waiting?.step === 'pause' ? undefined : waiting?.message,
+  });
+
+/** Whether a refusal differs from the one that status has, whose wording may be that of an earlier release. */
+export function noteRefusal(
+  placement: PlacementContext,
+  message: string,
+  shown: string | undefined,
+): boolean {
+  const known =
+    placement.comparesFields && shown !== undefined ? (placement.texts.refusal ?? message) : shown;
+  placement.texts.refusal = message;
+  return known !== message;
+}
+
 /** Builds the current status update, and drains the queued Events and ended steps into it. */
 function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isNew: boolean } {
   const lasting = buildPlacementUpdate(placement.state, progressingOf(placement), placement.failing);
-  const text = JSON.stringify(lasting);
+  const waits = listWaitRecords(placement);
+  const text = placement.comparesFields
+    ? JSON.stringify({ ...lasting, waits }, omitMessages)
+    : JSON.stringify(lasting);
+  const texts = listOwnTexts(placement);
   const isDown = placement.answers[placement.state.home ?? '']?.kind === 'Unknown';
   const isNew =
     text !== placement.sent ||
+    (placement.comparesFields && texts !== placement.sentTexts) ||
     placement.events.length > 0 ||
     placement.ended.length > 0 ||
     // The explanation of a wait says whether the primary cluster responds.
@@ -66,11 +98,13 @@ function takeUpdate(placement: PlacementContext): { update: PlacementUpdate; isN
       isDown !== placement.wasPrimaryDown &&
       placement.effects.isPatched(EXPLAINS_OUTAGE));
   placement.sent = text;
+  placement.sentTexts = texts;
   placement.wasPrimaryDown = isDown;
   return {
     update: {
       ...lasting,
       conditions: explainConditions(placement, lasting.conditions),
+      waits,
       events: placement.events.splice(0),
       ended: placement.ended.splice(0),
     },
@@ -263,7 +297,10 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const message = `${step}: waiting until ${awaited}; last seen: ${seen}`;
   const waitReason =
     waiting.endless === true && reason === 'ClusterUnreachable' ? 'WaitingForOldHome' : reason;
+  const record = { ...toWaitRecord(placement, waiting), reason: waitReason };
+  const isLasting = waitReason === 'WaitingForOldHome' || findFix(placement, waiting, false) !== undefined;
   placement.waiting = {
+    record: isLasting ? record : undefined,
     reason: waitReason,
     step,
     message,
@@ -272,9 +309,7 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const bound = boundMs(waiting.bound, times);
   const isOver =
     waiting.isFinal === true ||
-    // Time does not fix a selector, and the user needs the advice at once.
-    reason === 'NoClaimsProtected' ||
-    reason === 'SnapshotMissing' ||
+    isOverrulable(reason) ||
     (bound !== undefined && age >= bound && waiting.endless !== true);
   if (!isOver) {
     delete state.stuck;
@@ -294,6 +329,7 @@ export function recordWait(placement: PlacementContext, waiting: PlacementWait, 
   const at = new Date(isDue ? now : lastEventAt).toISOString();
   const explanation = explainWait(placement, waiting, true);
   state.stuck = {
+    record,
     reason,
     message: `${message} (as of ${at}). To fix: ${advice}`,
     explanation,
@@ -316,6 +352,9 @@ export const createPlacementContext = (
   events: [],
   ended: [],
   sent: '',
+  comparesFields: true,
+  texts: {},
+  sentTexts: '{}',
   wasPrimaryDown: false,
   evaluatedGeneration: 0,
   answers: {},

@@ -11,6 +11,7 @@
  *
  * The activities are declared in `contract-activities.ts`.
  */
+import type { WaitRecord } from '../../api/core/wait.js';
 import type {
   PlacementAction,
   PlacementPlanAction,
@@ -172,6 +173,8 @@ export interface PlacementUpdate {
   actionDuration?: string | null;
   /** The conditions that the workflow owns. The bridge owns Protected. */
   conditions: Partial<Record<'Available' | 'PeerReady' | 'Stuck' | 'Progressing', PlacementCondition>>;
+  /** The bridge stores them in an annotation (P10.8). */
+  waits?: WaitRecord[];
   /** Steps that ended since the previous update, for `drover_placement_step_seconds`. */
   ended?: { action: string; step: string; seconds: number }[];
   /** To be emitted once. */

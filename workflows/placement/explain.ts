@@ -7,6 +7,7 @@
 import { vrgWorkName } from '../../api/placement/names.js';
 import { cleanupClusterOf, describeSituation } from '../../api/placement/situation.js';
 import type { PlacementSituation } from '../../api/placement/situation.js';
+import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
 import type { PlacementContext, PlacementWait } from './context-types.js';
 import { fillClusterNames, stepNameOf } from './plan.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
@@ -64,7 +65,7 @@ export function explainWait(placement: PlacementContext, wait: PlacementWait, is
   const { where, risk = state.trouble && 'A failover may be impossible or lose data until then' } =
     situationOf(placement);
   const since = new Date(wait.since).toISOString().replace(/\.\d+Z$/, 'Z');
-  const fix = fixFor(placement, wait, isStuck);
+  const fix = findFix(placement, wait, isStuck);
   return [
     `${subjectOf(placement, wait)} is waiting until ${awaitedOf(placement, wait)} (step ${wait.step}, since ${since}); last seen: ${wait.seen}`,
     // While adoption is paused, the workflow does not know where the application runs.
@@ -76,8 +77,8 @@ export function explainWait(placement: PlacementContext, wait: PlacementWait, is
 }
 
 function subjectOf({ state: { running } }: PlacementContext, { step }: PlacementWait): string {
-  if (step === 'F1') return SUBJECTS.failover;
-  if (step === 'R1') return SUBJECTS.relocate;
+  if (step === REQUEST_GATES.failover) return SUBJECTS.failover;
+  if (step === REQUEST_GATES.relocate) return SUBJECTS.relocate;
   if (step.startsWith('X')) return 'The deletion';
   return running === undefined ? 'Drover' : SUBJECTS[running.sequence];
 }
@@ -91,20 +92,24 @@ function awaitedOf(placement: PlacementContext, wait: PlacementWait): string {
   const { step, reason, cluster, awaited } = wait;
   // The other waits are not the check of a step, and describe themselves.
   if (running === undefined || step !== stepNameOf(running)) return awaited;
-  if (step === 'T1') return 'you end it or keep its copy';
+  if (outlineOf(step).holdsTest) return 'you end it or keep its copy';
   if (isUserCleaningUp(placement, wait))
     return `you remove the application from ${cleanupClusterOf(running.record)}`;
-  if (reason === 'FinalSyncPending' && step !== 'R4')
+  if (reason === 'FinalSyncPending' && !outlineOf(step).runsFinalSync)
     return fillClusterNames('{home} is ready for the final sync', running);
   if (cluster === undefined) return awaited;
   return AWAITED[reason]?.replace('{cluster}', cluster) ?? awaited;
 }
 
-function fixFor(placement: PlacementContext, wait: PlacementWait, isStuck: boolean): string | undefined {
+export function findFix(
+  placement: PlacementContext,
+  wait: PlacementWait,
+  isStuck: boolean,
+): string | undefined {
   const { state, name } = placement;
   const { reason, cluster = '', step, plan } = wait;
   const drover = (command: string): string => `\`drover placement ${command} -n ${name.namespace}\``;
-  if (step === 'T1')
+  if (outlineOf(step).holdsTest)
     return `${drover(`revert-test ${name.name}`)} ends the test, and ${drover(`promote ${name.name}`)} keeps its copy`;
   if (state.running !== undefined && isUserCleaningUp(placement, wait))
     return `delete its workloads and PersistentVolumeClaims on ${cleanupClusterOf(state.running.record)}; the VolumeReplicationGroup keeps the volumes`;
@@ -126,17 +131,19 @@ function describeWayOut(
   { cluster = '', step }: PlacementWait,
   drover: (command: string) => string,
 ): string {
-  const isOldPrimary = (step === 'F8' || step === 'F9') && cluster !== running?.record.target;
+  const isOldPrimary = outlineOf(step).cleansOldPrimary !== undefined && cluster !== running?.record.target;
   if (step.startsWith('X') || isOldPrimary)
     return `; if it is permanently lost, run ${drover(`abandon ${name} ${cluster}`)}`;
   const other = clusters?.find((each) => each !== cluster);
   const source = running?.record.home ?? home;
-  if (other === undefined || running?.sequence === 'deploy' || step === 'F1') return '';
+  if (other === undefined || running?.sequence === 'deploy' || step === REQUEST_GATES.failover) return '';
   if (cluster === source && running?.record.action !== 'Failover')
     return `; if it is lost, ${drover(`failover ${name} ${other}`)} continues from the last sync`;
   if (cluster !== running?.record.target || running.record.dryRun) return '';
   const isPastReturn =
-    running.record.volSync === true && running.sequence === 'relocate' && !['R2', 'R3'].includes(step);
+    running.record.volSync === true &&
+    running.sequence === 'relocate' &&
+    outlineOf(step).source !== 'running';
   return isPastReturn
     ? '; if it is permanently lost, see "VolSync" in the Drover manual'
     : `; if it is lost, ${drover(`failover ${name} ${other}`)} returns to ${other}`;

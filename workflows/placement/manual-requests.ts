@@ -1,4 +1,5 @@
 /** Handles manual requests to a placement: retry, skip and abandon (P11.3, P12.3). */
+import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
 import type { PlacementResolveRequest } from './contract.js';
 import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from './context.js';
 import type { PlacementContext } from './context-types.js';
@@ -7,6 +8,7 @@ import { RECORDED_ANNOTATIONS, stepNameOf } from './plan.js';
 import { archivePlan } from './planning.js';
 import { clusterForRole } from './checks.js';
 import { placementStepOf } from './steps.js';
+import { isOverrulable } from './wait-records.js';
 
 const MAX_REQUEST_IDS = 50;
 const MAX_AGE_MS = 3_600_000;
@@ -67,7 +69,7 @@ export function validatePlacementManualRequest(
   if (verb === 'skip' && isSkipAdvised(state, plan, step)) return undefined;
   if (running === undefined || name === undefined || running.record.plan !== plan || name !== step)
     return `plan ${plan} is not at step ${step}; ${running === undefined ? 'no plan is running' : `plan ${running.record.plan} is at ${name ?? 'its end'}`}`;
-  if (verb === 'skip' && name === 'R4' && running.record.volSync === true)
+  if (verb === 'skip' && outlineOf(name).runsFinalSync && running.record.volSync === true)
     return 'R4 cannot be skipped, because only the final sync sends the last writes to VolSync claims; to accept their loss, request a Failover';
   return verb === 'retry' || placementStepOf(name).skippable === true
     ? undefined
@@ -77,10 +79,9 @@ export function validatePlacementManualRequest(
 /** Whether the step waits for a reason that the user may overrule, although it cannot be skipped otherwise. */
 function isSkipAdvised(state: PlacementState, plan: number, step: string): boolean {
   const { stuck, volSync, observed, handled } = state;
-  if (step === 'F1')
+  if (step === REQUEST_GATES.failover)
     return plan === state.plan && volSync?.held?.generation === observed && observed > handled;
-  const isOverrulable = stuck?.reason === 'NoClaimsProtected' || stuck?.reason === 'SnapshotMissing';
-  return isOverrulable && stuck.step === step && stuck.plan === plan;
+  return isOverrulable(stuck?.reason) && stuck?.step === step && stuck.plan === plan;
 }
 
 /** D2 may be skipped only if the S3 stores hold no data for the application. */
@@ -98,7 +99,7 @@ async function storeRefusal(
 function isCleaningUp({ running }: PlacementState, cluster: string): boolean {
   if (running === undefined) return false;
   const name = stepNameOf(running);
-  return (name === 'F8' || name === 'F9') && clusterForRole(running, 'old') === cluster;
+  return outlineOf(name).cleansOldPrimary !== undefined && clusterForRole(running, 'old') === cluster;
 }
 
 function retryOrSkip(
@@ -112,12 +113,12 @@ function retryOrSkip(
     placement.mustAdopt = true;
     return;
   }
-  if (step === 'F1') {
+  if (step === REQUEST_GATES.failover) {
     if (state.volSync?.held !== undefined) state.volSync.held.isSkipped = true;
     return;
   }
   // R1 is the gate of a request, so there is no plan yet.
-  if (step === 'R1') state.relocatesWithoutClaims = state.observed;
+  if (step === REQUEST_GATES.relocate) state.relocatesWithoutClaims = state.observed;
   if (running === undefined) return;
   const now = effects.now();
   if (verb === 'skip') state.running = { ...running, skipped: [...running.skipped, step], since: now };

@@ -1,4 +1,5 @@
 /** How often agents refresh the views of a placement (P3.6). Pure. */
+import { outlineOf } from '../../api/placement/steps.js';
 import { clusterForRole } from './checks.js';
 import type { PlacementTimes } from './contract.js';
 import { awaitsProtection, type ObserveTask } from './contract-activities.js';
@@ -58,5 +59,5 @@ function watchedUntil({ state }: PlacementContext): number {
 
 const awaitsUnreachableOldPrimary = ({ state: { running }, answers }: PlacementContext): boolean =>
   running !== undefined &&
-  stepNameOf(running) === 'F8' &&
+  outlineOf(stepNameOf(running)).cleansOldPrimary === 'demote' &&
   answers[clusterForRole(running, 'old')]?.kind === 'Unknown';

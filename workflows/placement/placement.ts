@@ -46,7 +46,7 @@ import { buildPlacementProgress } from './progress.js';
 import { startPlacementReporter, type PlacementReporter } from './reporter.js';
 import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
-import { upgradePlacementMessages } from './upgrade-messages.js';
+import { upgradePlacementMessages, COMPARES_FIELDS } from './upgrade-messages.js';
 import { validatePlacementManualRequest } from './manual-requests.js';
 
 /** The state that one workflow run passes to the next. */
@@ -92,15 +92,16 @@ export async function drPlacement(
         collect: () => undefined,
       },
     );
-    const { state, sent = '' } = upgradePlacementMessages(
-      input.carried?.state ?? { state: initialPlacementState() },
-    );
+    const comparesFields = patched(COMPARES_FIELDS);
+    const carried = input.carried?.state ?? { state: initialPlacementState(), sent: '' };
+    const { state, sent = '' } = comparesFields ? carried : upgradePlacementMessages(carried);
     const placement = createPlacementContext(
       createEffects(entity, manualRequests, () => opened.placement),
       entity.identity,
       state,
     );
     placement.sent = sent;
+    placement.comparesFields = comparesFields;
     opened.placement = placement;
     if (cancel.record !== undefined) ignoreCancel(placement);
     while (!(await reconcileOnce(placement)));

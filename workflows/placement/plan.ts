@@ -18,7 +18,7 @@ import type { PlacementState, RunningPlan, WrittenDecision } from './state.js';
 import { stepAt, placementStepOf } from './steps.js';
 import type { DecisionWrite, PlacementStep, PlacementStepName, StepWrite } from './steps.js';
 import type { PlanClusterRole } from './terms.js';
-import { planStepsOf } from '../../api/placement/steps.js';
+import { planStepsOf, outlineOf } from '../../api/placement/steps.js';
 
 export type PlanOperation =
   /** Only the plan's position changes. */
@@ -47,7 +47,7 @@ export const stepNameOf = ({ record, index }: RunningPlan): PlacementStepName | 
 
 /** A reversed relocate returns to its source cluster and has no final sync to run (P9). */
 const isOmitted = (name: PlacementStepName, { record: { home, target }, sequence }: RunningPlan): boolean =>
-  sequence === 'relocate' && home === target && name === 'R4';
+  sequence === 'relocate' && home === target && outlineOf(name).runsFinalSync === true;
 
 /** Returns the plan positioned at the start of the step with this index, or at its end. */
 export function atStep(plan: RunningPlan, index: number, now: number): RunningPlan {
@@ -193,7 +193,8 @@ function dropClaimsWithoutSnapshot(
   name: PlacementStepName,
 ): PlanOperation | undefined {
   const { skipped, record } = context.plan;
-  if ((name !== 'F6' && name !== 'R6') || !skipped.includes(name)) return undefined;
+  if (!outlineOf(name).restoresTarget || record.sequence === 'deploy' || !skipped.includes(name))
+    return undefined;
   const remove = findClaimsWithoutSnapshot(context);
   return remove.length === 0
     ? undefined

@@ -12,7 +12,7 @@ import { conflictRowOf } from './conflicts.js';
 import { foundVrgOf, vrgWorkOf } from './facts.js';
 import { RECORDED_ANNOTATIONS, atStep, knownDecision, stepNameOf } from './plan.js';
 import type { RunningPlan, PlacementStatusFields, PlacementIntent } from './state.js';
-import { planStepsOf } from '../../api/placement/steps.js';
+import { planStepsOf, outlineOf } from '../../api/placement/steps.js';
 import type { PlacementStepName } from './steps.js';
 import { statusAtMoment } from './status.js';
 import type { StepMoment } from './status.js';
@@ -152,7 +152,7 @@ const isAction = (text: string | undefined): text is PlacementAction =>
 /** Whether the decision that a relocate must remove is gone. */
 export function isDecisionGone({ obs }: PlacementContext, plan: RunningPlan): boolean {
   if (plan.sequence !== 'relocate') return false;
-  if (stepNameOf(plan) === 'R3' && plan.part === 'proof') return true;
+  if (outlineOf(stepNameOf(plan)).clearsDecision && plan.part === 'proof') return true;
   return obs !== undefined && obs.hub.decision.current !== plan.record.home;
 }
 
@@ -201,7 +201,7 @@ export function reportStepMoment(placement: PlacementContext, plan: RunningPlan,
   const name = stepNameOf(plan);
   const isDiscovered =
     effects.desired().spec.isDiscovered === true &&
-    ((name !== 'R4' && name !== 'R5') || effects.isPatched(PROMPTS_UNTIL_DEMOTED));
+    (outlineOf(name).source !== 'stopped' || effects.isPatched(PROMPTS_UNTIL_DEMOTED));
   const isMetro = obs?.hub.policy?.isMetro === true;
   state.shown = statusAtMoment(state.shown, plan, at, { isDiscovered, isMetro });
   mirrorPlacementStatus(placement);
@@ -303,15 +303,14 @@ async function resume(placement: PlacementContext, dropped: RunningPlan): Promis
   delete renumbered.isBack;
   // The proof must carry the new plan number, so the step restarts. It detects work that is already done.
   const name = stepNameOf(base);
-  const index = base.isBack === true && isHeld(name) ? stepIndexOf(base.record, 'F8') : base.index;
+  const index =
+    base.isBack === true && outlineOf(name).cleansOldPrimary ? stepIndexOf(base.record, 'F8') : base.index;
   state.shown = { ...dropped.before.shown };
   enterStep(placement, atStep({ ...renumbered, steps: renumbered.steps.slice(0, -1) }, index, now));
   await recordPlacementAnnotations(placement, {
     [RECORDED_ANNOTATIONS.plan]: JSON.stringify(renumbered.record),
   });
 }
-
-const isHeld = (name: PlacementStepName | undefined): boolean => name === 'F8' || name === 'F9';
 
 export const stepIndexOf = (record: RecordedPlan, name: PlacementStepName): number =>
   planStepsOf(record).indexOf(name);
@@ -338,11 +337,12 @@ export async function reverseRelocate(placement: PlacementContext, intent: Place
   );
   const name = stepNameOf(running);
   // R3 is read back first, because the decision must be gone before the volumes can be demoted.
-  if (name === 'R3' && running.part === 'proof') state.running = reversed;
-  else if (name === 'R2' || name === 'R3') {
+  if (outlineOf(name).clearsDecision && running.part === 'proof') state.running = reversed;
+  else if (outlineOf(name).source === 'running') {
     const index = stepIndexOf(reversed.record, 'R3');
     enterStep(placement, { ...atStep(reversed, index, now), part: 'write' });
-  } else if (name === 'R4') enterStep(placement, atStep(reversed, stepIndexOf(reversed.record, 'R5'), now));
+  } else if (outlineOf(name).runsFinalSync)
+    enterStep(placement, atStep(reversed, stepIndexOf(reversed.record, 'R5'), now));
   else state.running = reversed;
   await recordPlacementAnnotations(placement, {
     [RECORDED_ANNOTATIONS.plan]: JSON.stringify(reversed.record),
@@ -357,7 +357,9 @@ export async function reverseFailover(placement: PlacementContext): Promise<void
   const { home, target } = running.record;
   const back: RunningPlan = { ...running, isBack: true };
   state.running =
-    stepNameOf(running) === 'F9' ? atStep(back, stepIndexOf(running.record, 'F8'), effects.now()) : back;
+    outlineOf(stepNameOf(running)).cleansOldPrimary === 'release'
+      ? atStep(back, stepIndexOf(running.record, 'F8'), effects.now())
+      : back;
   queuePlacementEvent(
     placement,
     'Normal',
@@ -389,7 +391,8 @@ export function cancelReversal({ state, effects }: PlacementContext): void {
   if (running?.isBack !== true) return;
   const { isBack: _, ...forward } = running;
   const name = stepNameOf(running);
-  state.running = name === 'F8' ? atStep(forward, running.index, effects.now()) : forward;
+  state.running =
+    outlineOf(name).cleansOldPrimary === 'demote' ? atStep(forward, running.index, effects.now()) : forward;
 }
 
 /** Promotes or reverts a test failover (P8.2, P8.3), as a new plan with the same source and target. */

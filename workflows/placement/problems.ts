@@ -29,6 +29,7 @@ export function recordIdleProblem(
 ): number | undefined {
   const { state, effects } = placement;
   const peerProblem = findPeerProblem(placement, obs);
+  placement.texts.peer = peerProblem?.seen;
   const problem =
     findUnrepairedDrift(placement) ??
     findDeletingWork(placement, obs, state.home) ??

@@ -1,5 +1,6 @@
 /** The reconcile loop of a placement (P4.2, P9, P11). */
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
+import { REQUEST_GATES } from '../../api/placement/steps.js';
 import { adoptPlacement, yieldToRamen } from './adopting.js';
 import { runPlanSteps, isStepOnHold, hasNoPendingRequest, planPositionOf } from './run-plan.js';
 import type { PlacementObservation, ObserveTask } from './contract-activities.js';
@@ -15,6 +16,7 @@ import {
   queuePlacementEvent,
   placementTimesFor,
   writePlacementObject,
+  noteRefusal,
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { isSecondaryProven, clusterAnswerOf, otherClusterOf } from './facts.js';
@@ -202,8 +204,8 @@ function isAccepted(placement: PlacementContext, { hub: { judgement } }: Placeme
 function rejectSpec(placement: PlacementContext, reason: string, message: string): void {
   const { state, effects } = placement;
   const { generation } = effects.desired();
-  const isSame = state.refused?.generation === generation && state.refused.message === message;
-  if (!isSame && reason === 'ValidationFailed')
+  const shown = state.refused?.generation === generation ? state.refused.message : undefined;
+  if (noteRefusal(placement, message, shown) && reason === 'ValidationFailed')
     queuePlacementEvent(placement, 'Warning', 'DRPCRequestRefused', message);
   const isShown = state.refused !== undefined && state.shown.available?.message === state.refused.message;
   const available = isShown ? state.refused?.available : state.shown.available;
@@ -340,7 +342,7 @@ function hasAbandonedReturned(state: PlacementState, obs: PlacementObservation):
 async function waitWhileIdle(placement: PlacementContext, obs: PlacementObservation): Promise<void> {
   const { effects, state, request } = placement;
   if (request !== undefined) {
-    const step = request.action === 'Relocate' ? 'R1' : 'F1';
+    const step = request.action === 'Relocate' ? REQUEST_GATES.relocate : REQUEST_GATES.failover;
     const age = effects.now() - request.since;
     recordWait(
       placement,

@@ -1,4 +1,5 @@
 /** Decides how to handle the latest request (P2, P8.2, P8.3, P9). Pure. */
+import { outlineOf } from '../../api/placement/steps.js';
 import { PLAN_CONFLICTS, conflictRowOf } from './conflicts.js';
 import type { ConflictResolution, ConflictColumn } from './conflicts.js';
 import type { Desired } from '../core/contract-entity.js';
@@ -257,8 +258,8 @@ const otherHome = (state: PlacementState, { record }: RunningPlan, intent: Place
 
 /** Whether a decision is being written or has not been read back yet. */
 function isReadingBack(plan: RunningPlan): boolean {
-  const name = stepNameOf(plan);
-  return (name === 'D3' || name === 'R7') && plan.part === 'proof';
+  const { makesAvailable = false, restoresTarget } = outlineOf(stepNameOf(plan));
+  return makesAvailable && !restoresTarget && plan.part === 'proof';
 }
 
 /**
@@ -268,7 +269,7 @@ function isReadingBack(plan: RunningPlan): boolean {
 function isCleared({ obs }: PlacementRequestContext, plan: RunningPlan): boolean {
   const name = stepNameOf(plan);
   if (plan.sequence !== 'relocate') return false;
-  if (name === 'R3' && plan.part === 'proof') return true;
+  if (outlineOf(name).clearsDecision && plan.part === 'proof') return true;
   return obs.hub.decision.current !== plan.record.home;
 }
 

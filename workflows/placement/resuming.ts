@@ -1,4 +1,5 @@
 /** Resumes from the state left by an earlier epoch, hub or controller (P13.3). */
+import { outlineOf } from '../../api/placement/steps.js';
 import type { RecordedPlan } from './contract.js';
 import type { PlacementObservation } from './contract-activities.js';
 import { findLostDecision, findResumeStep } from './adoption.js';
@@ -10,7 +11,7 @@ import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
 import { enterStep, stepIndexOf, beginPlanInPlace } from './planning.js';
 import { isSameIntent, placementIntentOf } from './requests.js';
 import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } from './state.js';
-import { PLACEMENT_SEQUENCES, type PlacementStepName } from './steps.js';
+import { PLACEMENT_SEQUENCES } from './steps.js';
 import type { PlacementSequenceName } from './terms.js';
 
 const intentOfPlan = ({ generation, action, target, dryRun }: RecordedPlan): PlacementIntent => ({
@@ -77,9 +78,6 @@ export async function adoptRunningPlan(placement: PlacementContext, plan: Record
   await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(own) });
 }
 
-/** The steps that make Available True (P10.2). */
-const MAKE_AVAILABLE: ReadonlySet<PlacementStepName> = new Set(['D3', 'F6', 'R7']);
-
 /** Whether a plan that resumes at this step has left the source and not yet reached the target. */
 const isUnavailableAt = (
   sequence: PlacementSequenceName,
@@ -87,7 +85,7 @@ const isUnavailableAt = (
   { hub }: PlacementObservation,
 ): boolean =>
   (index > 0 || hub.decision.current === undefined) &&
-  PLACEMENT_SEQUENCES[sequence].slice(index).some((step) => MAKE_AVAILABLE.has(step));
+  PLACEMENT_SEQUENCES[sequence].slice(index).some((step) => outlineOf(step).makesAvailable);
 
 const claimsOf = ({ obs, state }: PlacementContext): string[] =>
   (state.clusters ?? []).flatMap((cluster) => obs?.hub.clusters[cluster]?.claims ?? []);

@@ -1,4 +1,5 @@
 /** Runs a plan step by step (P4.2). */
+import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
 import type { PlacementMutation, PlacementObservation } from './contract-activities.js';
 import {
   clearWait,
@@ -36,8 +37,8 @@ export const planPositionOf = ({ record: { plan }, index, part, write: n }: Runn
 
 /** Whether the current step is on hold because the failover is being reversed. */
 export const isStepOnHold = (plan: RunningPlan): boolean => {
-  const name = stepNameOf(plan);
-  return plan.isBack === true && (name === 'F8' || name === 'F9' || name === 'F10');
+  const { cleansOldPrimary, makesPeerReady } = outlineOf(stepNameOf(plan));
+  return plan.isBack === true && (cleansOldPrimary ?? makesPeerReady) !== undefined;
 };
 
 /** Runs the plan's steps until it needs a new observation or has to wait. */
@@ -94,7 +95,7 @@ export async function runPlanSteps(placement: PlacementContext): Promise<void> {
         if (result.kind === 'adopt') return yieldToHigherFence(placement);
         if (result.kind === 'failed') return waitForHub(placement, plan, result);
         state.running = advancePastWrite(plan, step.mutation);
-        if (name !== 'S1') reportDroppedClaims(placement, step.mutation);
+        if (outlineOf(name).restoresTarget) reportDroppedClaims(placement, step.mutation);
         const { decision } = result;
         isReadBack = decision !== undefined;
         if (decision !== undefined) placement.obs = { ...obs, hub: { ...obs.hub, decision } };
@@ -203,20 +204,9 @@ function handleProof(placement: PlacementContext, before: RunningPlan, after: Ru
   const { home, target, dryRun } = before.record;
   state.running = after;
   clearWait(placement);
-  switch (name) {
-    case 'D2':
-    case 'R6':
-      state.home = target;
-      break;
-    case 'F6':
-      if (before.sequence !== 'test') state.home = target;
-      break;
-    case 'F2':
-      if (obs !== undefined && !dryRun) reportOldPrimary(placement, obs, home);
-      break;
-    default:
-      break;
-  }
+  if (outlineOf(name).restoresTarget && before.sequence !== 'test') state.home = target;
+  if (before.sequence === 'failover' && before.index === 0 && obs !== undefined && !dryRun)
+    reportOldPrimary(placement, obs, home);
   reportStepMoment(placement, before, 'seen');
   reportStepMoment(placement, before, 'proven');
 }
@@ -312,7 +302,7 @@ async function waitForSourceCluster(placement: PlacementContext, plan: RunningPl
     awaited: `${home} responds as Secondary or primary, so that it can take over again`,
     seen: placement.request?.until ?? 'nothing',
     since: plan.since,
-    step: 'F1',
+    step: REQUEST_GATES.failover,
     plan: plan.record.plan,
   });
 }

@@ -1,4 +1,5 @@
 /** The state that a placement carries across continue-as-new (P16). Property names are stored and must not change. */
+import type { WaitRecord } from '../../api/core/wait.js';
 import type {
   PlacementAction,
   PlacementCondition,
@@ -72,7 +73,8 @@ export interface PlacementPause {
 /** A wait that has exceeded its time limit. */
 export interface StuckWait {
   reason: string;
-  /** Identifies the wait when status is compared with the last update. */
+  record?: WaitRecord;
+  /** Identifies the wait in the workflow runs of releases up to 0.2.0. */
   message: string;
   /** What users see in its place (P10.7). */
   explanation?: string;

@@ -1,4 +1,5 @@
 /** Computes status from a plan (P10). Pure. */
+import { outlineOf } from '../../api/placement/steps.js';
 import type { PlacementCondition, PlacementUpdate } from './contract.js';
 import type { PlacementState, RunningPlan, PlacementStatusFields } from './state.js';
 import { placementStepOf } from './steps.js';
@@ -60,7 +61,7 @@ function availableIn(
       return { available: condition('False', phase, phase, plan) };
     case 'FailedOver':
       // At T1 a test enters this phase again, after its restore has finished.
-      return plan.sequence === 'test' && stepNameOf(plan) === 'T1'
+      return plan.sequence === 'test' && outlineOf(stepNameOf(plan)).holdsTest
         ? { ...(shown.available !== undefined && { available: shown.available }) }
         : { available: condition('False', phase, 'the target is not ready yet', plan) };
     case 'Deployed':
@@ -75,17 +76,10 @@ function applyProof(
   name: PlacementStepName,
   plan: RunningPlan,
 ): PlacementStatusFields {
-  switch (name) {
-    case 'F6':
-      return { ...shown, available: condition('True', 'FailedOver', 'Completed', plan) };
-    case 'D4':
-    case 'F10':
-    case 'R8':
-    case 'V4':
-      return { ...shown, peerReady: condition('True', 'Success', 'Ready', plan) };
-    default:
-      return shown;
-  }
+  const { restoresTarget, makesAvailable, makesPeerReady } = outlineOf(name);
+  if (restoresTarget && makesAvailable)
+    return { ...shown, available: condition('True', 'FailedOver', 'Completed', plan) };
+  return makesPeerReady ? { ...shown, peerReady: condition('True', 'Success', 'Ready', plan) } : shown;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Upgrades the messages in carried state to the wording of this release. Pure.
  *
- * A workflow compares carried messages with newly computed ones to decide whether to mirror status. Without this upgrade, a
+ * A workflow run of a release up to 0.2.0 compares carried messages with newly computed ones to decide whether to mirror status. Without this upgrade, a
  * run that an older release started would schedule extra activities on replay and fail as nondeterministic. Text from
  * activities must stay unchanged, because on replay they return the wording that history has recorded.
  */
@@ -10,6 +10,9 @@ import type { PlacementUpdate, PlanView } from './contract.js';
 import { REWORDINGS } from './reworded-messages.js';
 import type { CarriedTextKind, Rewording, RewordingRule } from './reworded-messages.js';
 import type { PlacementState, RunningPlan } from './state.js';
+
+/** Workflow runs with this patch compare no carried message, and need nothing from this folder. */
+export const COMPARES_FIELDS = 'placement-compares-fields';
 
 const PLACEHOLDER = /\{(\w+)\}/g;
 

@@ -1,4 +1,5 @@
 /** Keeps VolSync's key and lists up to date between the steps of plans (P19.2 to P19.6). */
+import { outlineOf } from '../../api/placement/steps.js';
 import type { PlacementMutation, PlacementObservation } from './contract-activities.js';
 import { placementTimesFor, queuePlacementEvent, writePlacementObject } from './context.js';
 import type { IdleProblem, PlacementContext } from './context-types.js';
@@ -36,8 +37,9 @@ function listVolSyncWrites(
   const { running, clusters, written, placed } = state;
   if (clusters === undefined) return [];
   const peer = otherClusterOf(clusters, home);
+  const { source, runsFinalSync } = outlineOf(running && stepNameOf(running));
   // A claim that appears during a relocation needs a destination too, or its final sync would never complete.
-  const isSyncing = running === undefined || ['R2', 'R3', 'R4'].includes(stepNameOf(running) ?? '');
+  const isSyncing = running === undefined || source === 'running' || runsFinalSync;
   // With rdSpec, the operator reports Secondary although the workload still runs, so a former primary must wait.
   const isReceiver = written[peer]?.replicationState === 'secondary' && placed[peer] === false;
   if (!isSyncing || written[home]?.replicationState !== 'primary' || !isReceiver) return [];

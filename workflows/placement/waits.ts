@@ -44,10 +44,7 @@ export const boundMs = (
   times: PlacementTimes,
 ): number | undefined => (bound === 'none' ? undefined : times[bound]);
 
-/**
- * The meaning of each `Stuck` reason and how to fix it. Names in braces are filled in. `todo` is stored in carried
- * state: see `upgrade-messages.ts`.
- */
+/** The meaning of each `Stuck` reason and how to fix it. Names in braces are filled in. */
 export const STUCK_REASONS: Record<StuckReason, { means: string; todo: string }> = {
   ClusterUnreachable: {
     means: 'a cluster does not respond: the cluster or its agents are unavailable',

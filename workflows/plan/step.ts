@@ -44,7 +44,7 @@ export async function runWorkflowStep(series: SeriesSetup, step: StepInput): Pro
         const { ms } = decision;
         series.report?.(`waiting until ${new Date(Date.now() + ms).toISOString()}`);
         await shielded(() => sleep(ms));
-        return { phase: 'Succeeded', message: `waited ${formatDuration(ms)}`, ...counts };
+        return { phase: 'Succeeded', reason: 'Elapsed', message: `waited ${formatDuration(ms)}`, ...counts };
       }
     }
   } catch (error) {

@@ -15,7 +15,7 @@ export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | und
   const { autoApply, approval } = pinOf(run);
   const { plan } = state;
   if (plan === undefined) throw new Error('there is no plan to approve');
-  let why = 'waiting for approval';
+  let cause: string | undefined;
   if (autoApply) {
     const { tfAutoPermit } = bridgeActivities<TfRunBridgeActivities>(input, 'permit');
     const { digest, inDoubtCreated } = plan;
@@ -25,18 +25,20 @@ export async function awaitPlanApproval(run: TfRunContext): Promise<RunEnd | und
     if (isLocked(answer) && patched(RECHECKS_PATCH)) answer = await awaitUnlock(run, ask, answer);
     if (run.isCancelled()) return cancelledEnd(run);
     if (answer.kind === 'permitted') return undefined;
-    why = `waiting for approval despite autoApply: ${answer.message}`;
+    cause = answer.message;
   }
   const pending: NonNullable<typeof state.pendingApproval> = { decision: undefined };
   state.pendingApproval = pending;
+  const until = new Date(Date.now() + approval.timeoutMs).toISOString();
   const planStatus = status.get('plan');
-  if (planStatus !== undefined)
-    status.set('plan', {
-      ...planStatus,
-      approveBy: new Date(Date.now() + approval.timeoutMs).toISOString(),
-    });
+  if (planStatus !== undefined) status.set('plan', { ...planStatus, approveBy: until });
   status.enter('apply_pending');
-  status.setWaiting({ reason: 'ApprovalRequired', message: `${why} (plan ${plan.digest.slice(0, 12)})` });
+  status.setWaiting({
+    reason: 'ApprovalRequired',
+    until,
+    cause,
+    message: `waiting for approval${cause === undefined ? '' : ` despite autoApply: ${cause}`} (plan ${plan.digest.slice(0, 12)})`,
+  });
   run.notify('approval_required');
   await condition(() => pending.decision !== undefined || run.isCancelled(), approval.timeoutMs, {
     summary: 'waiting for approval',

@@ -2,6 +2,7 @@
  * The updates that Terraform runs and workspaces mirror into status. Each section is independent and replaces its
  * previous value.
  */
+import type { WaitRecord } from '../../api/core/wait.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type {
   PlanCounts,
@@ -20,7 +21,7 @@ export interface TfRunUpdate {
     reason?: string;
     message?: string;
     /** The run is blocked on a user or another system: `Progressing=False`. */
-    waiting?: { reason: string; message: string; since: string };
+    waiting?: WaitRecord;
     startTime?: string;
     completionTime?: string;
     partial?: boolean;
@@ -86,6 +87,6 @@ export interface TfWorkspaceUpdate {
   state?: string;
   currentRun?: string | null;
   waitingRuns?: number;
-  waiting?: { reason: string; message: string; since: string } | null;
+  waiting?: WaitRecord | null;
   observedGeneration?: number;
 }

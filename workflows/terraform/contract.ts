@@ -15,6 +15,7 @@
  * | bridge        | `tfRun`       | signals `cancel`, `look` (refresh); update `request`                             |
  * | bridge        | `tfWorkspace` | the signals of all long-lived objects, and `runClosed`; update `request`         |
  */
+import type { WaitRecord } from '../../api/core/wait.js';
 import type { MirrorOptions, ObjectRef } from '../core/contract.js';
 import type { InDoubt } from '../../api/terraform/operation-result.js';
 import type { OperationId } from '../../api/terraform/operation-terms.js';
@@ -224,8 +225,7 @@ export interface TurnGrant {
 }
 
 /** Why progress is blocked, with a machine-readable reason and a human-readable message. */
-export interface WaitingReason {
-  reason: string;
+export interface WaitingReason extends Pick<WaitRecord, 'reason' | 'until' | 'subjects' | 'cause'> {
   message: string;
 }
 

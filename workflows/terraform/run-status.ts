@@ -118,8 +118,8 @@ export function openRunStatus(input: TfRunInput): RunStatus {
       }
       if (known?.reason === waiting.reason && known.message === waiting.message) return;
       const since = known?.reason === waiting.reason ? known.since : now();
-      const { reason, message } = waiting;
-      progress({ waiting: { reason, message, since } });
+      const { reason, message, until, subjects, cause } = waiting;
+      progress({ waiting: { reason, message, since, until, subjects, cause } });
     },
     waitingReason: () => fullStatus.progress.waiting?.reason,
     progress,

@@ -125,11 +125,14 @@ async function awaitOverrides(
   const end = (): RunEnd =>
     failedEnd({ reason: 'RunTaskFailed', message: describeFailedTasks(run, stage, open()) });
   if (!failed.every(({ overridable }) => overridable)) return end();
+  state.overridable = failed.map(({ name }) => name);
+  const until = new Date(Date.now() + times.override).toISOString();
   status.setWaiting({
     reason: 'RunTaskFailed',
-    message: `${describeFailedTasks(run, stage, failed)}; a user may override this until ${new Date(Date.now() + times.override).toISOString()}`,
+    until,
+    subjects: state.overridable,
+    message: `${describeFailedTasks(run, stage, failed)}; a user may override this until ${until}`,
   });
-  state.overridable = failed.map(({ name }) => name);
   await condition(() => open().length === 0 || run.isCancelled(), times.override, {
     summary: 'waiting for an override',
   });

@@ -5,8 +5,10 @@ import { findRamenCondition } from '../control.js';
 import { PLACEMENT_KIND_NAMES } from '../kind-names.js';
 import { PLACEMENT_ANNOTATIONS } from '../names.js';
 import { recordedPlanOf } from '../recorded-plan.js';
-import { PLACEMENT_OUTLINE } from '../steps.js';
+import { listStepRequests } from '../requests.js';
+import { outlineOf } from '../steps.js';
 import type { DRPlacementControl } from '../types.js';
+import { readPlacementWaits } from '../waits.js';
 import { findPlanPosition, oldClusterOf } from './steps.js';
 
 interface PlacementRequest extends Pick<
@@ -53,26 +55,22 @@ function listResolutions(control: DRPlacementControl): PlacementRequest[] {
   if (progressing?.reason === 'TemporalMismatch') return [ADOPT];
   const condition = findRamenCondition(control, 'Stuck');
   const stuck = condition?.status === 'True' ? condition : undefined;
-  // A pause and the gate of a request belong to no recorded plan, so only the advice has their number.
-  const advised = (pattern: RegExp): string | undefined =>
-    pattern.exec(`${stuck?.message ?? ''} ${progressing?.message ?? ''}`)?.[1];
+  const offered = readPlacementWaits(control).flatMap(({ requests = [] }) => requests);
   if (progressing?.reason === 'Paused') {
-    const value = advised(/ (\d+\/pause\/retry) /);
+    const value = offered.find((request) => request.endsWith('/pause/retry'));
     const description =
       'Adoption is tried again. If the spec requests a Failover, it starts now, and writes since the last sync are lost.';
     return value === undefined ? [] : [{ ...retry(value), description, isDangerous: true }];
   }
   if (stuck === undefined) return [];
   const { plan, step } = findPlanPosition(control) ?? {};
-  const requests = step === undefined ? [] : [retry(`${plan?.plan}/${step}/retry`)];
+  const [again, usualSkip] = plan && step ? listStepRequests(plan, step) : [];
+  const requests = again === undefined ? [] : [retry(again)];
   const effect = ADVISED_SKIPS[stuck.reason];
-  const advisedSkip = advised(/ (\d+\/\w+\/skip) /);
-  const needsFinalSync = step === 'R4' && plan?.volSync === true;
+  const advisedSkip = offered.find((request) => request.endsWith('/skip') && request !== usualSkip);
   if (effect !== undefined && advisedSkip !== undefined) requests.push(skip(advisedSkip, effect));
-  else if (step !== undefined && 'skippable' in PLACEMENT_OUTLINE[step] && !needsFinalSync)
-    requests.push(
-      skip(`${plan?.plan}/${step}/skip`, `The plan continues without what ${step} is waiting for.`),
-    );
+  else if (usualSkip !== undefined)
+    requests.push(skip(usualSkip, `The plan continues without what ${step} is waiting for.`));
   return requests.map((request) => ({ ...request, step }));
 }
 
@@ -123,7 +121,7 @@ function listAbandonments(control: DRPlacementControl): PlacementRequest[] {
   const step = findPlanPosition(control)?.step;
   const isStuck = findRamenCondition(control, 'Stuck')?.status === 'True';
   const isBlocked = isStuck || findRamenCondition(control, 'Progressing')?.reason === 'WaitingForOldHome';
-  if ((step !== 'F8' && step !== 'F9') || !isBlocked) return [];
+  if (!outlineOf(step).cleansOldPrimary || !isBlocked) return [];
   const old = oldClusterOf(plan);
   const description = `Only for a cluster that is permanently lost: the plan ends without cleaning up ${old}. ${describeAbandonment(old)}`;
   return [{ ...abandon, label: 'Abandon', description, step: isStuck ? step : undefined, value: old }];

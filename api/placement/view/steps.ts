@@ -7,6 +7,7 @@ import { recordedPlanOf, type RecordedPlan } from '../recorded-plan.js';
 import { parseRecordedSteps, PLACEMENT_OUTLINE, planStepsOf } from '../steps.js';
 import type { PlacementStepName, RecordedSteps } from '../steps.js';
 import type { DRPlacementControl } from '../types.js';
+import { readPlacementWaits } from '../waits.js';
 
 /** A plan that has not ended, and the step that it is at. */
 export interface PlanPosition {
@@ -24,8 +25,8 @@ export const oldClusterOf = ({ clusters, target }: RecordedPlan): string =>
 export function findPlanPosition(control: DRPlacementControl): PlanPosition | undefined {
   const plan = recordedPlanOf(control);
   if (plan === undefined || plan.done !== undefined) return undefined;
-  const { reason, message = '' } = findRamenCondition(control, 'Progressing') ?? {};
-  const named = reason === 'WaitingForOldHome' ? /(?:^|\(step )([A-Z]\d+)[:,]/.exec(message)?.[1] : reason;
+  const { reason } = findRamenCondition(control, 'Progressing') ?? {};
+  const named = reason === 'WaitingForOldHome' ? readPlacementWaits(control)[0]?.step : reason;
   const step = planStepsOf(plan).find((name) => name === named);
   return step && { plan, step };
 }

@@ -1,4 +1,5 @@
 /** Decides from a run's status whether it has recovered the service (O6.1). */
+import { isLegacyTimer } from '../legacy.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../types.js';
 import { isPassive } from '../undo/effects.js';
 
@@ -27,12 +28,11 @@ export function findRecovery(
   return hasDoneWork(earlier) ? { kind: 'recovered', at } : { kind: 'nothingRan' };
 }
 
-const showsRecovery = ({ phase, type, reason, message = '' }: ActionStatus): boolean =>
-  phase === 'Succeeded' &&
-  reason !== 'NoEvidence' &&
-  type !== 'Notify' &&
-  // Only its message tells a timer from a Wait for an object.
-  !(type === 'Wait' && message.startsWith('waited '));
+const showsRecovery = (action: ActionStatus): boolean =>
+  action.phase === 'Succeeded' &&
+  action.type !== 'Notify' &&
+  !['NoEvidence', 'Elapsed'].includes(action.reason ?? '') &&
+  !isLegacyTimer(action);
 
 /** Waits, approvals and messages count only if no other action was left out. */
 export function hasDoneWork(stages: readonly StageStatus[]): boolean {

@@ -121,6 +121,7 @@ export const SKIPS: ReasonGroup = {
     OtherMode: ['The hook belongs to another mode.'],
     PlanStopped: ['The plan stopped at an earlier failure.'],
     SkippedByUser: ['A user skipped the action.'],
+    Elapsed: ['A Wait for a duration has ended. That alone shows no recovery.'],
     SkippedInDrill: ['The plan excludes the action from drills.'],
     ToleratedInEmergency: [
       'The action failed, and the plan tolerates that in an emergency.',

@@ -41,6 +41,15 @@ const preemptionSchema = z.object({
 export type Preemption = z.infer<typeof preemptionSchema>;
 
 export const outageStatusFields = {
+  stopUnconfirmed: z
+    .array(
+      z.object({
+        location: z.string().describe('A cluster, pod or Job.'),
+        by: z.string().describe('What removed the workload.'),
+      }),
+    )
+    .optional()
+    .describe('Where a workload that the run removed may still be running.'),
   unreachable: z
     .array(unreachableSchema)
     .max(MAX_UNREACHABLE)

@@ -1,6 +1,6 @@
 /** The fields with which users steer a run, and the audit trail of their requests. */
 import { z } from 'zod';
-import { PRESERVE, time } from '../../core/schema.js';
+import { PRESERVE, time, waitsSchema } from '../../core/schema.js';
 
 /** The newest entries that `status.interventions` keeps (O1.9). */
 export const MAX_INTERVENTIONS = 250;
@@ -58,6 +58,7 @@ export const steeringStatusFields = {
     .string()
     .optional()
     .describe('What the run waits for: Proposal, Failure, Approval, Pause, Hold or Nested.'),
+  waits: waitsSchema,
   changeableParams: steeringSchema.shape.changeableParams,
   interventions: z
     .array(interventionSchema)

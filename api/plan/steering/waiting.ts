@@ -21,14 +21,16 @@ export function findActivePause({
 /** The Plan actions whose executions need a user. */
 export const listNestedWaits = (
   stages: readonly StageStatus[],
-): { step: string; since: string | undefined; message: string }[] =>
+): { step: string; since: string | undefined; subjects: string[]; message: string }[] =>
   stages.flatMap(({ workflowExecutions = [] }, stage) =>
     workflowExecutions.flatMap(({ actionStatuses = [] }, workflow) =>
       actionStatuses.flatMap(({ phase, outputs }, action) => {
         const ref = outputs?.planExecutionRef;
         if (phase !== 'Running' || ref?.waitingFor === undefined) return [];
         const message = `nested execution "${ref.name}" needs a user (${ref.waitingFor}); see: drover explain ${ref.name}`;
-        return [{ step: `${stage}/${workflow}/${action}`, since: ref.waitingSince, message }];
+        return [
+          { step: `${stage}/${workflow}/${action}`, since: ref.waitingSince, subjects: [ref.name], message },
+        ];
       }),
     ),
   );

@@ -1,7 +1,8 @@
 /** One-line descriptions of a run's measurements. Each is undefined if the run has no such measurement. */
 import { parseRequestRecords } from '../../core/request-records.js';
+import { printable } from '../../core/text.js';
 import { REQUESTS_ANNOTATION } from '../steering/request.js';
-import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
+import type { DRPlanExecution, DRPlanExecutionStatus, DrillFence } from '../types.js';
 
 export function describeRecoveryPoint({ objectives }: DRPlanExecutionStatus): string | undefined {
   if (objectives?.rpo === undefined) return undefined;
@@ -31,4 +32,12 @@ export function describeOpenRequests({ metadata, status }: DRPlanExecution): str
     .filter(({ id }) => !answered.has(id))
     .map(({ verb, user }) => `${verb} by ${user}`)
     .join(', ');
+}
+
+/** Lists what a fence allows, on one line. */
+export function describeFence(fence: DrillFence): string {
+  const parts = Object.entries(fence).flatMap(([field, entries]) =>
+    entries.length === 0 ? [] : [`${field} ${entries.join(', ')}`],
+  );
+  return parts.length === 0 ? 'allows no writes' : printable(parts.join('; '));
 }

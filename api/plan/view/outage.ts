@@ -1,6 +1,8 @@
 /** Describes the targets that a run waits for, and the actions that a preemption has abandoned. */
-import type { ViewProblem } from '../../core/view-model.js';
+import type { ViewProblem, ViewTable } from '../../core/view-model.js';
+import { toPlainTables, joinParts } from '../../core/view-parts.js';
 import { describeTarget } from '../outage.js';
+import type { OutageForecast } from '../schema/outage.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';
 import { positionOf } from '../undo/undo.js';
 
@@ -58,3 +60,23 @@ export function describeUnknownEffects({
   const more = names.length > MAX_NAMED ? [`${names.length - MAX_NAMED} more`] : [];
   return [...names.slice(0, MAX_NAMED), ...more].join(', ') || undefined;
 }
+
+/** The steps that an assumed outage affects, and the verdict. */
+export const toForecastTables = (forecast: OutageForecast | undefined): ViewTable[] =>
+  toPlainTables(
+    'Assumed outage',
+    ['At', 'Action', 'Result', 'Up to', 'Cause'],
+    (forecast?.steps ?? []).map(({ at, action, result, time = '-', message }) => [
+      at,
+      action,
+      result,
+      time,
+      message,
+    ]),
+    forecast &&
+      joinParts(
+        '; ',
+        forecast.omitted !== undefined && `and ${forecast.omitted} more`,
+        `${forecast.verdict}: ${forecast.message}`,
+      ),
+  );

@@ -12,7 +12,7 @@ function showValue(name: string, value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-function describeParameter({ name, value, default: fallback, valueFrom }: Parameter): string {
+export function describeParameter({ name, value, default: fallback, valueFrom }: Parameter): string {
   const source = valueFrom?.manifestRef;
   if (source !== undefined)
     return `${source.jsonPath} of ${source.kind} ${source.name ?? source.labelSelector ?? ''}`.trim();

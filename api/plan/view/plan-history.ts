@@ -1,9 +1,10 @@
 /** The earlier runs and the readiness checks of a plan. */
 import { parseDuration } from '../../core/duration.js';
+import { isTerminalExecution } from '../../core/phase.js';
 import type { Tone, ViewDurations, ViewLink, ViewTable } from '../../core/view-model.js';
 import { toTables } from '../../core/view-parts.js';
 import type { DrillRecord } from '../schema/plan.js';
-import type { DRPlan, DRPlanStatus } from '../types.js';
+import type { DRPlan, DRPlanStatus, ExecutionRecord } from '../types.js';
 import { toneOfPhase } from './steps.js';
 
 const linkTo = (name: string): ViewLink => ({ label: name, kind: 'DRPlanExecution', name });
@@ -65,4 +66,20 @@ export function buildChecksTable({ spec, status }: DRPlan): ViewTable {
           ? 'The plan has no readiness checks. Set spec.readiness to {} to enable them.'
           : 'The checks have not run yet.',
   };
+}
+
+/**
+ * Returns a plan's most recently finished execution, whatever its result. If the history is empty, falls back to
+ * `lastExecutionRef`, which is the last successful one.
+ */
+export function findLastFinishedExecution(
+  status: DRPlanStatus = {},
+): Pick<ExecutionRecord, 'name' | 'phase' | 'completionTime'> | undefined {
+  // The history is newest first, and a plan has only one run at a time.
+  const last = status.executionHistory?.find(({ phase }) => isTerminalExecution(phase));
+  if (last !== undefined) return last;
+  const { lastExecutionRef: name, lastExecutionTime: completionTime } = status;
+  return name === undefined
+    ? undefined
+    : { name, phase: 'Succeeded', ...(completionTime !== undefined && { completionTime }) };
 }

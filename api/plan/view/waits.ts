@@ -9,15 +9,17 @@ import type { DRPlanExecution, DRPlanExecutionStatus } from '../types.js';
 export type RunWait = ViewWait & { kind: 'Proposal' | 'Failure' | 'Approval' | 'Pause' | 'Hold' | 'Nested' };
 
 /** Lists everything that a run waits for. `status.waitingFor` names only the first. */
-export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
+export function listRunWaits({ metadata, status }: Partial<DRPlanExecution>): RunWait[] {
   if (status === undefined || isTerminalExecution(status.phase)) return [];
   const { stageStatuses = [], holdUntil } = status;
   const pause = findActivePause(status);
   const waits = [
-    ...listProposalWait(status, metadata.creationTimestamp),
+    ...listProposalWait(status, metadata?.creationTimestamp),
     ...listWaitingWorkflows(stageStatuses).map(({ at, stage, failed }): RunWait => ({
       kind: 'Failure',
       step: at,
+      subjects: failed.map(({ name }) => name),
+      requests: ['retry', 'skip', 'abort'],
       message: `stage "${stage}" needs a decision about ${failed.map(({ name }) => `"${name}"`).join(', ')}`,
       since: failed
         .flatMap(({ completionTime }) => completionTime ?? [])
@@ -27,6 +29,8 @@ export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
     ...pendingApprovals(stageStatuses).map(({ at, action, state }): RunWait => ({
       kind: 'Approval',
       step: at,
+      subjects: [action.name],
+      requests: ['approve', 'reject'],
       message: `action "${action.name}" ${describeMissingApprovals(state)}`,
       since: action.startTime,
       until: state.expires,
@@ -34,13 +38,14 @@ export function listRunWaits({ metadata, status }: DRPlanExecution): RunWait[] {
   ];
   if (pause !== undefined) {
     const message = `the run was paused by ${pause.user}${pause.reason === undefined ? '' : `: ${pause.reason}`}`;
-    waits.push({ kind: 'Pause', message, since: pause.time });
+    waits.push({ kind: 'Pause', message, since: pause.time, requests: ['resume'] });
   }
   if (holdUntil !== undefined)
     waits.push({
       kind: 'Hold',
       message: 'the drill keeps its result for inspection before it cleans up',
       until: holdUntil,
+      requests: ['clean-up'],
     });
   return [...waits, ...listNestedWaits(stageStatuses).map((wait): RunWait => ({ kind: 'Nested', ...wait }))];
 }
@@ -57,6 +62,7 @@ function listProposalWait(
       message: `the proposal ${describeMissingApprovals(approval)}`,
       since,
       until: approval.expires,
+      requests: ['approve', 'reject'],
     },
   ];
 }

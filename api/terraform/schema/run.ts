@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { cel, conditionsSchema, time } from '../../core/schema.js';
+import { cel, conditionsSchema, time, waitsSchema } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { configurationSchema, objectName, TASK_STAGES, variableSchema } from './common.js';
 import { logLevelField } from './engine-options.js';
@@ -323,6 +323,7 @@ export const runStatusSchema = z
       .optional()
       .describe('The latest workflow update that this status reflects.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that this status reflects.'),
+    waits: waitsSchema,
     conditions: conditionsSchema.optional(),
     temporal: z
       .object({

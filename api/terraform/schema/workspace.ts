@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { cel, conditionsSchema, duration, time } from '../../core/schema.js';
+import { cel, conditionsSchema, duration, time, waitsSchema } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
 import { WORKDIR_PATTERN } from '../workdir.js';
 import { vcsSchema, workspaceVcsStatusSchema } from './vcs.js';
@@ -373,6 +373,7 @@ export const workspaceStatusSchema = z
       .optional()
       .describe('The latest workflow update that this status reflects.'),
     observedGeneration: z.int().optional().describe('Generation of the spec that this status reflects.'),
+    waits: waitsSchema,
     conditions: conditionsSchema.optional(),
     temporal: z
       .object({

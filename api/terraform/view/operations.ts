@@ -53,19 +53,10 @@ export function listTfRunOperations(
   }));
 }
 
-function listAnswers(run: TerraformRun, { kind, step = '' }: ViewWait): RunRequest[] {
-  switch (kind) {
-    case 'Approval':
-      return listReviews(run).map((review) => ({ ...review, step }));
-    case 'Override':
-      return [{ ...override(step.slice(step.indexOf('/') + 1)), step }];
-    case 'Stuck':
-      return [{ ...KILL, step }];
-    case 'HostSilent':
-      return [{ ...RELEASE, step }];
-    default:
-      return [];
-  }
+function listAnswers(run: TerraformRun, { step, subjects = [], requests = [] }: ViewWait): RunRequest[] {
+  return [...listReviews(run), ...subjects.map(override), KILL, RELEASE]
+    .filter(({ id }) => requests.includes(id))
+    .map((answer) => ({ ...answer, step }));
 }
 
 /** Both carry the full digest of the plan that is shown, so that they cannot apply to another plan (T6.4). */

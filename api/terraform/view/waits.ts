@@ -1,38 +1,36 @@
 /** What a Terraform run waits for. */
 import type { ViewWait } from '../../core/view-model.js';
 import { findViewedCondition } from '../../core/view-parts.js';
+import type { WaitRecord } from '../../core/wait.js';
 import { isTerminalRunPhase } from '../run-ends.js';
 import { formatChangeCounts, hasTaskFailed } from '../run-summary.js';
 import type { TerraformRun } from '../schema/run.js';
+import { describeTfWaits, readTfWaits, WAIT_REQUESTS } from '../waits.js';
 import { currentStageOf, taskStepId } from './steps.js';
 
 /** Why a run makes no progress. */
-export interface RunObstacle {
-  reason: string;
-  message: string;
-  since: string;
-}
+type RunObstacle = WaitRecord & { message: string };
 
 export function findRunObstacle({ status }: TerraformRun): RunObstacle | undefined {
-  const progressing = findViewedCondition(status, 'Progressing');
-  if (isTerminalRunPhase(status?.phase) || progressing?.status !== 'False') return undefined;
-  // One wait can follow another without a transition of the condition, so the message has the start (T4.2).
-  const [, message = progressing.message, since = progressing.lastTransitionTime] =
-    /^([^]*) \(since (\d[^\s()]*)\)$/.exec(progressing.message) ?? [];
-  return { reason: progressing.reason, message, since };
+  const [wait, ...others] = isTerminalRunPhase(status?.phase) ? [] : readTfWaits(status);
+  return (
+    wait && {
+      ...wait,
+      message: describeTfWaits([{ ...wait, since: undefined }, ...others]),
+      since: wait.since ?? findViewedCondition(status, 'Progressing')?.lastTransitionTime,
+      requests: WAIT_REQUESTS[wait.reason],
+    }
+  );
 }
-
-/** Obstacles that only a user can remove, apart from approvals and run tasks. */
-const NEEDS_USER = new Set(['HostSilent', 'PodNotStarted', 'Stuck', 'Locked', 'NeedsReconcile']);
 
 /** `kind` is `Approval`, `Override`, or the reason of the Progressing condition. */
 export function listTfRunWaits(run: TerraformRun): ViewWait[] {
   const obstacle = findRunObstacle(run);
   if (run.status?.phase === 'apply_pending') return [describeApprovalWait(run, obstacle)];
   if (obstacle?.reason === 'RunTaskFailed') return listOverrideWaits(run, obstacle);
-  if (obstacle === undefined || !NEEDS_USER.has(obstacle.reason)) return [];
-  const { reason, message, since } = obstacle;
-  return [{ kind: reason, step: currentStageOf(run), message, since }];
+  if (obstacle?.requests === undefined) return [];
+  const { reason, message, since, requests } = obstacle;
+  return [{ kind: reason, step: currentStageOf(run), message, since, requests }];
 }
 
 function describeApprovalWait(
@@ -43,7 +41,7 @@ function describeApprovalWait(
     .filter(({ answer }) => answer === 'approve')
     .map(({ user }) => user);
   const counts = formatChangeCounts(status);
-  const despite = /despite autoApply: ([^]*) \(plan \w+\)$/.exec(obstacle?.message ?? '')?.[1];
+  const despite = obstacle?.cause;
   return {
     kind: 'Approval',
     step: 'apply_pending',
@@ -54,11 +52,11 @@ function describeApprovalWait(
     ].join('; '),
     since: obstacle?.since,
     until: status.approveBy,
+    requests: WAIT_REQUESTS.ApprovalRequired,
   };
 }
 
-function listOverrideWaits({ status }: TerraformRun, { message, since }: RunObstacle): ViewWait[] {
-  const until = /may override this until (\d\S*)$/.exec(message)?.[1];
+function listOverrideWaits({ status }: TerraformRun, { since, until, requests }: RunObstacle): ViewWait[] {
   return (status?.taskResults ?? [])
     .filter((task) => task.enforcementLevel === 'mandatory' && hasTaskFailed(task))
     .map((task) => ({
@@ -67,5 +65,7 @@ function listOverrideWaits({ status }: TerraformRun, { message, since }: RunObst
       message: `mandatory task "${task.name}" did not pass (${task.status}); the run fails unless a user other than its requester overrides the result`,
       since,
       until,
+      subjects: [task.name],
+      requests,
     }));
 }

@@ -1,6 +1,6 @@
 /** What a system adds to `get`, `describe`, `explain` and `watch`. A kind without it uses its columns and view model. */
 import type { KindName, PrinterColumn } from '../../../api/core/kind-descriptor.js';
-import type { ViewModel } from '../../../api/core/view-model.js';
+import type { ViewModel, ViewDetails } from '../../../api/core/view-model.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { ClusterConnection } from './cluster.js';
 import type { CommandContext } from './context.js';
@@ -45,6 +45,8 @@ export interface NextSteps {
   notes?: string[];
 }
 
+export type KindDetails = ViewDetails & { next?: NextSteps };
+
 export interface KindSupport<T = KubeObject> {
   /** Used unless `-n` is passed. Default: the context's namespace. */
   defaultNamespace?: string;
@@ -54,10 +56,10 @@ export interface KindSupport<T = KubeObject> {
   loadColumns?(): Promise<readonly PrinterColumn[]>;
   /** Returns the error for a cluster that lacks the CRD. */
   explainMissingCrd?(context: CommandContext): Error;
-  /** Prints the details. `flags` has all options of the command. */
-  describe?(subject: Subject<T>, flags: object): Promise<void>;
-  /** Replaces the explanation that is built from the view model. */
-  explain?(subject: Subject<T>): Promise<string[]>;
+  /** Reads the other objects that the view model needs. */
+  loadViewOptions?(subject: Subject<T>): Promise<{ results?: Record<string, string> }>;
+  /** What `describe` shows beyond the view model. `flags` has all options of the command. */
+  loadDetails?(subject: Subject<T>, view: ViewModel, flags: object): Promise<KindDetails>;
   suggest?(subject: Subject<T>, view: ViewModel): NextSteps | Promise<NextSteps>;
   /** Follows the object to its end, and returns the exit code. */
   watch?(subject: Subject<T>, flags: WatchFlags): Promise<number>;

@@ -1,5 +1,7 @@
 import { printable } from '../../../api/core/text.js';
-import { GLOBAL_HUB_NAMESPACE } from '../../../api/migration/names.js';
+import { toFacts } from '../../../api/core/view-model.js';
+import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
+import { GLOBAL_HUB_NAMESPACE, MIGRATION_ANNOTATIONS } from '../../../api/migration/names.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import type { ClusterResults } from '../../../api/migration/stages.js';
 import { defineKindSupport, type Subject } from '../core/kind-support.js';
@@ -7,7 +9,7 @@ import { withoutManagedFields } from '../core/output.js';
 import { age } from '../core/render/time.js';
 import { explainMigration } from '../../../api/migration/explain.js';
 import { buildMissingMigrationCrdError, openGlobalHub } from './global-hub.js';
-import { renderMigrationDetails, renderMigrationExplanation } from './render.js';
+import { describeClusterLocations } from './render.js';
 
 const readResults = async ({ context, object }: Subject<Migration>): Promise<ClusterResults> =>
   (await openGlobalHub(context)).results(object.metadata.name);
@@ -27,17 +29,18 @@ export const MIGRATION_SUPPORT = defineKindSupport<Migration>({
         age(metadata.creationTimestamp, now),
       ].map((cell) => printable(cell)),
   },
-  async describe(subject) {
-    const { terminal, now } = subject.context;
-    const results = await readResults(subject);
-    for (const line of renderMigrationDetails(subject.object, results, {
-      style: terminal.outStyle,
-      now: now(),
-    }))
-      terminal.out(line);
+  async loadViewOptions({ cluster: { kube, namespace }, object: { metadata } }) {
+    const key = { ...HUB_KINDS.configMap, namespace, name: metadata.name };
+    return { results: (await kube.get<{ data?: Record<string, string> }>(key))?.data };
   },
-  explain: async (subject) => renderMigrationExplanation(subject.object, await readResults(subject)),
-  suggest: ({ object }) => ({ commands: [], notes: explainMigration(object).map(({ next }) => next) }),
+  loadDetails: ({ object: { metadata } }) =>
+    Promise.resolve({
+      facts: toFacts({ Workflow: metadata.annotations?.[MIGRATION_ANNOTATIONS.workflowId] }),
+    }),
+  suggest: ({ object }, view) => ({
+    commands: [],
+    notes: [...describeClusterLocations(view), ...explainMigration(object).map(({ next }) => next)],
+  }),
   async watch({ context, object }, { output }) {
     const { followMigration, migrationExitCode } = await import('./work/watch.js');
     const watched = { hub: await openGlobalHub(context), name: object.metadata.name };

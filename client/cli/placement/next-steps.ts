@@ -2,12 +2,9 @@ import { parseEpochAnnotation } from '../../../api/core/epoch-annotation.js';
 import { findRamenCondition, isDrpcIdle } from '../../../api/placement/control.js';
 import { recordedPlanOf } from '../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
+import { findPrimaryOutage, readPlacementWaits } from '../../../api/placement/waits.js';
 import type { CommandContext } from '../core/context.js';
 import { oneLine } from '../core/render/text.js';
-import { findPrimaryOutage } from './situation.js';
-
-/** Precedes the advice in a message. */
-export const FIX = '. To fix: ';
 
 /** Returns sentences about what to do, with the commands in them. */
 export function suggestNextSteps({ formatCommand }: CommandContext, control: DRPlacementControl): string[] {
@@ -19,7 +16,11 @@ export function suggestNextSteps({ formatCommand }: CommandContext, control: DRP
     ];
   if (stuck?.status === 'True') return [rewriteCommands(oneLine(stuck.message ?? ''), formatCommand)];
   const progressing = findRamenCondition(control, 'Progressing');
-  const isAdvised = progressing?.reason === 'Paused' || progressing?.message?.includes(FIX) === true;
+  const isAdvised =
+    progressing?.reason === 'Paused' ||
+    readPlacementWaits(control).some(
+      ({ reason }) => reason !== 'WaitingForOldHome' && reason !== 'SpecRefused',
+    );
   if (isAdvised && control.status?.progression !== 'TestingFailover')
     return [rewriteCommands(oneLine(progressing?.message ?? ''), formatCommand)];
   const down = findPrimaryOutage(control)?.cluster;

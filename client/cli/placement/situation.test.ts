@@ -1,18 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { describeUnavailable } from '../../../api/placement/control.js';
 import { RAMEN_ANNOTATIONS } from '../../../api/placement/names.js';
 import { describeSituation } from '../../../api/placement/situation.js';
 import type { DRPlacementControl, DrpcStatus } from '../../../api/placement/types.js';
-import { listSituationFields } from './situation.js';
+import { listSituationFacts } from './situation.js';
 
-const now = Date.parse('2026-01-01T10:05:00Z');
 const onEast = (status: DrpcStatus) =>
   ({
     metadata: { name: 'shop', annotations: { [RAMEN_ANNOTATIONS.lastCluster]: 'east' } },
     status,
   }) as DRPlacementControl;
 const fieldsOf = (status: DrpcStatus, isMetro = false) =>
-  Object.fromEntries(listSituationFields(onEast(status), { now, isMetro }));
+  Object.fromEntries(listSituationFacts(onEast(status), isMetro).map(({ label, value }) => [label, value]));
 
 describe('with the primary cluster down [P10.7]', () => {
   const idle: DrpcStatus = {
@@ -23,7 +21,7 @@ describe('with the primary cluster down [P10.7]', () => {
         type: 'Protected',
         status: 'Unknown',
         reason: 'Unknown',
-        message: describeUnavailable('east'),
+        message: 'east is unavailable',
         lastTransitionTime: '2026-01-01T10:00:00Z',
       },
     ],
@@ -32,7 +30,7 @@ describe('with the primary cluster down [P10.7]', () => {
   it('an idle application shows since when, and what a failover loses', () => {
     expect(fieldsOf(idle)).toEqual({
       Now: 'The application is placed on east, which does not respond',
-      'Down since': expect.stringContaining('5m'),
+      'Down since': '2026-01-01T10:00:00Z',
       'At risk': 'A failover loses the writes after 2026-01-01T09:59:00Z',
     });
   });

@@ -1,26 +1,21 @@
+import type { ViewStep } from '../../../api/core/view-model.js';
+import { joinParts } from '../../../api/core/view-parts.js';
+import { listRunSteps } from '../../../api/plan/view/steps.js';
+import type { StepNode } from '../core/render/steps.js';
+import { formatStepTime, nestSteps } from '../core/render/steps.js';
 import { elapsed } from '../core/render/time.js';
 import type { Condition } from '../../../api/core/schema.js';
-import type {
-  ActionStatus,
-  DRPlanExecution,
-  StageStatus,
-  WorkflowExecutionStatus,
-} from '../../../api/plan/types.js';
+import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import { withoutRepeats } from '../core/render/repeats.js';
-import {
-  actionMessages,
-  formatBriefNote,
-  formatOutcomeNote,
-  formatItemNote,
-} from './render/execution-tree.js';
-import { workflowLabel } from '../../../api/plan/progress.js';
+import { actionMessages, formatOutcomeNote } from './render/execution-tree.js';
 
 /** A user-visible change in a run. */
 export interface Transition {
   /** When it happened, in RFC 3339. If the status has no timestamp, the time it was observed. */
   time: string;
-  level: 'run' | 'stage' | 'workflow' | 'action' | 'condition';
+  /** `run`, `condition`, or the level of a step. */
+  level: string;
   /** An item path such as `drain/switch-traffic/tm-drain`, the run's name, or a condition's type. */
   path: string;
   /** The new phase, a condition's status, or `Retry` for a new attempt of a running action. */
@@ -31,10 +26,8 @@ export interface Transition {
 }
 
 /** A stage, workflow or action of a run, with its path of names. */
-export interface RunItem {
-  level: 'stage' | 'workflow' | 'action';
+interface RunItem extends StepNode {
   path: string;
-  status: StageStatus | WorkflowExecutionStatus | ActionStatus;
 }
 
 /** Conditions that only repeat the phase. */
@@ -50,11 +43,11 @@ export function transitionsBetween(
   after: DRPlanExecution,
   seenAt: string,
 ): Transition[] {
-  const earlier = new Map(listRunItemEdges(before).map(({ item }) => [item.path, item.status]));
+  const earlier = new Map(listRunItemEdges(before).map(({ item }) => [item.path, item.step]));
   const edges = listRunItemEdges(after);
   const fallbackTimes = inferItemTimes(edges, after, seenAt);
   const items = edges.flatMap(({ edge, item }, index) =>
-    edge === (isTerminalItem(item.status.phase) ? 'end' : 'start')
+    edge === (isTerminalItem(item.step.phase) ? 'end' : 'start')
       ? itemTransition(earlier.get(item.path), item, fallbackTimes[index] ?? seenAt)
       : [],
   );
@@ -75,15 +68,13 @@ function inferItemTimes(
   { status }: DRPlanExecution,
   seenAt: string,
 ): string[] {
-  const recorded = edges.map(({ edge, item }) =>
-    edge === 'start' ? item.status.startTime : item.status.completionTime,
-  );
+  const recorded = edges.map(({ edge, item }) => (edge === 'start' ? item.step.start : item.step.end));
   const lastRecorded = recorded.findLastIndex((time) => time !== undefined);
   let previous = status?.startTime;
   return edges.map(({ item }, index) => {
     previous = recorded[index] ?? previous;
     const isPast =
-      isTerminalItem(item.status.phase) && (isTerminalExecution(status?.phase) || index < lastRecorded);
+      isTerminalItem(item.step.phase) && (isTerminalExecution(status?.phase) || index < lastRecorded);
     return (isPast ? previous : undefined) ?? status?.completionTime ?? seenAt;
   });
 }
@@ -121,31 +112,23 @@ function runEnd(before: DRPlanExecution | undefined, after: DRPlanExecution, see
   ];
 }
 
-function itemTransition(earlier: RunItem['status'] | undefined, item: RunItem, seenAt: string): Transition[] {
-  const { status, level, path } = item;
-  if (status.phase === 'Pending') return [];
-  if (status.phase !== earlier?.phase) {
-    const ended = isTerminalItem(status.phase);
-    return [
-      {
-        time: (ended ? status.completionTime : status.startTime) ?? seenAt,
-        level,
-        path,
-        phase: status.phase,
-        ...(ended && status.startTime !== undefined && { duration: elapsed(status, Date.parse(seenAt)) }),
-        note: formatBriefNote(status),
-      },
-    ];
+function itemTransition(
+  earlier: ViewStep | undefined,
+  { step, path, note }: RunItem,
+  seenAt: string,
+): Transition[] {
+  const { level, phase, start, end, retries, message } = step;
+  if (phase === 'Pending') return [];
+  if (phase !== earlier?.phase) {
+    const ended = isTerminalItem(phase);
+    const duration = ended && start !== undefined ? formatStepTime(step, Date.parse(seenAt)) : undefined;
+    return [{ time: (ended ? end : start) ?? seenAt, level, path, phase, duration, note }];
   }
-  if (level !== 'action' || status.phase !== 'Running') return [];
-  const [now, then] = [status as ActionStatus, earlier as ActionStatus];
-  if ((now.retryCount ?? 0) > (then.retryCount ?? 0)) {
-    return [{ time: seenAt, level, path, phase: 'Retry', note: formatItemNote(now) }];
-  }
-  if (now.message !== undefined && now.message !== then.message) {
-    return [{ time: seenAt, level, path, phase: 'Running', note: formatItemNote(now) }];
-  }
-  return [];
+  if (level !== 'action' || phase !== 'Running') return [];
+  if (retries > earlier.retries) return [{ time: seenAt, level, path, phase: 'Retry', note }];
+  return message === undefined || message === earlier.message
+    ? []
+    : [{ time: seenAt, level, path, phase, note }];
 }
 
 function conditionTransitions(
@@ -184,26 +167,25 @@ export interface RunItemEdge {
  * Traverses a run's tree and returns each item twice, with its children between its start and its end. Skipped children
  * of a skipped item are omitted as redundant.
  */
-export function listRunItemEdges(execution: DRPlanExecution | undefined): RunItemEdge[] {
-  return (execution?.status?.stageStatuses ?? []).flatMap((stage) => {
-    const workflows = stage.workflowExecutions ?? [];
-    const names = disambiguateNames(workflows.map(workflowLabel));
-    const children = workflows.flatMap((workflow, index) => {
-      const path = `${stage.name}/${names[index]}`;
-      const actions = (workflow.actionStatuses ?? []).flatMap((action) =>
-        wrapChildren({ level: 'action', path: `${path}/${action.name}`, status: action }, []),
-      );
-      return wrapChildren({ level: 'workflow', path, status: workflow }, actions);
-    });
-    return wrapChildren({ level: 'stage', path: stage.name, status: stage }, children);
+export const listRunItemEdges = (execution: DRPlanExecution | undefined): RunItemEdge[] =>
+  listEdges(nestSteps(listRunSteps(execution?.status ?? {})), '');
+
+function listEdges(nodes: readonly StepNode[], parent: string): RunItemEdge[] {
+  const names = disambiguateNames(nodes.map(({ step }) => step.name));
+  return nodes.flatMap((node, index) => {
+    const path = joinParts('/', parent, names[index]);
+    return wrapChildren(
+      { ...node, path },
+      node.step.level === 'action' ? [] : listEdges(node.children, path),
+    );
   });
 }
 
 function wrapChildren(item: RunItem, children: RunItemEdge[]): RunItemEdge[] {
-  const isSkipped = item.status.phase === 'Skipped';
+  const isSkipped = item.step.phase === 'Skipped';
   return [
     { edge: 'start', item },
-    ...children.filter((child) => !isSkipped || child.item.status.phase !== 'Skipped'),
+    ...children.filter((child) => !isSkipped || child.item.step.phase !== 'Skipped'),
     { edge: 'end', item },
   ];
 }

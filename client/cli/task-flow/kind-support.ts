@@ -1,7 +1,7 @@
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import { defineKindSupport, type Subject } from '../core/kind-support.js';
 import { age } from '../core/render/time.js';
-import { formatFlowCells, listFlowSteps } from './describe.js';
+import { formatFlowCells, suggestForFlow } from './describe.js';
 
 const toTarget = ({ kind, object }: Subject<FlowObject>): string => `${kind.word}/${object.metadata.name}`;
 
@@ -14,8 +14,8 @@ export const FLOW_SUPPORT = defineKindSupport<FlowObject & { kind: string }>({
       age(object.metadata.creationTimestamp, now),
     ],
   },
-  describe: async (subject) =>
-    (await import('./work/describe.js')).describeFlowObject(subject, toTarget(subject)),
-  suggest: (subject) => listFlowSteps(subject.object.status ?? {}, toTarget(subject)),
+  loadDetails: async (subject) =>
+    (await import('./work/describe.js')).loadFlowDetails(subject, toTarget(subject)),
+  suggest: (subject) => suggestForFlow(subject.object.status ?? {}, toTarget(subject)),
   watch: async (subject, flags) => (await import('./work/watch.js')).watchFlow(subject, flags),
 });

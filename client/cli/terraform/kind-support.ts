@@ -4,7 +4,8 @@ import { defineKindSupport, type KindSupport } from '../core/kind-support.js';
 
 const SUPPORT: Partial<Record<string, KindSupport>> = {
   TerraformRun: defineKindSupport<TerraformRun>({
-    describe: async (subject, flags) => (await import('./work/describe.js')).printTfRun(subject, flags),
+    loadDetails: async (subject, _, flags) =>
+      (await import('./work/describe.js')).loadTfRunDetails(subject, flags),
     suggest: async (subject) => (await import('./next-steps.js')).suggestForTfRun(subject),
     async watch({ context, cluster, object }, { output, untilEnd }) {
       const { name, uid } = object.metadata;
@@ -18,7 +19,7 @@ const SUPPORT: Partial<Record<string, KindSupport>> = {
     },
   }),
   Workspace: defineKindSupport<Workspace>({
-    describe: async (subject) => (await import('./work/describe.js')).printWorkspace(subject),
+    loadDetails: async (subject) => (await import('./work/describe.js')).loadWorkspaceDetails(subject),
     suggest: async ({ object }, view) => (await import('./next-steps.js')).suggestForWorkspace(object, view),
   }),
 };

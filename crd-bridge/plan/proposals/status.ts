@@ -8,6 +8,7 @@ import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/t
 import { proposalTimeoutMs } from '../../../api/plan/validate/proposal.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
+import { withWaitRecords } from '../steering/projection.js';
 
 const APPROVED = 'Approved';
 /** The full text stays in `status.approval`. */
@@ -104,5 +105,5 @@ function withApprovedCondition(
     ...update,
     ...(observedGeneration !== undefined && { observedGeneration }),
   };
-  return { ...status, conditions: setCondition(status.conditions, condition, now) };
+  return withWaitRecords({ ...status, conditions: setCondition(status.conditions, condition, now) });
 }

@@ -5,28 +5,19 @@
 import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { formatElapsed, closeStage, summarizeStages, workflowLabel } from '../../../api/plan/progress.js';
-import type {
-  ActionStatus,
-  DRPlanExecutionStatus,
-  StageStatus,
-  WorkflowExecutionStatus,
-} from '../../../api/plan/types.js';
+import { listWaitingWorkflows } from '../../../api/plan/steering/targets.js';
+import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type {
-  FinishUpdate,
-  MirrorUpdate,
-  StageUpdate,
-  WorkflowChange,
-} from '../../../workflows/plan/contract-updates.js';
+import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract-updates.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import { closeProposal } from '../proposals/status.js';
-import { closeInterruptedStage } from './interrupted-stage.js';
+import { mergeStages } from './merge-stages.js';
 import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';
 import { fitStatus } from './size-guard.js';
 import { REASONS_CLEARED_BY_UPDATE } from './stall.js';
-import { buildStopUnconfirmedCondition, listUnconfirmedLocations } from './stop-unconfirmed.js';
+import { withUnconfirmedStops, listUnconfirmedLocations } from './stop-unconfirmed.js';
 import { countDrillCoverage } from '../../../api/plan/drill/fenced.js';
 import { withDrillResult } from '../drill/result.js';
 import { withInterventions, withWaitingState } from '../steering/projection.js';
@@ -147,7 +138,7 @@ interface Ending {
  * In a terminal status, every item has ended, the counters add up, and all timestamps and conditions are set (S5.22).
  */
 function endedStatus(
-  { waitingFor: _, holdUntil: __, unreachable: ___, ...status }: DRPlanExecutionStatus,
+  { waitingFor: _, holdUntil: __, unreachable: ___, waits: ____, ...status }: DRPlanExecutionStatus,
   ending: Ending,
 ): DRPlanExecutionStatus {
   const { phase, reason, message, completionTime } = ending;
@@ -233,21 +224,21 @@ function applyProgress(
     ...(update.preflight !== undefined && { preflight: update.preflight }),
     ...(status.drillCoverage !== undefined && { drillCoverage: countDrillCoverage(stageStatuses) }),
   };
-  const unconfirmed = buildStopUnconfirmedCondition(next, stageStatuses);
-  const withUnconfirmed = unconfirmed === undefined ? next : withConditions(next, [unconfirmed], now);
-  return mirrorConditions(withUnconfirmed, update, now);
+  return mirrorConditions(withUnconfirmedStops(next, stageStatuses, now), update, now, status.stageStatuses);
 }
 
 function mirrorConditions(
   status: DRPlanExecutionStatus,
   update: MirrorUpdate,
   now: string,
+  stagesBefore: readonly StageStatus[] = [],
 ): DRPlanExecutionStatus {
   const progressing = findCondition(status.conditions, 'Progressing');
-  if (update.paused !== undefined) {
-    const message = `stage "${update.paused.stage}" is waiting for a decision (retry, skip or abort): ${update.paused.message}`;
+  const showPause = (stage: string, cause = ''): DRPlanExecutionStatus => {
+    const message = `stage "${stage}" is waiting for a decision (retry, skip or abort): ${cause}`;
     return withConditions(status, [{ type: 'Progressing', status: 'False', reason: 'Paused', message }], now);
-  }
+  };
+  if (update.paused !== undefined) return showPause(update.paused.stage, update.paused.message);
   if (update.cancelRequest !== undefined && progressing?.reason !== 'Cancelling') {
     const message = update.message ?? 'cancelling';
     return withConditions(
@@ -256,75 +247,16 @@ function mirrorConditions(
       now,
     );
   }
-  // A stage that sends an update is no longer waiting for a worker, nor for a user if it was the paused stage. The
-  // paused stage is recognized by the `stage "NAME" ` prefix of the stored message.
-  const source = update.from === 'run' ? undefined : status.stageStatuses?.[update.from]?.name;
-  const resumed =
-    (progressing?.reason === 'Paused' &&
-      source !== undefined &&
-      progressing.message.startsWith(`stage "${source}" `)) ||
-    REASONS_CLEARED_BY_UPDATE.has(progressing?.reason ?? '');
-  if (!resumed) return status;
+  if (progressing?.reason === 'Paused' && update.from !== 'run') {
+    const [other] = listWaitingWorkflows(status.stageStatuses ?? []);
+    const hasResumed = listWaitingWorkflows(stagesBefore.slice(update.from, update.from + 1)).length > 0;
+    if (other !== undefined) return hasResumed ? showPause(other.stage, other.failed[0]?.message) : status;
+  } else if (!REASONS_CLEARED_BY_UPDATE.has(progressing?.reason ?? '')) return status;
   return withConditions(
     status,
     [{ type: 'Progressing', status: 'True', reason: 'Running', message: 'the run is progressing' }],
     now,
   );
-}
-
-/** @returns undefined when no stage changes */
-function mergeStages(
-  known: readonly StageStatus[],
-  update: Pick<MirrorUpdate, 'from' | 'sequence' | 'stages'>,
-  now: string,
-): StageStatus[] | undefined {
-  let merged: StageStatus[] | undefined;
-  for (const entry of update.stages) {
-    const current = (merged ?? known)[entry.index];
-    const next = mergeStage(current, entry, update, now);
-    if (next === undefined) continue;
-    merged ??= [...known];
-    merged[entry.index] = next;
-  }
-  return merged;
-}
-
-function mergeStage(
-  known: StageStatus | undefined,
-  entry: StageUpdate,
-  source: Pick<MirrorUpdate, 'from' | 'sequence'>,
-  now: string,
-): StageStatus | undefined {
-  if (known !== undefined && isTerminalItem(known.phase)) return undefined;
-  const own = source.from === entry.index;
-  const sequence = known?.sequence ?? 0;
-  if (own && source.sequence <= sequence) return undefined;
-  // For a stage in progress, the run's report is older than the stage's own.
-  if (!own && sequence > 0 && !isTerminalItem(entry.status.phase)) return undefined;
-  const numbered = own ? source.sequence : sequence;
-  const merged = mergeStageDetails(known, entry, now);
-  return { ...merged, ...(numbered > 0 && { sequence: numbered }) };
-}
-
-function mergeStageDetails(known: StageStatus | undefined, entry: StageUpdate, now: string): StageStatus {
-  if (entry.interrupted === true) return closeInterruptedStage(known, entry, now);
-  const workflows = known?.workflowExecutions;
-  if (entry.told === true) return { ...entry.status, ...(workflows && { workflowExecutions: workflows }) };
-  if (entry.changes === undefined) return entry.status;
-  return { ...entry.status, workflowExecutions: withChanges(workflows ?? [], entry.changes) };
-}
-
-function withChanges(
-  known: readonly WorkflowExecutionStatus[],
-  changes: readonly WorkflowChange[],
-): WorkflowExecutionStatus[] {
-  const workflows = [...known];
-  for (const change of changes) {
-    const actionStatuses = [...(workflows[change.index]?.actionStatuses ?? [])];
-    for (const action of change.actions) actionStatuses[action.index] = action.status;
-    workflows[change.index] = { ...change.status, actionStatuses };
-  }
-  return workflows;
 }
 
 /**
@@ -366,8 +298,6 @@ export function applyFinish(
     },
   );
   const conditions: Omit<ConditionUpdate, 'observedGeneration'>[] = [];
-  const unconfirmed = buildStopUnconfirmedCondition(ended, stages, update.rolledBack?.stopUnconfirmed);
-  if (unconfirmed !== undefined) conditions.push(unconfirmed);
   if (revert) conditions.push(buildFullyRevertedCondition(update, listUnconfirmedLocations(stages), stages));
   if (update.rolledBack !== undefined) {
     const { complete, message } = update.rolledBack;
@@ -379,7 +309,12 @@ export function applyFinish(
     });
   }
   const concluded = withConditions(
-    withAbandonedActions(ended, update.run),
+    withUnconfirmedStops(
+      withAbandonedActions(ended, update.run),
+      stages,
+      update.completionTime,
+      update.rolledBack?.stopUnconfirmed,
+    ),
     conditions,
     update.completionTime,
   );

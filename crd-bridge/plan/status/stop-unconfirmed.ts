@@ -3,68 +3,64 @@
  * be running (S3.27, S3.41).
  */
 import type { Condition } from '../../../api/core/schema.js';
+import { parseUnconfirmedStops } from '../../../api/plan/legacy.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 
 /** The condition type, and the reason of its Event. */
 export const STOP_UNCONFIRMED = 'StopUnconfirmed';
 
 /**
- * Builds the condition from a run's actions, or returns undefined if there is nothing new to report. Once set, the
- * condition stays: a cluster being reachable again does not prove that the workload has stopped.
+ * Adds the locations that a run's actions name to the list and its condition. Both stay: a cluster being reachable again
+ * does not prove that the workload has stopped.
  *
  * @param alsoIn clusters in which a rollback within the run could not confirm the stop. No action status lists them.
  */
-export function buildStopUnconfirmedCondition(
+export function withUnconfirmedStops(
   status: DRPlanExecutionStatus,
   stages: readonly StageStatus[],
+  now: string,
   alsoIn: readonly string[] = [],
-): Omit<ConditionUpdate, 'observedGeneration'> | undefined {
-  const known = findCondition(status.conditions, STOP_UNCONFIRMED);
-  const where = new Map<string, string>();
-  for (const stage of stages) {
-    for (const workflow of stage.workflowExecutions ?? []) {
-      for (const { name, outputs } of workflow.actionStatuses ?? []) {
-        for (const cluster of outputs?.stopUnconfirmed ?? []) {
-          if (!where.has(cluster)) where.set(cluster, `action "${name}" in stage "${stage.name}"`);
-        }
-      }
-    }
-  }
-  for (const cluster of alsoIn) if (!where.has(cluster)) where.set(cluster, 'the rollback');
-  const fresh = [...where].filter(([cluster]) => !isNamed(known, cluster));
-  if (fresh.length === 0) return undefined;
-  const texts = fresh.map(([cluster, by]) => `"${cluster}" (removed by ${by})`);
-  const before = known?.message.slice(PREFIX.length, -SUFFIX.length);
-  return {
+): DRPlanExecutionStatus {
+  const known =
+    status.stopUnconfirmed ?? parseUnconfirmedStops(findCondition(status.conditions, STOP_UNCONFIRMED));
+  const stops = new Map(known.map((stop) => [stop.location, stop]));
+  for (const stop of [...listStops(stages), ...alsoIn.map((location) => ({ location, by: 'the rollback' }))])
+    if (!stops.has(stop.location)) stops.set(stop.location, stop);
+  if (stops.size === known.length) return status;
+  const stopUnconfirmed = [...stops.values()];
+  const arePods = stopUnconfirmed.slice(known.length).every(({ location }) => IS_POD.test(location));
+  const where = stopUnconfirmed.map(({ location, by }) => `"${location}" (removed by ${by})`).join(', ');
+  const condition: ConditionUpdate = {
     type: STOP_UNCONFIRMED,
     status: 'True',
-    reason: fresh.every(([location]) => IS_POD.test(location)) ? 'PodsDidNotEnd' : 'ClusterDidNotConfirm',
-    message: `${PREFIX}${[...(before === undefined ? [] : [before]), ...texts].join(', ')}${SUFFIX}`,
+    reason: arePods ? 'PodsDidNotEnd' : 'ClusterDidNotConfirm',
+    message: `what was removed may still run in ${where}; make sure that it is stopped there before anything else takes its place`,
+    observedGeneration: status.observedGeneration,
   };
+  return { ...status, stopUnconfirmed, conditions: setCondition(status.conditions, condition, now) };
 }
+
+const listStops = (stages: readonly StageStatus[]): { location: string; by: string }[] =>
+  stages.flatMap(({ name: stage, workflowExecutions = [] }) =>
+    workflowExecutions
+      .flatMap(({ actionStatuses = [] }) => actionStatuses)
+      .flatMap(({ name, outputs }) =>
+        (outputs?.stopUnconfirmed ?? []).map((location) => ({
+          location,
+          by: `action "${name}" in stage "${stage}"`,
+        })),
+      ),
+  );
 
 /** Lists the distinct locations in which actions could not confirm a stop. */
 export const listUnconfirmedLocations = (stages: readonly StageStatus[]): string[] => [
-  ...new Set(
-    stages.flatMap(({ workflowExecutions = [] }) =>
-      workflowExecutions.flatMap(({ actionStatuses = [] }) =>
-        actionStatuses.flatMap(({ outputs }) => outputs?.stopUnconfirmed ?? []),
-      ),
-    ),
-  ),
+  ...new Set(listStops(stages).map(({ location }) => location)),
 ];
 
 /** Matches a location that is a Job's pod, or a Job whose pods the action is not allowed to read. */
 const IS_POD = /^(pod|Job) /;
-// Do not change these two strings: stored messages, including those of earlier releases, are sliced by their lengths.
-const PREFIX = 'what was removed may still run in ';
-const SUFFIX = '; make sure that it is stopped there before anything else takes its place';
-
-const isNamed = (condition: Condition | undefined, cluster: string): boolean =>
-  condition?.message.includes(`"${cluster}"`) === true;
-
 /** Returns the condition if it is new or has changed between the two statuses. */
 export function findChangedStopUnconfirmed(
   before: DRPlanExecutionStatus | undefined,

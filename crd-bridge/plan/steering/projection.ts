@@ -1,8 +1,10 @@
 /** Projects the results of requests, and what a run waits for, onto an execution's status. */
+import { toWaitRecords } from '../../../api/core/view-parts.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import { MAX_INTERVENTIONS } from '../../../api/plan/schema/steering.js';
 import { deriveWaitingFor, findActivePause } from '../../../api/plan/steering/waiting.js';
 import type { DRPlanExecutionStatus, Intervention } from '../../../api/plan/types.js';
+import { listRunWaits } from '../../../api/plan/view/waits.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { EventNote } from '../../core/events.js';
 
@@ -27,7 +29,7 @@ const OWN_REASONS: ReadonlySet<string | undefined> = new Set(['PausedByUser', 'H
 export function withWaitingState(given: DRPlanExecutionStatus, now: string): DRPlanExecutionStatus {
   const { waitingFor: _, ...rest } = given;
   const waitingFor = deriveWaitingFor(given);
-  const status = { ...rest, ...(waitingFor !== undefined && { waitingFor }) };
+  const status = withWaitRecords({ ...rest, ...(waitingFor !== undefined && { waitingFor }) });
   const { reason } = findCondition(status.conditions, 'Progressing') ?? {};
   const wait = describeWait(status);
   // Any other reason, such as a waiting failure or a missing worker, is more urgent.
@@ -39,6 +41,12 @@ export function withWaitingState(given: DRPlanExecutionStatus, now: string): DRP
     ...(observedGeneration !== undefined && { observedGeneration }),
   };
   return { ...status, conditions: setCondition(status.conditions, condition, now) };
+}
+
+export function withWaitRecords({ waits: _, ...status }: DRPlanExecutionStatus): DRPlanExecutionStatus {
+  return status.waitingFor === undefined
+    ? status
+    : { ...status, waits: toWaitRecords(listRunWaits({ status })) };
 }
 
 function describeWait(

@@ -9,7 +9,7 @@ import type { QueueRank } from '../../core/queue.js';
 import { requestDeliveries, requestIds } from '../../core/requests.js';
 import { prepareTfRunStart } from '../start/prepare.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { withFailingActivity } from '../status/failing-activity.js';
+import { withFailingActivity } from '../status/waits.js';
 import { toConditionReason } from '../status/merge-run.js';
 import { settleOrphanedRun } from '../status/settle-orphaned-run.js';
 import { signalWorkspace } from '../status/signal-workspace.js';

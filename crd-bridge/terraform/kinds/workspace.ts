@@ -18,13 +18,12 @@ import {
 } from '../../../workflows/terraform/contract.js';
 import type { WorkspaceDesired } from '../../../workflows/terraform/contract.js';
 import type { TfWorkspaceUpdate } from '../../../workflows/terraform/contract-updates.js';
-import { setCondition } from '../../core/conditions.js';
 import type { EntityProjection } from '../../core/entity-mirror.js';
 import type { EntityKind } from '../../core/entity.js';
 import { refOf } from '../../core/object-ref.js';
 import { requestDeliveries, requestIds } from '../../core/requests.js';
 import type { RequestRules } from '../../core/requests.js';
-import { withFailingActivity } from '../status/failing-activity.js';
+import { withFailingActivity, withWaits } from '../status/waits.js';
 import type { IacDeps, IacSettings } from '../types.js';
 
 /** The manual requests that a workspace accepts. */
@@ -117,7 +116,7 @@ export function createWorkspaceKind(
     },
     async held(workspace, reason, message) {
       await writer.status(caches.workspaces, refOf(workspace), ({ status, metadata }) =>
-        withProgressing(status, { reason, message, generation: metadata.generation, now: deps.now() }),
+        withWaits(status ?? {}, [{ reason, message }], { generation: metadata.generation, now: deps.now() }),
       );
     },
   };
@@ -155,23 +154,5 @@ export function mergeWorkspaceStatus(
     ...(observedGeneration !== undefined && { observedGeneration }),
   };
   if (waiting === undefined) return next;
-  if (waiting === null)
-    return withProgressing(next, { ...at, reason: 'Idle', message: '', isProgressing: true }) ?? next;
-  const message = `${waiting.message} (since ${waiting.since})`;
-  return withProgressing(next, { ...at, reason: waiting.reason, message }) ?? next;
-}
-
-/** Returns undefined if the condition is already up to date. */
-function withProgressing(
-  status: WorkspaceStatus | undefined,
-  of: { reason: string; message: string; generation: number | undefined; now: Date; isProgressing?: true },
-): WorkspaceStatus | undefined {
-  const { reason, message, generation, now, isProgressing } = of;
-  const known = status?.conditions?.find(({ type }) => type === 'Progressing');
-  if (known?.reason === reason && known.message === message) return undefined;
-  const condition = {
-    ...({ type: 'Progressing', status: isProgressing ? 'True' : 'False', reason, message } as const),
-    ...(generation !== undefined && { observedGeneration: generation }),
-  };
-  return { ...status, conditions: setCondition(status?.conditions, condition, now.toISOString()) };
+  return withWaits(next, waiting === null ? [] : [waiting], at) ?? next;
 }

@@ -7,9 +7,11 @@ import {
   RUN_PHASES,
   RUN_STAGES,
 } from '../../../api/terraform/schema/run.js';
+import { describeTfWaits } from '../../../api/terraform/waits.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
 import { setCondition } from '../../core/conditions.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
+import { toStoredWait } from './waits.js';
 
 /** The maximum length of each list in a run's status. */
 const MAX = {
@@ -53,6 +55,7 @@ function progressFieldsOf({ progress }: TfRunUpdate): Partial<TerraformRunStatus
   if (progress === undefined) return {};
   const { phase, stage, reason, message, startTime, completionTime, partial, host, engineVersion } = progress;
   return {
+    waits: progress.waiting && [toStoredWait({ ...progress.waiting, step: stage })],
     ...(isPhase(phase) && { phase }),
     ...(isStage(stage) && { stage }),
     ...(reason !== undefined && { reason }),
@@ -169,7 +172,7 @@ function buildConditions(
     } else if (waiting === undefined) {
       set('Progressing', 'True', toConditionReason(stage), message);
     } else {
-      set('Progressing', 'False', waiting.reason, `${waiting.message} (since ${waiting.since})`);
+      set('Progressing', 'False', waiting.reason, describeTfWaits(status.waits ?? []));
     }
     setApprovedCondition({ phase, stage, reason, status, set });
   }

@@ -2,15 +2,14 @@
  * Run status that the bridge writes itself: wait reasons, and the final status of a run whose workflow cannot write it.
  */
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { ObjectRef } from '../../core/object-ref.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { mergeTfRunStatus } from './merge-run.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerminalRunPhase } from '../../../api/terraform/run-ends.js';
+import { withWaits } from './waits.js';
 
 type WriteDeps = Pick<IacDeps, 'caches' | 'events' | 'now' | 'writer'>;
 
@@ -29,18 +28,9 @@ export async function markTfRunWaiting(
 ): Promise<void> {
   await deps.writer.status(deps.caches.runs, refOf(run), ({ status, metadata }) => {
     if (isTerminalRunPhase(status?.phase)) return undefined;
-    const known = findCondition(status?.conditions, 'Progressing');
-    if (known?.reason === reason && known.message === message) return undefined;
-    const condition = {
-      ...({ type: 'Progressing', status: 'False', reason, message } as const),
-      ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
-    };
-    return {
-      ...status,
-      phase: status?.phase ?? 'pending',
-      stage: status?.stage ?? 'pending',
-      conditions: setCondition(status?.conditions, condition, deps.now().toISOString()),
-    } satisfies TerraformRunStatus;
+    const { phase = 'pending', stage = 'pending' } = status ?? {};
+    const at = { now: deps.now(), generation: metadata.generation };
+    return withWaits({ ...status, phase, stage }, [{ reason, step: stage, message }], at);
   });
 }
 

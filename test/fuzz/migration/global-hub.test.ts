@@ -4,7 +4,6 @@ import { explainMigration } from '../../../api/migration/explain.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import type { MigrationMessage, StageFindings } from '../../../api/migration/messages.js';
 import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
-import { renderMigrationExplanation } from '../../../client/cli/migration/render.js';
 import { mergeMigrationStatus } from '../../../crd-bridge/migration/status.js';
 import { IMPORT_CONTROLLER } from '../../../local/hubs/simulator/hub-controllers.js';
 import { createBroker } from './broker.js';
@@ -25,7 +24,9 @@ const toMigration = (outcome: EpochOutcome) => ({
   status: mergeMigrationStatus(undefined, outcome, ''),
 });
 const explain = (outcome: EpochOutcome): string =>
-  renderMigrationExplanation(toMigration(outcome), outcome.clusters).join('\n');
+  explainMigration(toMigration(outcome))
+    .map(({ condition, reason, message, next }) => `${condition}, ${reason}: ${message} ${next}`)
+    .join('\n');
 
 it('shows the cause of an error whose key is not a cluster, and lists no cluster for it [M9.13]', async () => {
   const world = await createInMemoryHubs({ a: {} });

@@ -1,4 +1,6 @@
-import { padTo, visibleWidth } from './text.js';
+import type { ViewTable } from '../../../../api/core/view-model.js';
+import { withoutRepeats } from './repeats.js';
+import { padTo, visibleWidth, oneLine } from './text.js';
 
 /** Renders a table without borders, with two spaces between columns, so that it is easy to read and to parse. */
 export function renderTextTable(header: readonly string[], rows: readonly (readonly string[])[]): string[] {
@@ -16,3 +18,18 @@ export const columnWidths = (header: readonly string[], rows: readonly (readonly
   header.map((title, column) =>
     rows.reduce((most, row) => Math.max(most, visibleWidth(row[column] ?? '')), visibleWidth(title)),
   );
+
+/** Messages are long, so they come last, and without the object's own. */
+export function renderViewTable({ columns, rows, note }: ViewTable, message = ''): string[] {
+  const at = columns.indexOf('Message');
+  const arrange = (cells: readonly string[]): string[] =>
+    (at < 0 ? cells : [...cells.toSpliced(at, 1), withoutRepeats(cells[at] ?? '', [message])]).map(oneLine);
+  const lines = renderTextTable(
+    arrange(columns).map((title) => title.toUpperCase()),
+    rows.map(({ cells }) => arrange(cells)),
+  );
+  return [
+    ...lines.slice(rows.length === 0 || columns.length === 0 ? 1 : 0),
+    ...(note === undefined ? [] : [oneLine(note)]),
+  ];
+}

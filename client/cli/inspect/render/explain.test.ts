@@ -14,7 +14,7 @@ import {
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
 import { buildExecutionView } from '../../../../api/plan/view-model.js';
 import { createStyle } from '../../core/render/style.js';
-import { describeExecution } from '../../plan/render/describe-execution.js';
+import { describeExecution } from '../../testing/describe.js';
 import { explainView } from './explain.js';
 import { findReason } from '../../../../api/plan/reasons.js';
 import { listNextSteps } from '../../plan/next-steps.js';
@@ -110,7 +110,7 @@ describe('drover explain', () => {
 
   it('keeps terminal codes and long text harmless, as describe does [O9.2]', () => {
     const text = explain(hostileRun(), 80);
-    expect(text + describeExecution(hostileRun(), options).join('\n')).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
+    expect(text + describeExecution(hostileRun()).join('\n')).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
     expect(text).toContain('<script>alert(1)</script>');
     expect(text.length).toBeLessThan(10_000);
   });
@@ -120,6 +120,7 @@ it('drover describe shows the wait, the drill, the findings and one audit trail 
   const run = recoveredRun();
   run.status = {
     ...run.status,
+    phase: 'Running',
     waitingFor: 'Hold',
     holdUntil: at(600),
     drillCoverage: { ran: 7, dryRun: 1, skipped: 0 },
@@ -133,12 +134,12 @@ it('drover describe shows the wait, the drill, the findings and one audit trail 
       findings: [{ at: '3/0/0', action: 'scale-up', level: 'Problem', reason: 'Forbidden', message: 'no' }],
     },
   };
-  expect(describeExecution(run, options).map((line) => line.trim().replace(/ +/g, ' '))).toEqual(
+  expect(describeExecution(run).map((line) => line.trim().replace(/ +/g, ' '))).toEqual(
     expect.arrayContaining([
-      'Waiting for: Hold',
+      expect.stringMatching(/^Waiting: Hold: /),
       'Drill coverage: 7 ran, 1 checked by dry run, 0 skipped',
       `Clean-up: starts at ${at(600)}`,
-      'Problem at 3/0/0 (scale-up): Forbidden: no',
+      'Action "scale-up" would fail: Forbidden: no',
       `${at(40)} approver: approve "site A is down" -> Applied`,
       `${at(229)} operator: retry 1/0 endpoint=db-2 "wrong endpoint" -> Applied`,
       `${at(300)} third (not verified): cancel -> Applied: via Signal`,

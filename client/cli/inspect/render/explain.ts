@@ -76,7 +76,14 @@ export function explainView(explanation: Explanation, options: ExplainOptions): 
       style,
     ),
     // Commands are never wrapped, so that they can be copied. Notes can contain commands.
-    (next.notes ?? []).map(oneLine),
+    (next.notes ?? [])
+      .filter(
+        (note) =>
+          !view.problems
+            .slice(0, maxItems)
+            .some(({ message }) => message !== note && plain(message).endsWith(note)),
+      )
+      .map(oneLine),
     fieldLines([...commands, ['Details', formatCommand(details)]], style),
   ];
   return paragraphs

@@ -1,14 +1,18 @@
+import { toConditionTables, readConditions } from '../../../../api/core/conditions-view.js';
+import { toFacts } from '../../../../api/core/view-model.js';
 import { CHANGE_CAUSE } from '../../core/change-cause.js';
 import type { CommandContext } from '../../core/context.js';
-import type { Subject } from '../../core/kind-support.js';
+import type { Subject, KindDetails } from '../../core/kind-support.js';
 import { withoutManagedFields } from '../../core/output.js';
-import { describeGenericObject } from '../../core/printer-columns.js';
+import { formatPrinterCell } from '../../core/printer-columns.js';
 import { fieldLines } from '../../core/render/fields.js';
 import { oneLine } from '../../core/render/text.js';
 import { printMatches } from '../print-matches.js';
+import { describeView } from '../render/describe.js';
 import type { InspectFlags, InspectRequest } from '../request.js';
 import type { Selection } from '../selection.js';
 import type { KindSource } from '../source.js';
+import { buildObjectView } from '../view.js';
 
 /** `describe`. */
 export const describeSelection = (
@@ -24,12 +28,13 @@ export const describeSelection = (
 
 async function printDetails(subject: Subject, source: KindSource, flags: InspectFlags): Promise<void> {
   const { context, kind, object } = subject;
-  const { out, outStyle: style } = context.terminal;
-  if (source.support.describe !== undefined) await source.support.describe(subject, flags);
-  else {
-    const described = { word: kind.word, columns: await source.loadColumns() };
-    for (const line of describeGenericObject(described, object, { style, now: context.now() })) out(line);
-  }
+  const { out, outStyle: style, width } = context.terminal;
+  const { support } = source;
+  const view = buildObjectView(kind, object, await support.loadViewOptions?.(subject));
+  const details = await (support.loadDetails?.(subject, view, flags) ?? readColumns(subject, source));
+  const options = { style, width, now: context.now(), formatCommand: context.formatCommand };
+  for (const line of describeView({ word: kind.word, metadata: object.metadata, view, details }, options))
+    out(line);
   const { labels = {}, annotations = {} } = object.metadata;
   const labelText = Object.entries(labels)
     .map(([name, value]) => `${name}=${value}`)
@@ -43,3 +48,10 @@ async function printDetails(subject: Subject, source: KindSource, flags: Inspect
   );
   if (footer.length > 0) for (const line of ['', ...footer]) out(line);
 }
+
+const readColumns = async ({ context, object }: Subject, source: KindSource): Promise<KindDetails> => ({
+  facts: (await source.loadColumns())
+    .filter(({ jsonPath }) => !['.metadata.creationTimestamp', '.status.phase'].includes(jsonPath))
+    .flatMap((column) => toFacts({ [column.name]: formatPrinterCell(column, object, context.now()) })),
+  tables: toConditionTables(readConditions(object.status)),
+});

@@ -1,5 +1,6 @@
 import { GROUP } from '../../../../api/core/group.js';
 import { findReason } from '../../../../api/plan/reasons.js';
+import type { ViewOptions } from '../../../../api/view-models.js';
 import type { CommandContext } from '../../core/context.js';
 import type { Subject } from '../../core/kind-support.js';
 import { toKindArgument, typeOfKind } from '../../core/kind-words.js';
@@ -22,12 +23,13 @@ export const explainSelection = (
     async print(subject, source) {
       const { terminal, now, formatCommand } = subject.context;
       const options = { style: terminal.outStyle, width: terminal.width, now: now(), formatCommand };
-      const lines =
-        (await source.support.explain?.(subject)) ??
-        explainView(await buildExplanation(subject, source), {
+      const lines = explainView(
+        await buildExplanation(subject, source, await source.support.loadViewOptions?.(subject)),
+        {
           ...options,
           isComplete: request.flags.output === 'wide',
-        });
+        },
+      );
       terminal.out(lines.join('\n'));
     },
   });
@@ -35,10 +37,11 @@ export const explainSelection = (
 async function buildExplanation(
   subject: Subject,
   { support, spansNamespaces }: KindSource,
+  options?: ViewOptions,
 ): Promise<Explanation> {
   const { kind, object } = subject;
   const { name, namespace } = object.metadata;
-  const view = buildObjectView(kind, object);
+  const view = buildObjectView(kind, object, options);
   return {
     word: kind.word,
     name: spansNamespaces ? `${namespace}/${name}` : name,
@@ -65,7 +68,7 @@ function toValue({ context, kind, object }: Subject, explanation: Explanation): 
     message,
     ...advise(reason),
     problems: problems.map((problem) => ({ ...problem, ...advise(problem.reason) })),
-    waits,
+    waits: waits.map(({ subjects: _, requests: __, ...wait }) => wait),
     clock,
     facts,
     links,

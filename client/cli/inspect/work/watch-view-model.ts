@@ -1,4 +1,5 @@
 import type { ViewModel } from '../../../../api/core/view-model.js';
+import { joinParts } from '../../../../api/core/view-parts.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { followObject } from '../../../shared/follow.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -47,15 +48,15 @@ export async function watchViewModel(
   return limit.reportStop();
 }
 
-const joinParts = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(': ');
-
 /** Maps each topic of a view to its current state. */
 function summarizeView(title: string, view: ViewModel): Map<string, string> {
   return new Map([
-    [title, joinParts(view.phase, view.reason, view.message)],
+    [title, joinParts(': ', view.phase, view.reason, view.message)],
     ...view.facts.map(({ label, value }) => [label, value] as const),
     ...view.links.map(({ label, name }) => [label, name] as const),
-    ...view.problems.map(({ subject, reason, message }) => [joinParts(subject, reason), message] as const),
+    ...view.problems.map(
+      ({ subject, reason, message }) => [joinParts(': ', subject, reason), message] as const,
+    ),
     ...view.waits.map(({ kind, message }) => [`Waiting (${kind})`, message] as const),
   ]);
 }
@@ -63,6 +64,6 @@ function summarizeView(title: string, view: ViewModel): Map<string, string> {
 const listChanges = (before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): string[] => [
   ...[...after]
     .filter(([topic, state]) => before.get(topic) !== state)
-    .map(([topic, state]) => joinParts(topic, state)),
+    .map(([topic, state]) => joinParts(': ', topic, state)),
   ...[...before.keys()].filter((topic) => !after.has(topic)).map((topic) => `${topic}: cleared`),
 ];

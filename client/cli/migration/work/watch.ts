@@ -67,7 +67,7 @@ async function pollMigration(
       printIfChanged('server', 'the API server is not responding; still watching');
     });
     if (migration === undefined) continue;
-    for (const { stage, state, message } of summarizeMigrationStages(migration))
+    for (const { stage, state, message = '' } of summarizeMigrationStages(migration))
       printIfChanged(stage, `${stage.padEnd(13)} ${printable(state).padEnd(8)} ${printable(message)}`);
     const phase = migration.status?.phase;
     if (

@@ -1,24 +1,24 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startPlacementProgressPrinter } from './lines.js';
 
-it('prints the last observed state only for a long wait, and prints each line once [P10.4]', () => {
+it('prints the later messages of a step only if it takes long, and prints each line once [P10.4]', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const printed: string[] = [];
   const lines = startPlacementProgressPrinter((text) => void printed.push(text), Date.now);
-  lines.show('R4: waiting; last seen: syncing');
+  lines.show('R4', 'R4: waiting; last seen: syncing');
   vi.advanceTimersByTime(4000);
-  lines.show('R5: waiting; last seen: state Primary');
+  lines.show('R5', 'R5: waiting; last seen: state Primary');
   vi.advanceTimersByTime(4000);
-  lines.show('R5: waiting; last seen: claim data is in use');
+  lines.show('R5', 'R5: waiting; last seen: claim data is in use');
   vi.advanceTimersByTime(60_000);
-  lines.show('VolumesInUse: R5: waiting; last seen: claim data is in use', (text) => `! ${text}`);
+  lines.show('R5', 'VolumesInUse: R5: waiting; last seen: claim data is in use', (text) => `! ${text}`);
   vi.advanceTimersByTime(60_000);
   lines.stop();
   expect(printed).toEqual([
-    'R4: waiting',
-    'R5: waiting',
-    '  last seen: claim data is in use',
+    'R4: waiting; last seen: syncing',
+    'R5: waiting; last seen: state Primary',
+    'R5: waiting; last seen: claim data is in use',
     '! VolumesInUse: R5: waiting; last seen: claim data is in use',
   ]);
 });

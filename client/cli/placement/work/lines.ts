@@ -1,13 +1,12 @@
-/** Output of `placement watch`. Prints each step and wait once, plus the last observed state if a wait goes on. */
+/** Output of `placement watch`. Prints each step once, and its later messages only if it takes long. */
 
-/** Waits up to this long are normal, so the last observed state would only be noise. */
+/** Steps up to this long are normal, so their messages would only be noise. */
 const QUIET_MS = 5000;
-const SEEN = '; last seen: ';
 
 /** Receives a placement's status messages as they arrive. */
 export interface PlacementProgressPrinter {
-  /** @param warn if set, the whole message is printed immediately in this style */
-  show(message: string, warn?: (text: string) => string): void;
+  /** @param warn if set, the message is printed immediately in this style */
+  show(step: string, message: string, warn?: (text: string) => string): void;
   stop(): void;
 }
 
@@ -17,21 +16,18 @@ export function startPlacementProgressPrinter(
   now: () => number,
 ): PlacementProgressPrinter {
   const shown = new Set<string>();
-  let current = { what: '', seen: '', since: 0 };
-  const once = (key: string, text: string): void => {
-    if (!shown.has(key)) print(text);
-    shown.add(key);
+  let current: { step: string; message: string; since: number } | undefined;
+  const once = (message: string, text = message): void => {
+    if (!shown.has(message)) print(text);
+    shown.add(message);
   };
   const timer = setInterval(() => {
-    const { what, seen, since } = current;
-    if (seen !== '' && now() - since >= QUIET_MS) once(`${what}${SEEN}${seen}`, `  last seen: ${seen}`);
+    if (current !== undefined && now() - current.since >= QUIET_MS) once(current.message);
   }, 1000);
   return {
-    show(message, warn) {
-      const [what = '', ...seen] = message.split(SEEN);
-      const since = what === current.what ? current.since : now();
-      current = { what, seen: warn === undefined ? seen.join(SEEN) : '', since };
-      once(what, warn?.(message) ?? what);
+    show(step, message, warn) {
+      if (step !== current?.step || warn !== undefined) once(message, warn?.(message));
+      current = { step, message, since: step === current?.step ? current.since : now() };
     },
     stop: () => clearInterval(timer),
   };

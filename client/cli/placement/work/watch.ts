@@ -1,6 +1,7 @@
 import { findRamenCondition, primaryClusterOf } from '../../../../api/placement/control.js';
 import { moveOf, moveStateOf } from '../../../../api/placement/move.js';
 import { DRPC } from '../../../../api/placement/names.js';
+import { REQUEST_GATES } from '../../../../api/placement/steps.js';
 import type { DRPlacementControl } from '../../../../api/placement/types.js';
 import { withOutputAsNotes, type CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -51,9 +52,10 @@ export async function watchLoadedDrpc(
         continue;
       }
       const { object } = event;
+      const step = findRamenCondition(object, 'Progressing')?.reason ?? '';
       const state = moveStateOf(object, move, until);
       if (state.kind === 'failed' && state.reason === 'WaitForUser' && untilEnd) {
-        lines.show(oneLine(state.message), style.warn);
+        lines.show(step, oneLine(state.message), style.warn);
         continue;
       }
       if (state.kind === 'failed') {
@@ -67,8 +69,8 @@ export async function watchLoadedDrpc(
         print(`${style.sign('Succeeded')} ${key.name} ${oneLine(where)}: ${formatDrpcPhase(object)}`);
         return await end(object, EXIT.ok);
       }
-      const isGate = ['F1', 'R1'].includes(findRamenCondition(object, 'Progressing')?.reason ?? '');
-      lines.show(oneLine(state.message), state.isStuck || isGate ? style.warn : undefined);
+      const isGate = Object.values<string>(REQUEST_GATES).includes(step);
+      lines.show(step, oneLine(state.message), state.isStuck || isGate ? style.warn : undefined);
     }
   } finally {
     lines.stop();

@@ -1,8 +1,8 @@
 import { isTerminalExecution, isTerminalItem } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { actionMessages, formatBriefNote, formatOutcomeNote } from '../render/execution-tree.js';
+import { formatStepTime } from '../../core/render/steps.js';
+import { actionMessages, formatOutcomeNote } from '../render/execution-tree.js';
 import { withoutRepeats } from '../../core/render/repeats.js';
-import { elapsed } from '../../core/render/time.js';
 import { listRunItemEdges } from '../transitions.js';
 import type { LogEntry } from './entry.js';
 
@@ -19,16 +19,14 @@ export function statusEntries(execution: DRPlanExecution): LogEntry[] {
   add(metadata.creationTimestamp, metadata.name, `created (${spec.operationType} of plan ${spec.planRef})`);
   add(status.startTime, metadata.name, 'Running');
   for (const { edge, item } of listRunItemEdges(execution)) {
-    const { path, status: state } = item;
+    const { path, step, note } = item;
     if (edge === 'start') {
-      add(state.startTime, path, 'Running');
-    } else if (isTerminalItem(state.phase)) {
-      const took =
-        state.startTime !== undefined && state.completionTime !== undefined ? elapsed(state, 0) : '';
-      const head = took === '' ? state.phase : `${state.phase} in ${took}`;
-      const note = formatBriefNote(state);
-      const time = state.completionTime ?? state.startTime ?? status.completionTime;
-      add(time, path, note === '' ? head : `${head}: ${note}`, state.phase);
+      add(step.start, path, 'Running');
+    } else if (isTerminalItem(step.phase)) {
+      const took = step.start !== undefined && step.end !== undefined ? formatStepTime(step, 0) : '';
+      const head = took === '' ? step.phase : `${step.phase} in ${took}`;
+      const time = step.end ?? step.start ?? status.completionTime;
+      add(time, path, note === '' ? head : `${head}: ${note}`, step.phase);
     }
   }
   if (status.cancelRequest !== undefined) {

@@ -1,7 +1,6 @@
-import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { Condition } from '../../../../api/core/schema.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { listRunWaits, type RunWait } from '../../../../api/plan/view/waits.js';
+import { listRunWaits } from '../../../../api/plan/view/waits.js';
 
 export { findConditionsNeedingAttention } from '../../../../api/plan/view/conditions.js';
 
@@ -10,13 +9,10 @@ export function describeCondition({ type, status, reason, message }: Condition):
   return `${type}=${status} ${[reason, message].filter((part) => part !== '').join(': ')}`.trim();
 }
 
-const HINTS: Record<RunWait['kind'], readonly [purpose: string, command: string, others: string]> = {
-  Proposal: ['an approver must run', 'approve', ' (or reject)'],
-  Approval: ['an approver must run', 'approve', ' (or reject)'],
-  Failure: ['to continue', 'retry', ' (or skip, or abort)'],
-  Pause: ['to continue', 'resume', ''],
-  Nested: ['to see which one', 'explain', ''],
-  Hold: ['to clean up now', 'clean-up', ''],
+const PURPOSES: Partial<Record<string, string>> = {
+  approve: 'an approver must run',
+  explain: 'to see which one',
+  'clean-up': 'to clean up now',
 };
 
 /** Returns the command that continues a run that is waiting for a user, if it is waiting. */
@@ -24,14 +20,10 @@ export function pauseHint(
   execution: DRPlanExecution,
   formatCommand: (command: string) => string,
 ): string | undefined {
-  const { metadata, status } = execution;
-  if (isTerminalExecution(status?.phase)) return undefined;
-  const kinds = listRunWaits(execution).map(({ kind }) => kind);
-  const isPaused = status?.conditions?.some(
-    ({ type, status: is, reason }) => type === 'Progressing' && is === 'False' && reason === 'Paused',
-  );
-  const kind = kinds.includes('Approval') ? 'Approval' : isPaused === true ? 'Failure' : kinds[0];
-  if (kind === undefined) return undefined;
-  const [purpose, command, others] = HINTS[kind];
-  return `${purpose}: ${formatCommand(`${command} ${metadata.name}`)}${others}`;
+  const waits = listRunWaits(execution);
+  const wait = waits.find(({ kind }) => kind === 'Approval') ?? waits[0];
+  if (wait === undefined) return undefined;
+  const [request = 'explain', ...others] = wait.requests ?? [];
+  const command = formatCommand(`${request} ${execution.metadata.name}`);
+  return `${PURPOSES[request] ?? 'to continue'}: ${command}${others.length === 0 ? '' : ` (or ${others.join(', or ')})`}`;
 }

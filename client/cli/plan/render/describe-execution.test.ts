@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../../api/core/schema.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { describeExecution } from '../../testing/describe.js';
 import { transitionsBetween } from '../transitions.js';
-import { describeExecution } from './describe-execution.js';
 import { outcomeLines } from './outcome.js';
 import { createStyle } from '../../core/render/style.js';
 
@@ -69,9 +69,9 @@ const count = (lines: readonly string[]): number => lines.join('\n').split(WHY).
 
 describe('a failure message', () => {
   it('appears in a description only for the run and for the action', () => {
-    const lines = describeExecution(failed('Unknown'), { style, now: 0, width: undefined });
+    const lines = describeExecution(failed('Unknown'));
     expect(count(lines)).toBe(2);
-    expect(lines).toContain('  Progressing=False StageFailed');
+    expect(lines.join('\n')).toMatch(/Progressing +False +StageFailed/);
   });
 
   it('appears once in the watch output, and once in its summary', () => {

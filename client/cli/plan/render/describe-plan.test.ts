@@ -1,6 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import { buildConditionsView } from '../../../../api/core/conditions-view.js';
 import type { DRPlan, DRPlanStatus, DRWorkflow } from '../../../../api/plan/types.js';
-import { describePlan, describeWorkflow } from './describe-plan.js';
+import {
+  buildPlanDetails,
+  buildPolicyDetails,
+  buildWorkflowDetails,
+} from '../../../../api/plan/view/plan-details.js';
+import { buildPlanView } from '../../../../api/plan/view/plan.js';
+import { describeObject } from '../../testing/describe.js';
 import { PLAN_TABLES } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
 
@@ -17,7 +24,12 @@ const plan = (status: DRPlanStatus): DRPlan => ({
 });
 
 const described = (status: DRPlanStatus): string =>
-  describePlan(plan(status), () => undefined, { style, now: NOW, width: undefined }).join('\n');
+  describeObject(
+    plan(status),
+    buildPlanView(plan(status)),
+    buildPlanDetails(plan(status), () => undefined),
+    NOW,
+  ).join('\n');
 
 function cellsOf(status: DRPlanStatus): Record<string, string | undefined> {
   const { header } = PLAN_TABLES.DRPlan;
@@ -71,7 +83,25 @@ it('hides the password in a stored URL', () => {
     spec: { actions: [{ name: 'a', type: 'HTTP', http: { url } }] },
   });
   const shown = (url: string): string =>
-    describeWorkflow(of(url), { style, now: 0, width: undefined }).join('\n');
+    describeObject(of(url), buildConditionsView(of(url)), buildWorkflowDetails(of(url))).join('\n');
   expect(shown('http://admin:canary@host.example/x')).toContain('GET http://[hidden]@host.example/x');
   expect(shown('http://host.example/a@b')).toContain('GET http://host.example/a@b');
+});
+
+it('describes which namespaces a policy applies to, and what it allows', () => {
+  const kinds = [{ apiGroups: ['', 'apps'], kinds: ['ConfigMap', 'Deployment'], operations: ['Patch'] }];
+  const policy = {
+    metadata: { name: 'shops' },
+    spec: { namespaces: ['shop-*'], hosts: ['gslb.example.com'], allow: ['RBAC'], kinds },
+  };
+  const lines = describeObject(policy, buildConditionsView(policy), buildPolicyDetails(policy));
+  expect(lines.map((line) => line.replaceAll(/ +/g, ' ').trim())).toEqual(
+    expect.arrayContaining([
+      'For plans in: shop-*',
+      'Accounts: any that the author and the requester may use',
+      'Hosts: gslb.example.com',
+      'Allows: RBAC',
+      'Patch on ConfigMap, Deployment of core, apps',
+    ]),
+  );
 });

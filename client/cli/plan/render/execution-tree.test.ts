@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { StageStatus } from '../../../../api/plan/types.js';
-import { compactTree, executionTree, formatItemNote } from './execution-tree.js';
+import { formatStepNote } from '../../core/render/steps.js';
+import { compactTree, executionTree } from './execution-tree.js';
 import type { TreeNode } from '../../core/render/tree.js';
 
 const NOW = Date.parse('2026-01-01T00:01:00Z');
@@ -51,13 +52,13 @@ describe('the tree of a run', () => {
   });
 
   it('shows failure and skip reasons, messages and retries', () => {
-    expect(formatItemNote({ phase: 'Failed', reason: 'Timeout', message: 'after 5m', retryCount: 1 })).toBe(
+    expect(formatStepNote({ phase: 'Failed', reason: 'Timeout', message: 'after 5m', retries: 1 })).toBe(
       'Timeout: after 5m (1 retry)',
     );
-    expect(
-      formatItemNote({ phase: 'Succeeded', reason: 'Odd', message: 'answered 200', retryCount: 0 }),
-    ).toBe('answered 200');
-    expect(formatItemNote({ phase: 'Skipped', reason: 'WhenFalse' })).toBe('WhenFalse');
+    expect(formatStepNote({ phase: 'Succeeded', reason: 'Odd', message: 'answered 200', retries: 0 })).toBe(
+      'answered 200',
+    );
+    expect(formatStepNote({ phase: 'Skipped', reason: 'WhenFalse' })).toBe('WhenFalse');
   });
 });
 

@@ -1,88 +1,11 @@
-import type { ActionStatus, StageStatus, WorkflowExecutionStatus } from '../../../../api/plan/types.js';
+import type { StageStatus } from '../../../../api/plan/types.js';
 import { isTerminalItem } from '../../../../api/core/phase.js';
-import { withoutRepeats } from '../../core/render/repeats.js';
-import { elapsed } from '../../core/render/time.js';
+import { listDetailedSteps } from '../../../../api/plan/view/run-details.js';
+import { stepTree } from '../../core/render/steps.js';
 import type { TreeNode } from '../../core/render/tree.js';
-import { workflowLabel } from '../../../../api/plan/progress.js';
-import { cutText } from '../../../../api/core/text.js';
 
-/** Builds a run's tree of stages, workflows and actions. */
-export function executionTree(stages: readonly StageStatus[], now: number): TreeNode[] {
-  return stages.map((stage) => ({
-    phase: stage.phase,
-    label: stage.name,
-    kind: stage.parallel === true ? 'parallel' : '',
-    time: elapsed(stage, now),
-    note: formatBriefNote(stage),
-    children: (stage.workflowExecutions ?? []).map((workflow) => workflowNode(workflow, now)),
-  }));
-}
-
-function workflowNode(workflow: WorkflowExecutionStatus, now: number): TreeNode {
-  return {
-    phase: workflow.phase,
-    label: workflowLabel(workflow),
-    kind: '',
-    time: elapsed(workflow, now),
-    note: formatBriefNote(workflow),
-    children: (workflow.actionStatuses ?? []).map((action) => actionNode(action, now)),
-  };
-}
-
-function actionNode(action: ActionStatus, now: number): TreeNode {
-  return {
-    phase: action.phase,
-    label: action.name,
-    kind: action.type ?? '',
-    time: elapsed(action, now),
-    note: [formatItemNote(action), formatValues(action)].filter((part) => part !== '').join('; '),
-    children: (action.clusterStatuses ?? []).map((cluster) => ({
-      phase: cluster.phase,
-      label: cluster.cluster,
-      kind: '',
-      time: elapsed(cluster, now),
-      note: formatItemNote(cluster),
-      children: [],
-    })),
-  };
-}
-
-const SHOWN_VALUE_CHARACTERS = 80;
-
-/** Formats an action's declared outputs. `-o yaml` has long ones whole. */
-function formatValues({ outputs }: ActionStatus): string {
-  const values = Object.entries(outputs?.values ?? {}).map(
-    ([name, value]) => `${name}=${cutText(JSON.stringify(value), SHOWN_VALUE_CHARACTERS, '…')}`,
-  );
-  return values.length === 0 ? '' : `outputs: ${values.join(' ')}`;
-}
-
-/** Formats an item's reason, message and retry count on one line. */
-export function formatItemNote(item: {
-  phase: string;
-  reason?: string;
-  message?: string;
-  retryCount?: number;
-}): string {
-  const reason = item.phase === 'Failed' || item.phase === 'Skipped' ? item.reason : undefined;
-  const text = [reason, item.message].filter((part) => part !== undefined && part !== '').join(': ');
-  const retries = item.retryCount ?? 0;
-  const suffix = retries > 0 ? `(${retries} ${retries === 1 ? 'retry' : 'retries'})` : '';
-  return [text, suffix].filter((part) => part !== '').join(' ');
-}
-
-/** Formats the note of a stage or workflow, omitting text that its actions already show. */
-export const formatBriefNote = (item: StageStatus | WorkflowExecutionStatus | ActionStatus): string => {
-  const { message } = item;
-  const brief = message === undefined ? undefined : withoutRepeats(message, messagesBelow(item));
-  return formatItemNote({ ...item, ...(brief !== undefined && { message: brief }) });
-};
-
-function messagesBelow(item: StageStatus | WorkflowExecutionStatus | ActionStatus): string[] {
-  if ('workflowExecutions' in item) return actionMessages([item]);
-  if ('actionStatuses' in item) return (item.actionStatuses ?? []).map(({ message }) => message ?? '');
-  return [];
-}
+export const executionTree = (stageStatuses: StageStatus[], now: number): TreeNode[] =>
+  stepTree(listDetailedSteps({ stageStatuses }), now);
 
 export const actionMessages = (stages: readonly StageStatus[]): string[] =>
   stages.flatMap(({ workflowExecutions = [] }) =>

@@ -1,12 +1,12 @@
 import { hasEffects } from '../../../../api/plan/undo/effects.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { listRunItemEdges } from '../transitions.js';
 import { findConditionsNeedingAttention, describeCondition } from './attention.js';
-import { actionMessages, formatOutcomeNote, formatItemNote } from './execution-tree.js';
+import { actionMessages, formatOutcomeNote } from './execution-tree.js';
 import type { Style } from '../../core/render/style.js';
 import { withoutRepeats } from '../../core/render/repeats.js';
 import { oneLine } from '../../core/render/text.js';
 import { elapsed } from '../../core/render/time.js';
-import { workflowLabel } from '../../../../api/plan/progress.js';
 
 /** Renders a run's result, its failed actions and the suggested next commands. */
 export function outcomeLines(
@@ -55,15 +55,7 @@ export function outcomeLines(
   return [...lines, ...next.map((line) => style.dim(`  ${line}`))];
 }
 
-function failedActions(execution: DRPlanExecution): { path: string; note: string }[] {
-  return (execution.status?.stageStatuses ?? []).flatMap((stage) =>
-    (stage.workflowExecutions ?? []).flatMap((workflow) =>
-      (workflow.actionStatuses ?? [])
-        .filter((action) => action.phase === 'Failed')
-        .map((action) => ({
-          path: `${stage.name}/${workflowLabel(workflow)}/${action.name}`,
-          note: formatItemNote(action),
-        })),
-    ),
+const failedActions = (execution: DRPlanExecution): { path: string; note: string }[] =>
+  listRunItemEdges(execution).flatMap(({ edge, item }) =>
+    edge === 'end' && item.step.level === 'action' && item.step.phase === 'Failed' ? item : [],
   );
-}

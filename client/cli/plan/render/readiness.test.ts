@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlan } from '../../../../api/plan/types.js';
+import { buildRunDetails } from '../../../../api/plan/view/run-details.js';
 import { createStyle } from '../../core/render/style.js';
-import { describeCriticalPath } from './objectives.js';
 import { describeReadiness } from './readiness.js';
 
 const style = createStyle({ color: false, unicode: true });
@@ -52,8 +52,10 @@ describe('the critical path in the terminal [O6.4]', () => {
       startTime: TIME,
       duration: `${i}s`,
     }));
-    const [, title, , ...rows] = describeCriticalPath({ criticalPath }, style);
-    expect(title).toBe('Critical path (10 longest):');
-    expect(rows.map((row) => row.split(/\s+/).at(-1))).toEqual(criticalPath.slice(2).map(({ name }) => name));
+    const { title, rows } = buildRunDetails({ spec: {}, status: { objectives: { criticalPath } } }).tables.at(
+      -1,
+    );
+    expect(title).toBe('Critical path (10 longest)');
+    expect(rows.map((row) => row.cells.at(-1))).toEqual(criticalPath.slice(2).map(({ name }) => name));
   });
 });

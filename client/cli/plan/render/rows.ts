@@ -1,7 +1,7 @@
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
+import { findLastFinishedExecution } from '../../../../api/plan/view/plan-history.js';
 import type { PlanKind, PlanObjects } from '../resources.js';
-import { findLastFinishedExecution } from './last-finished.js';
 import { summarizeReadinessProblem } from './readiness.js';
 import { progressCell } from '../../../../api/plan/view/progress.js';
 import type { KindTable } from '../../core/kind-support.js';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { summarizeStages } from '../../../../api/plan/progress.js';
 import type { DRPlanExecution, StageStatus } from '../../../../api/plan/types.js';
-import { describeExecution } from './describe-execution.js';
+import { describeExecution } from '../../testing/describe.js';
 import { headline } from './live.js';
 import { PLAN_TABLES } from './rows.js';
 import { createStyle } from '../../core/render/style.js';
@@ -42,9 +42,7 @@ function renderProgress(of: DRPlanExecution): {
   return {
     cell: table.row(of, { style, now: 0 })[table.header.indexOf('PROGRESS')],
     head: headline(of, 0, style),
-    line: describeExecution(of, { style, now: 0, width: undefined }).find((line) =>
-      line.startsWith('Progress:'),
-    ),
+    line: describeExecution(of).find((line) => line.startsWith('Progress:')),
   };
 }
 

@@ -1,64 +1,45 @@
 import { errorMessage } from '../../../../api/core/errors.js';
+import type { ViewDetails } from '../../../../api/core/view-model.js';
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';
+import {
+  buildPlanDetails,
+  buildWorkflowDetails,
+  buildPolicyDetails,
+  type WorkflowLookup,
+} from '../../../../api/plan/view/plan-details.js';
+import { buildRunDetails } from '../../../../api/plan/view/run-details.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
-import { type DescribeOptions, describeExecution } from '../render/describe-execution.js';
-import { describePlan, describeWorkflow } from '../render/describe-plan.js';
 import { keyFor } from '../resources.js';
 import type { PlanKind, PlanObjects } from '../resources.js';
-import { describePolicy } from '../render/describe-policy.js';
 import { openTemporal, workflowIdOf } from '../temporal.js';
 import { resolveTemporalTarget } from '../../core/temporal.js';
 import type { Subject } from '../../core/kind-support.js';
 
-/** Prints a plan, an execution, a workflow or a policy. */
-export async function describePlanObject({
+export async function loadPlanDetails({
   context,
   cluster,
   object,
-}: Subject<PlanObjects[PlanKind]>): Promise<void> {
-  for (const line of await describeObject(context, cluster, object)) context.terminal.out(line);
-}
-
-async function describeObject(
-  context: CommandContext,
-  cluster: ClusterConnection,
-  object: PlanObjects[PlanKind],
-): Promise<string[]> {
-  const options: DescribeOptions = {
-    style: context.terminal.outStyle,
-    now: context.now(),
-    width: context.terminal.width,
-  };
+}: Subject<PlanObjects[PlanKind]>): Promise<ViewDetails> {
   switch (object.kind as PlanKind) {
-    case 'DRPlanExecution': {
-      const execution = object as DRPlanExecution;
-      const temporalUi = cluster.local?.endpoints.temporalUi ?? undefined;
-      const temporalState = await describeTemporalState(context, cluster, execution);
-      return describeExecution(execution, {
-        ...options,
-        ...(temporalUi !== undefined && { temporalUi }),
-        ...(temporalState !== undefined && { temporalState }),
+    case 'DRPlanExecution':
+      return buildRunDetails(object as DRPlanExecution, {
+        webUi: cluster.local?.endpoints.temporalUi ?? undefined,
+        state: await describeTemporalState(context, cluster, object as DRPlanExecution),
       });
-    }
-    case 'DRPlan': {
-      const plan = object as DRPlan;
-      return describePlan(plan, await workflowLookup(cluster.kube, plan), options);
-    }
+    case 'DRPlan':
+      return buildPlanDetails(object as DRPlan, await workflowLookup(cluster.kube, object as DRPlan));
     case 'DRWorkflow':
-      return describeWorkflow(object as DRWorkflow, options);
+      return buildWorkflowDetails(object as DRWorkflow);
     case 'DRPolicy':
-      return describePolicy(object as DRPolicy, options);
+      return buildPolicyDetails(object as DRPolicy);
   }
 }
 
-async function workflowLookup(
-  kube: KubeClient,
-  plan: DRPlan,
-): Promise<(reference: { name: string; namespace?: string }) => DRWorkflow | undefined> {
+async function workflowLookup(kube: KubeClient, plan: DRPlan): Promise<WorkflowLookup> {
   const namespacedName = (reference: { name: string; namespace?: string }): string =>
     `${reference.namespace ?? plan.metadata.namespace ?? 'default'}/${reference.name}`;
   const keys = new Set(

@@ -1,6 +1,7 @@
 import { isAccountName } from '../../../../api/core/service-account.js';
 import type { Mode } from '../../../../api/plan/order/hooks.js';
 import type { DRPlan, DRPlanExecutionSpec, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
+import { describeFence } from '../../../../api/plan/view/facts.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
@@ -20,7 +21,6 @@ import { findUnusedParams } from '../../../../api/plan/unused-params.js';
 import { formatPreflightFindings, formatPreflightSummary } from './preflight.js';
 import { parsePlanArgument } from '../name-argument.js';
 import { drillSpecOf } from '../../../../api/plan/drill/fenced.js';
-import { describeFence } from '../render/fence.js';
 import { listWorkflowReferences } from '../../../../api/plan/workflow-references.js';
 
 /** Options of `drover run`. */

@@ -4,22 +4,21 @@ import { STATE_QUERY } from '../../../../workflows/task-flow/contract.js';
 import type { FlowReport } from '../../../../workflows/task-flow/contract.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import { openClusterTemporal } from '../../core/temporal.js';
-import { describeFlow } from '../describe.js';
 import type { CommandContext } from '../../core/context.js';
-import type { Subject } from '../../core/kind-support.js';
+import type { Subject, KindDetails } from '../../core/kind-support.js';
+import { buildFlowDetails } from '../describe.js';
 
 const QUERY_MS = 3000;
 
-/** Shows the state that the workflow reports or, if it cannot be queried, the object's status. */
-export async function describeFlowObject(
+/** Reads the state that the workflow reports or, if it cannot be queried, the object's status. */
+export async function loadFlowDetails(
   { context, cluster, object }: Subject<FlowObject>,
   target: string,
-): Promise<void> {
-  const { terminal, formatCommand } = context;
+): Promise<KindDetails> {
+  const { terminal } = context;
   const report = await queryWorkflow(context, cluster, object).catch(() => undefined);
   if (report === undefined) terminal.note("cannot query the workflow; showing the object's status instead");
-  const layout = { target, formatCommand, style: terminal.outStyle, now: cluster.kube.now() };
-  terminal.out(describeFlow(report ?? object.status ?? {}, layout).join('\n'));
+  return buildFlowDetails(object.status ?? {}, report, target);
 }
 
 async function queryWorkflow(

@@ -1,14 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { createStyle } from '../../core/render/style.js';
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
+import { buildTerraformRunView, buildWorkspaceView } from '../../../../api/terraform/view-model.js';
+import { describeObject } from '../../testing/describe.js';
+import { buildTfRunDetails, buildWorkspaceDetails } from '../details.js';
 import { conditionIs, DIGEST, runOf, workspaceOf } from '../testing/objects.js';
-import { describeTfRun } from './describe-run.js';
-import { describeWorkspace } from './describe-workspace.js';
 
-const how = {
-  style: createStyle({ color: false, unicode: true }),
-  now: Date.parse('2026-11-30T11:00:00Z'),
-  formatCommand: (command: string) => `drover ${command} -n shop`,
-};
+const NOW = Date.parse('2026-11-30T11:00:00Z');
+const describeTfRun = (run: TerraformRun, workspace?: Workspace) =>
+  describeObject(run, buildTerraformRunView(run), buildTfRunDetails(run, workspace), NOW);
+const describeWorkspace = (workspace: Workspace, runs: TerraformRun[]) =>
+  describeObject(workspace, buildWorkspaceView(workspace), buildWorkspaceDetails(workspace, runs, NOW), NOW);
 
 const planned = {
   phase: 'apply_pending',
@@ -47,21 +49,20 @@ describe('describing a run that is waiting for approval', () => {
       answers: [{ user: 'carol', at: '2026-11-30T10:30:00Z', answer: 'approve', comment: 'fine' }],
     }),
     workspaceOf({}, { approval }),
-    how,
   ).join('\n');
 
   it('shows the counts, the digest, the required approvers, the deadline and the approvals so far', () => {
-    expect(lines).toMatch(/Plan: +2 to create, 0 to change, 1 to destroy/);
-    expect(lines).toMatch(/Digest: +0123456789ab \(0123456789abcdef/);
+    expect(lines).toMatch(/Changes: +2 to create, 0 to change, 1 to destroy/);
+    expect(lines).toMatch(/Plan digest: +0123456789ab \(0123456789abcdef/);
     expect(lines).toContain('needs 2 of: carol, group leads; excluding the requester');
-    expect(lines).toContain('the run is cancelled unless approved by 2026-12-01T10:00:00Z');
-    expect(lines).toContain('approve by carol at 2026-11-30T10:30:00Z: fine');
+    expect(lines).toContain('until 2026-12-01T10:00:00Z');
+    expect(lines).toContain('2026-11-30T10:30:00Z carol: approve apply_pending "fine"');
   });
 
   it("shows each task's result and the planned changes", () => {
-    expect(lines).toMatch(/cost-check +post_plan +mandatory +overridden +overridden by bob; too dear/);
+    expect(lines).toMatch(/cost-check +post_plan +mandatory +overridden by bob +too dear/);
     expect(lines).toMatch(/replace +terraform_data\.a\["x/);
-    expect(lines).toContain('and 3 more');
+    expect(lines).toContain('3 further changes');
   });
 
   it('suggests the next commands and strips terminal escapes from untrusted text', () => {
@@ -75,7 +76,7 @@ describe('describing a run', () => {
   it('names the commit, with its branch and message as text [T30.6]', () => {
     const commit = 'a'.repeat(40);
     const vcs = { commit, branch: 'fix', message: 'Open \u001b[2Jport 22', pullRequest: { number: 7 } };
-    expect(describeTfRun(runOf({ phase: 'success', vcs }), undefined, how).join('\n')).toContain(
+    expect(describeTfRun(runOf({ phase: 'success', vcs })).join('\n')).toContain(
       `${commit} on fix, pull request #7: Open port 22`,
     );
   });
@@ -88,21 +89,17 @@ describe('describing a run', () => {
         reason: 'EngineKilled',
         inDoubt: [{ address: 'net_vpc.a', action: 'create', id: 'vpc-1' }],
       }),
-      undefined,
-      how,
     ).join('\n');
-    expect(lines).toMatch(/Phase: +apply_unknown, applying, EngineKilled/);
-    expect(lines).toContain('create net_vpc.a, id vpc-1: may or may not have happened');
+    expect(lines).toMatch(/Phase: +apply_unknown, EngineKilled/);
+    expect(lines).toMatch(/in doubt:[^]*net_vpc.a +create +vpc-1/);
     expect(lines).toContain('drover tf get runs -w network');
   });
 
   it('shows since when the host has been silent and how to release the run', () => {
     const silent = conditionIs('Progressing', 'False', 'HostSilent', 'host h7 says nothing since 10:05');
-    const lines = describeTfRun(
-      runOf({ phase: 'running', stage: 'applying', conditions: [silent] }),
-      undefined,
-      how,
-    ).join('\n');
+    const lines = describeTfRun(runOf({ phase: 'running', stage: 'applying', conditions: [silent] })).join(
+      '\n',
+    );
     expect(lines).toMatch(/Waiting: +HostSilent: host h7 says nothing since 10:05/);
     expect(lines).toContain('drover tf release network-1');
   });
@@ -114,6 +111,7 @@ describe('describing a workspace', () => {
       workspaceOf(
         {
           state: 'waiting_apply',
+          currentRun: 'network-1',
           lock: { kind: 'run', holder: 'uid-1', since: '2026-11-30T10:00:00Z', reason: 'apply' },
           stateVersion: { serial: 7, lineage: 'l', turn: 3, resourceCount: 12 },
           drift: {
@@ -128,11 +126,10 @@ describe('describing a workspace', () => {
         { autoApply: true },
       ),
       [runOf({ ...planned, conditions: [...planned.conditions], resources: [], taskResults: [] })],
-      how,
     ).join('\n');
-    expect(lines).toMatch(/Held by: +run network-1 since 2026-11-30T10:00:00Z \(60m\): apply/);
-    expect(lines).toMatch(/Version: +serial 7, 12 resources/);
-    expect(lines).toMatch(/Drift: +1 of 12 resources differ: net_vpc\.a \(check success, 30m ago\)/);
+    expect(lines).toMatch(/held by: +run network-1: apply\nLocked since: .*60m/);
+    expect(lines).toMatch(/State: +serial 7, 12 resources/);
+    expect(lines).toMatch(/Drift: +1 of 12 resources differ[^]*30m ago[^]*net_vpc\.a/);
     expect(lines).toMatch(/network-1 +plan_and_apply +apply_pending/);
     expect(lines).toContain('drover tf approve network-1');
   });
@@ -141,9 +138,8 @@ describe('describing a workspace', () => {
     const lines = describeWorkspace(
       workspaceOf({ state: 'needs_reconcile', inDoubt: [{ address: 'net_vpc.a', action: 'delete' }] }),
       [],
-      how,
     ).join('\n');
-    expect(lines).toContain('delete net_vpc.a');
+    expect(lines).toMatch(/net_vpc.a +delete/);
     expect(lines).toContain('drover tf run network --reconcile');
     expect(lines).toContain('drover tf resolve network');
   });
@@ -158,6 +154,6 @@ describe('describing a workspace', () => {
     ],
     ['idle', { state: 'completed' }, {}, 'drover tf run network'],
   ] as const)('suggests the next command when it is %s', (_, status, spec, next) => {
-    expect(describeWorkspace(workspaceOf(status, spec), [], how).join('\n')).toContain(next);
+    expect(describeWorkspace(workspaceOf(status, spec), []).join('\n')).toContain(next);
   });
 });

@@ -1,8 +1,9 @@
 /** Formats the changes between two versions of a run, one line per change. */
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
+import { findRunObstacle } from '../../../../api/terraform/view/waits.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
-import { findTfCondition, formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
+import { formatTfRunPhase, formatPlanSummary } from '../plan-summary.js';
 import { hasTaskFailed } from '../../../../api/terraform/run-summary.js';
 
 /** Returns a line for each change, or for the whole status if there is no previous version. */
@@ -91,9 +92,7 @@ function triggerLines(before: TerraformRun | undefined, after: TerraformRun): st
     });
 }
 
-/** Describes what a run is blocked on, if it cannot continue until a user or another component acts. */
-export function formatWaitReason(run: TerraformRun): string | undefined {
-  const progressing = findTfCondition(run, 'Progressing');
-  if (progressing?.status !== 'False' || run.status?.completionTime !== undefined) return undefined;
-  return `${progressing.reason}: ${oneLine(progressing.message)}`;
+function formatWaitReason(run: TerraformRun): string | undefined {
+  const wait = findRunObstacle(run);
+  return wait && oneLine(`${wait.reason}: ${wait.message}`);
 }

@@ -1,74 +1,31 @@
-/** Determines whether a run needs user action and which commands would unblock it. */
+/** Turns the wait in a run's view model into the commands that end it. */
+import { joinParts } from '../../../../api/core/view-parts.js';
+import type { WaitRecord } from '../../../../api/core/wait.js';
+import { SHORT_DIGEST_LENGTH } from '../../../../api/terraform/run-summary.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
-import { findTfCondition, hasTfRunEnded } from '../plan-summary.js';
-import { SHORT_DIGEST_LENGTH, hasTaskFailed } from '../../../../api/terraform/run-summary.js';
+import { findRunObstacle, listTfRunWaits } from '../../../../api/terraform/view/waits.js';
 
-export interface RequiredUserAction {
-  /** A short description of why the run is waiting. */
-  what: string;
-  /** Commands that unblock the run, without the CLI's name. */
-  next: string[];
-}
-
-/** Returns undefined if the run can continue without the user or has finished. */
-export function findRequiredUserAction(run: TerraformRun): RequiredUserAction | undefined {
-  const { metadata, spec } = run;
-  const { name } = metadata;
-  const progressing = findTfCondition(run, 'Progressing');
-  if (hasTfRunEnded(run) || progressing?.status !== 'False') return undefined;
-  switch (progressing.reason) {
-    case 'ApprovalRequired':
-      return buildApprovalAction(run);
-    case 'RunTaskFailed': {
-      const task = findFailedTask(run) ?? 'TASK';
-      return {
-        what: `task ${task} did not pass`,
-        next: [`tf override ${name} ${task} --reason "why it may continue"`, `tf cancel ${name}`],
-      };
-    }
-    case 'HostSilent':
-      return {
-        what: "its engine's host is not responding",
-        next: [`tf describe ${name}`, `tf release ${name} --reason "the host is permanently gone"`],
-      };
-    case 'PodNotStarted':
-      return { what: 'its pod has not started', next: [`tf describe ${name}`, `tf cancel ${name}`] };
-    case 'Stuck':
-      return {
-        what: 'its engine was interrupted but has not stopped',
-        next: [`tf kill ${name} --reason "why"`],
-      };
-    case 'CancelNeedsInterrupt':
-      return {
-        what: 'cancellation was requested, but the apply is in progress',
-        next: [`tf cancel ${name} --interrupt`],
-      };
-    case 'Locked':
-      return { what: 'its workspace is locked', next: [`tf unlock ${spec.workspaceRef.name}`] };
-    case 'NeedsReconcile':
-      return {
-        what: 'an apply with an unknown outcome must be settled first',
-        next: [`tf describe workspace/${spec.workspaceRef.name}`],
-      };
-    default:
-      return undefined;
-  }
-}
-
-function buildApprovalAction({ metadata, status }: TerraformRun): RequiredUserAction {
+/** Returns undefined if the run can continue without the user or has finished. `next` omits the CLI's name. */
+export function findRequiredUserAction(run: TerraformRun): (WaitRecord & { next: string[] }) | undefined {
+  const wait = findRunObstacle(run);
+  if (wait?.requests === undefined) return undefined;
+  const {
+    metadata: { name },
+    spec: { workspaceRef },
+    status,
+  } = run;
+  const [task = 'TASK'] = listTfRunWaits(run)[0]?.subjects ?? [];
   const digest = status?.planDigest?.slice(0, SHORT_DIGEST_LENGTH);
-  const acks = (status?.acknowledge ?? []).map(({ word }) => word);
-  return {
-    what: 'its plan needs approval',
-    next: [
-      `tf approve ${metadata.name}${digest === undefined ? '' : ` --digest ${digest}`}${acks.length === 0 ? '' : ` --ack ${acks.join(',')}`}`,
-      `tf reject ${metadata.name} --reason "why"`,
-    ],
+  const acks = status?.acknowledge?.map(({ word }) => word).join(',');
+  const commands: Partial<Record<string, string>> = {
+    approve: joinParts(' ', `tf approve ${name}`, digest && `--digest ${digest}`, acks && `--ack ${acks}`),
+    override: `tf override ${name} ${task} --reason "why it may continue"`,
+    release: `tf release ${name} --reason "the host is permanently gone"`,
+    cancel: `tf cancel ${name}`,
+    unlock: `tf unlock ${workspaceRef.name}`,
+    resolve: `tf describe workspace/${workspaceRef.name}`,
   };
-}
-
-/** Returns the name of a mandatory task that did not pass. */
-function findFailedTask({ status }: TerraformRun): string | undefined {
-  return status?.taskResults?.find((task) => task.enforcementLevel === 'mandatory' && hasTaskFailed(task))
-    ?.name;
+  const next = wait.requests.map((request) => commands[request] ?? `tf ${request} ${name} --reason "why"`);
+  const needsDiagnosis = wait.reason === 'HostSilent' || wait.reason === 'PodNotStarted';
+  return { ...wait, subjects: [task], next: needsDiagnosis ? [`tf describe ${name}`, ...next] : next };
 }

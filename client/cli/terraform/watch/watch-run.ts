@@ -4,6 +4,7 @@ import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { followObject } from '../../../shared/follow.js';
+import { oneLine } from '../../core/render/text.js';
 import { limitWatch } from '../../core/watch-limit.js';
 import { printValue, withoutManagedFields } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
@@ -91,15 +92,18 @@ export async function watchAfterTfRequest(
     context.terminal.note(`next: ${context.formatCommand(`tf watch ${name}`)}`);
     return EXIT.ok;
   }
-  const answered = findRequiredUserAction(before)?.what;
-  const isAnswerPending = (now: TerraformRun): boolean => findRequiredUserAction(now)?.what === answered;
+  const answered = findRequiredUserAction(before);
+  const isAnswerPending = (now: TerraformRun): boolean => {
+    const wait = findRequiredUserAction(now);
+    return wait?.reason === answered?.reason && wait?.subjects?.[0] === answered?.subjects?.[0];
+  };
   return watchTfRun(context, kube, { namespace, name, uid }, { isAnswerPending });
 }
 
 function reportOutcome(context: CommandContext, run: TerraformRun): number {
   const wait = findRequiredUserAction(run);
   if (wait !== undefined) {
-    context.terminal.note(`the run needs user action: ${wait.what}`);
+    context.terminal.note(`the run needs user action: ${oneLine(wait.message ?? wait.reason)}`);
     for (const next of wait.next) context.terminal.note(`next: ${context.formatCommand(next)}`);
     return EXIT.waits;
   }

@@ -1,12 +1,14 @@
 import type { DeliveryAttempt, DeliveryLog } from '../../../../api/terraform/deliveries.js';
 import { RUNS_PATH } from '../../../../api/terraform/run-pin.js';
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
+import { age } from '../../core/render/time.js';
 import { getTf, parseTfName } from '../objects.js';
-import { deliveryLines } from '../render/describe-run.js';
 import { resolveLogAccess, type ServerOptions } from '../server/access.js';
 import { createTfServerClient, requireServerSuccess } from '../server/client.js';
 
@@ -69,3 +71,19 @@ const attemptLines = ({
       )),
   ...(response === undefined ? [] : [['<', response.status, response.body].filter(Boolean).join(' ')]),
 ];
+
+/** Renders the run's notification deliveries. */
+function deliveryLines({ status }: Pick<TerraformRun, 'status'>, now: number): string[] {
+  const rows = (status?.notifications ?? []).map((delivery) => [
+    oneLine(delivery.name),
+    delivery.event,
+    delivery.status,
+    delivery.responseStatusCode === undefined ? '' : String(delivery.responseStatusCode),
+    String(delivery.retryCount ?? 0),
+    age(delivery.completedAt, now),
+    oneLine(delivery.errorMessage ?? ''),
+  ]);
+  return rows.length === 0
+    ? []
+    : renderTextTable(['TARGET', 'EVENT', 'STATUS', 'ANSWER', 'RETRIES', 'AGE', ''], rows);
+}

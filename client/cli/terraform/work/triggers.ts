@@ -1,12 +1,13 @@
+import type { TerraformRun } from '../../../../api/terraform/schema/run.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printValue } from '../../core/output.js';
 import type { OutputFormat } from '../../core/output-format.js';
+import { renderTextTable } from '../../core/render/table.js';
 import { oneLine } from '../../core/render/text.js';
 import { getTf, parseTfName } from '../objects.js';
 import { formatTfRunPhase } from '../plan-summary.js';
-import { triggerLines } from '../render/describe-run.js';
 import { confirmAndSubmitTfRequest } from '../request.js';
 
 /** Options of `drover tf triggers`. */
@@ -63,4 +64,15 @@ export async function manageRunTriggers(
     },
   );
   return EXIT.ok;
+}
+
+/** Renders the triggers that fire after the run. */
+function triggerLines({ status }: Pick<TerraformRun, 'status'>): string[] {
+  const rows = (status?.triggers ?? []).map((trigger) => [
+    oneLine(trigger.name),
+    oneLine(trigger.target),
+    trigger.temporarilyDisabled === true ? `${trigger.status}, disabled` : trigger.status,
+    oneLine(trigger.targetRun ?? trigger.errorMessage ?? trigger.disabledBy ?? ''),
+  ]);
+  return rows.length === 0 ? [] : renderTextTable(['TRIGGER', 'TARGET', 'STATUS', ''], rows);
 }

@@ -1,4 +1,5 @@
-import { computeGraphLayers } from '../../../../api/core/graph.js';
+/** Which stages or actions could run at the same time. */
+import { computeGraphLayers } from '../../core/graph.js';
 
 /** The fields that determine a stage's position in the dependency graph. */
 interface PlacedStage {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { withFailingActivity } from './failing-activity.js';
+import { withFailingActivity } from './waits.js';
 
 const AT = { resumed: 'Planning', now: new Date(0) };
 const progressing = (status: 'True' | 'False', reason: string, message: string) => ({
@@ -9,7 +9,7 @@ const progressing = (status: 'True' | 'False', reason: string, message: string) 
 it('shows a failing activity once, and removes it when the activity recovers', () => {
   const running = progressing('True', 'Planning', '');
   const failing = withFailingActivity(running, 'refused', AT);
-  expect(failing).toEqual(progressing('False', 'ActivityFailing', 'refused'));
+  expect(failing).toMatchObject(progressing('False', 'ActivityFailing', 'refused'));
   expect(withFailingActivity(failing, 'refused', AT)).toBeUndefined();
   expect(withFailingActivity(failing, undefined, AT)).toEqual(running);
   expect(withFailingActivity(running, undefined, AT)).toBeUndefined();
@@ -18,6 +18,9 @@ it('shows a failing activity once, and removes it when the activity recovers', (
 it("keeps the workflow's own waiting reason", () => {
   const waiting = progressing('False', 'Locked', 'locked by ann');
   const failing = withFailingActivity(waiting, 'refused', AT);
-  expect(failing).toEqual(progressing('False', 'Locked', 'locked by ann; meanwhile, refused'));
-  expect(withFailingActivity(failing, undefined, AT)).toEqual(waiting);
+  expect(failing).toMatchObject(progressing('False', 'Locked', 'locked by ann; meanwhile, refused'));
+  expect(withFailingActivity(failing, undefined, AT)).toEqual({
+    ...waiting,
+    waits: [{ reason: 'Locked', message: 'locked by ann', requests: ['unlock'] }],
+  });
 });
