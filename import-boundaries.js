@@ -193,7 +193,7 @@ export const SPECIFIER_RULES = [
 ];
 
 /** These files import nothing of ours, so any folder may import them. */
-const LEAVES = ['api/core/errors.ts', 'api/core/proxy.ts'];
+const LEAVES = ['api/core/errors.ts', 'api/core/proxy.ts', 'runtime/poll.ts'];
 
 const isIn = (path, folder) => path === folder || path.startsWith(`${folder}/`);
 const foldersOf = (path) => path.split('/').slice(0, -1);

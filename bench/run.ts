@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
+import { pollUntil } from '../runtime/poll.js';
 import type { Bench, Scenario } from './lib/bench.js';
 import type { Figure } from './lib/figures.js';
 import { readMachine, readVersions, watchLoad } from './lib/machine.js';
@@ -221,11 +221,10 @@ async function removeNamespaces({ system, progress }: Bench, names: readonly str
     const end = Date.now() + REMOVAL_MS;
     for (const name of names) await kube.delete({ apiVersion: 'v1', kind: 'Namespace', name });
     for (const name of names) {
-      while ((await kube.get({ apiVersion: 'v1', kind: 'Namespace', name })) !== undefined) {
-        if (Date.now() > end)
-          throw new Error(`namespace ${name} still exists after ${REMOVAL_MS / 60_000} minutes`);
-        await sleep(500);
-      }
+      const isGone = async (): Promise<boolean> =>
+        !(await kube.get({ apiVersion: 'v1', kind: 'Namespace', name }));
+      if (!(await pollUntil(isGone, Boolean, { timeoutMs: end - Date.now(), everyMs: 500 })))
+        throw new Error(`namespace ${name} still exists after ${REMOVAL_MS / 60_000} minutes`);
     }
   } finally {
     step.end();

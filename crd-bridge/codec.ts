@@ -6,7 +6,7 @@ import type { KubeClient } from '../kube/client.js';
 import { createCodecEndpoint } from '../runtime/encryption/codec-endpoint.js';
 import type { AuthorizeCodecRequest } from '../runtime/encryption/codec-endpoint.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';
-import { listen } from '../runtime/listen.js';
+import { listen } from '../runtime/http-server.js';
 import type { BridgeConfig } from './config.js';
 import type { Log } from './core/log.js';
 

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { ActionStatus, DRPlanExecution } from '../api/plan/types.js';
 import type { Effects } from '../examples/traffic-manager/server.js';
 import type { KubeClient } from '../kube/client.js';
+import { pollUntil } from '../runtime/poll.js';
 import { readEffects, readExecution, readJobs, readPlan, readShop } from './shop.js';
 import type { Shop } from './shop.js';
 
@@ -150,14 +150,8 @@ export async function checkSetUp(targets: CheckTargets): Promise<{ checks: Check
   };
 }
 
-async function waitForShop(targets: CheckTargets, done: (shop: Shop) => boolean): Promise<Shop> {
-  const deadline = Date.now() + EFFECTS_MS;
-  for (;;) {
-    const shop = await readShop(targets.kube, targets.trafficManager);
-    if (done(shop) || Date.now() > deadline) return shop;
-    await sleep(100);
-  }
-}
+const waitForShop = ({ kube, trafficManager }: CheckTargets, done: (shop: Shop) => boolean): Promise<Shop> =>
+  pollUntil(() => readShop(kube, trafficManager), done, { timeoutMs: EFFECTS_MS, everyMs: 100 });
 
 function checkEffects(
   { effects, duplicates, unkeyed }: Effects,

@@ -6,7 +6,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { requestUrl } from '../runtime/request-url.js';
+import { requestUrl } from '../runtime/http-server.js';
 import { createCertificateAuthority, issueCertificate, validFor } from '../runtime/x509.js';
 
 type CertificateAuthority = Awaited<ReturnType<typeof createCertificateAuthority>>;

@@ -8,7 +8,7 @@ import type { KubeObject } from '../kube/object.js';
 import { startBareCluster } from '../local/bare-cluster.js';
 import { parseKubeconfig } from '../local/kubeconfig.js';
 import { startRelay, type Relay } from '../local/relay.js';
-import { applyExample, checkEqual, executionAddress, pollUntil, type DemoTools } from './tools.js';
+import { applyExample, checkEqual, executionAddress, waitUntil, type DemoTools } from './tools.js';
 
 const [NAMESPACE, PLAN, RUN] = ['default', 'ledger-failover', 'ledger-emergency'];
 const LEDGER = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'ledger', namespace: NAMESPACE } };
@@ -50,7 +50,7 @@ async function failOverAndBack(
   heading('4. Fail over. The primary takes the first write, and goes silent before it has answered');
   relay.failAt(({ method, url = '' }) => method === 'PATCH' && !url.includes('dryRun'), 'silent');
   await expectExit(0, 'run', PLAN, '--run-mode', 'Emergency', '--name', RUN, '--yes');
-  const waiting = await pollUntil(
+  const waiting = await waitUntil(
     'the run to notice',
     readStatus,
     ({ unreachable, completionTime }) => (unreachable ?? completionTime) !== undefined,

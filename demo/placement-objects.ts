@@ -10,7 +10,7 @@ import {
   type SimClusterName,
 } from '../local/placement/cluster-handle.js';
 import type { Check } from './checks.js';
-import { buildCheck, pollUntil, type DemoTools } from './tools.js';
+import { buildCheck, waitUntil, type DemoTools } from './tools.js';
 
 export const NAMESPACE = 'retail';
 
@@ -64,7 +64,7 @@ export async function openRetail({ kube, paths }: DemoTools): Promise<Retail> {
 
   async function waitForWrite(name: string, site: SimClusterName): Promise<string> {
     const { length } = await written(name, site);
-    const now = await pollUntil(
+    const now = await waitUntil(
       `${name} to write on ${site}`,
       () => written(name, site),
       (all) => all.length > length,
@@ -74,12 +74,12 @@ export async function openRetail({ kube, paths }: DemoTools): Promise<Retail> {
 
   async function verifyProtectedOn(name: string, site: SimClusterName): Promise<Check[]> {
     const line = await waitForWrite(name, site);
-    await pollUntil(
+    await waitUntil(
       `${name} to be synced`,
       () => lines(name, site === 'east' ? 'west' : 'east'),
       (copy) => copy.includes(line),
     );
-    await pollUntil(
+    await waitUntil(
       `${name} to be protected`,
       () => control(name),
       (now) =>

@@ -7,7 +7,7 @@ import { findRamenCondition } from '../api/placement/control.js';
 import { PLACEMENT_KIND_NAMES } from '../api/placement/kind-names.js';
 import { findLostLines } from '../local/placement/cluster-handle.js';
 import { NAMESPACE, openRetail, type Retail } from './placement-objects.js';
-import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
+import { applyExample, buildCheck, waitUntil, type DemoTools } from './tools.js';
 
 /** One minute of simulated storage time takes three seconds. */
 const SITE_SETTINGS = { timeScale: 1 / 20 };
@@ -142,7 +142,7 @@ async function unprotect({ retail, heading, report }: Demo): Promise<void> {
   heading('8. Delete the DRPlacementControl of shop: protection ends and the application keeps running');
   const before = await retail.lines('shop', 'west');
   await retail.remove('shop');
-  await pollUntil(
+  await waitUntil(
     'shop to be deleted',
     () => retail.control('shop'),
     (control) => control === undefined,

@@ -4,7 +4,7 @@ import { generateExecutionName } from '../client/shared/execution-name.js';
 import { readEndpoints } from '../local/endpoints.js';
 import { checkRevert, checkSetUp, checkSwitchover, type CheckTargets } from './checks.js';
 import { NAMESPACE, PLAN, readExecution, readPlan } from './shop.js';
-import { applyExample, executionAddress, pollUntil, type DemoTools } from './tools.js';
+import { applyExample, executionAddress, waitUntil, type DemoTools } from './tools.js';
 import { startTrafficProcess } from './traffic-process.js';
 
 /** Runs the switchover example and its revert. */
@@ -17,7 +17,7 @@ export async function demoPlans(tools: DemoTools): Promise<ObjectAddress> {
   heading('2. Set up the web shop on site-a, and the plan that moves it');
   for (const file of ['00-setup.yaml', '10-workflows.yaml', '20-plan.yaml'])
     await applyExample(tools, `switchover/${file}`);
-  await pollUntil(
+  await waitUntil(
     `plan ${PLAN} to be Ready`,
     async () => (await readPlan(kube)).status ?? {},
     ({ phase }) => phase === 'Ready',

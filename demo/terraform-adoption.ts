@@ -8,7 +8,7 @@ import { displayPath } from '../runtime/shipped-path.js';
 import { PRODUCTION_VARIABLES, renderVariables, serveMonorepo, type Monorepo } from './terraform-monorepo.js';
 import { NAMESPACE, readRun, readWorkspace, tf } from './terraform-objects.js';
 import type { DemoService } from './terraform-services.js';
-import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
+import { applyExample, buildCheck, waitUntil, type DemoTools } from './tools.js';
 
 const WORKSPACE = 'network-prod';
 
@@ -44,7 +44,7 @@ async function moveState(tools: DemoTools, monorepo: Monorepo, engine: FoundEngi
       .replace('engine: terraform', `engine: ${engine.name}`)
       .replace('pollInterval: 1m', 'pollInterval: 5s'),
   );
-  await pollUntil(
+  await waitUntil(
     'the first check of the branch',
     () => readWorkspace(kube, WORKSPACE),
     ({ status }) => status?.vcs?.commit !== undefined,
@@ -79,10 +79,10 @@ async function followPush(tools: DemoTools, { repository }: Monorepo, hook: Demo
     ).items
       .filter(({ spec }) => spec.vcs?.commit === commit)
       .map(({ metadata }) => metadata.name);
-  const [run = ''] = await pollUntil('the run of the push', listRuns, (names) => names.length > 0);
+  const [run = ''] = await waitUntil('the run of the push', listRuns, (names) => names.length > 0);
   await tf(tools, 5, 'watch', run);
   await tf(tools, 0, 'approve', run, '--watch', '--yes');
-  const inventory = await pollUntil(
+  const inventory = await waitUntil(
     'the inventory',
     () => Promise.resolve(findInventory(hook)),
     (found) => found !== undefined,

@@ -14,7 +14,7 @@ import { ensureEngine, withCachedEngines } from '../local/engines.js';
 import { waitForApplyDir, killApply, killWorker } from './terraform-crash.js';
 import { NAMESPACE, readRun, readWorkspace, setVariables, tf } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
-import { applyExample, buildCheck, pollUntil, type DemoTools } from './tools.js';
+import { applyExample, buildCheck, waitUntil, type DemoTools } from './tools.js';
 import { chooseEngine, LATEST_RELEASE, type FoundEngine } from '../api/terraform/engine.js';
 import { findEngines } from '../components/terraform/shared/engines.js';
 import { adoptRepository } from './terraform-adoption.js';
@@ -69,7 +69,7 @@ async function setUp(
         .replaceAll(/^kind: Workspace\n[^]*?^spec:\n/gm, `$&  engine: ${engine.name}\n`),
     );
   for (const name of ['network', 'app'])
-    await pollUntil(
+    await waitUntil(
       `workspace ${name} to be ready`,
       () => readWorkspace(kube, name),
       ({ status }) =>
@@ -109,7 +109,7 @@ async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
       network.status,
     ),
   ]);
-  await pollUntil(
+  await waitUntil(
     'the webhook to be notified',
     () => Promise.resolve(hook.lines),
     (lines) => lines.some((line) => line.startsWith('task_completed')),
@@ -120,7 +120,7 @@ async function applyFirst(tools: DemoTools, hook: DemoService): Promise<void> {
 
 /** Waits for the run of app that a run of network triggers to finish, and returns its name. */
 async function waitForTriggeredRun(tools: DemoTools, name: string): Promise<string> {
-  const followed = await pollUntil(
+  const followed = await waitUntil(
     'the triggered run of app',
     () => readRun(tools.kube, name),
     ({ status }) => status?.triggers?.[0]?.targetRun !== undefined,
@@ -174,7 +174,7 @@ async function checkForDrift(tools: DemoTools): Promise<void> {
   await tf(tools, 0, 'plan', 'app', '--drift', '--name', 'checked', '--yes');
   await tf(tools, 0, 'plan', 'app', '--name', 'planned', '--yes');
   const [checked, planned] = await Promise.all([readRun(kube, 'checked'), readRun(kube, 'planned')]);
-  const app = await pollUntil(
+  const app = await waitUntil(
     'the workspace to report the check',
     () => readWorkspace(kube, 'app'),
     ({ status }) => status?.drift?.checkStatus === 'success',
@@ -195,7 +195,7 @@ async function startSlowApply(tools: DemoTools, name: string, links: number): Pr
   await setVariables(kube, 'network', { site: 'south', links: String(links), pause: String(PAUSE_SECONDS) });
   await tf(tools, 5, 'run', 'network', '--name', name, '--yes');
   await tf(tools, 0, 'approve', name, '--yes');
-  const run = await pollUntil(
+  const run = await waitUntil(
     'the creation of the link to start',
     () => readRun(kube, name),
     ({ status }) => status?.resources?.some(({ applyStatus }) => applyStatus === 'applying') === true,
@@ -243,7 +243,7 @@ async function crashEngine(tools: DemoTools): Promise<void> {
       lost.status?.inDoubt,
     ),
   ]);
-  await pollUntil(
+  await waitUntil(
     'the reconcile run',
     () => readRun(kube, 'lost-reconcile').catch(() => undefined),
     (run) => run !== undefined,
@@ -263,7 +263,7 @@ async function crashEngine(tools: DemoTools): Promise<void> {
   );
   const [reconciled, network] = await Promise.all([
     readRun(kube, 'lost-reconcile'),
-    pollUntil(
+    waitUntil(
       'the workspace to be unlocked and reconciled',
       () => readWorkspace(kube, 'network'),
       ({ status }) => status?.lock === undefined && status?.state !== 'needs_reconcile',

@@ -1,7 +1,6 @@
 /** Helpers shared by all demos. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import type { ObjectAddress } from '../api/core/console-path.js';
@@ -10,6 +9,7 @@ import { keyOf, type KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
 import type { DataPaths } from '../local/paths.js';
 import { packageRoot } from '../runtime/package-root.js';
+import { pollUntil } from '../runtime/poll.js';
 import { shippedPath } from '../runtime/shipped-path.js';
 import type { Check } from './checks.js';
 
@@ -52,19 +52,14 @@ export async function applyExample(
  * Polls until the value satisfies the predicate.
  * @throws Error on timeout, with the last value read
  */
-export async function pollUntil<T>(
+export async function waitUntil<T>(
   what: string,
   read: () => Promise<T>,
   isDone: (value: T) => boolean,
 ): Promise<T> {
-  const deadline = Date.now() + WAIT_TIMEOUT_MS;
-  for (;;) {
-    const value = await read();
-    if (isDone(value)) return value;
-    if (Date.now() > deadline)
-      throw new Error(`timed out waiting for ${what}; last seen: ${JSON.stringify(value).slice(0, 500)}`);
-    await sleep(200);
-  }
+  const value = await pollUntil(read, isDone, { timeoutMs: WAIT_TIMEOUT_MS, everyMs: 200 });
+  if (isDone(value)) return value;
+  throw new Error(`timed out waiting for ${what}; last seen: ${JSON.stringify(value).slice(0, 500)}`);
 }
 
 /** Builds a check result. A failed check includes the value that was found. */

@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../api/core/backoff.js';
 import type { Backoff } from '../api/core/backoff.js';
+import { sleepUnlessAborted } from '../runtime/poll.js';
 import { isKindNotFound, isRetryable, KubeError } from './error.js';
 import type { WatchEvent } from './watch.js';
 
@@ -68,7 +68,7 @@ export async function* listAndWatch<T, State extends { version: string }>(
       if (resume === undefined || isVersionLost(error)) version = undefined;
       yield { kind: 'failed', during, error };
       failures += 1;
-      await sleep(backoffMs(backoff, failures), undefined, { signal }).catch(() => undefined);
+      await sleepUnlessAborted(backoffMs(backoff, failures), signal);
     }
   }
 }

@@ -1,11 +1,11 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseAllDocuments } from 'yaml';
 import { errorMessage } from '../api/core/errors.js';
 import type { KubeClient } from '../kube/client.js';
 import { KubeError } from '../kube/error.js';
 import type { ObjectKey, TypedObject } from '../kube/object.js';
+import { pollUntil } from '../runtime/poll.js';
 
 /** The field manager for objects that the local environment applies. */
 export const fieldManager = 'drover-local';
@@ -95,17 +95,13 @@ const SERVED_TIMEOUT_MS = 120_000;
 
 async function waitServed(kube: KubeClient, crd: TypedObject): Promise<void> {
   const { name } = crd.metadata;
-  const deadline = Date.now() + SERVED_TIMEOUT_MS;
-  for (;;) {
-    const found = await withErrorContext(`reading ${name}`, () => kube.get<Crd>(objectKeyOf(crd)));
-    const conditions = found?.status?.conditions ?? [];
-    if (conditions.some((c) => c.type === 'Established' && c.status === 'True')) return;
-    if (Date.now() > deadline) {
-      const why = conditions.find((c) => c.status === 'False')?.message ?? 'no reason given';
-      throw new Error(`custom resource ${name} is not served after 30 s: ${why}`);
-    }
-    await sleep(50);
-  }
+  const read = (): Promise<Crd | undefined> =>
+    withErrorContext(`reading ${name}`, () => kube.get<Crd>(objectKeyOf(crd)));
+  const isServed = (one: Crd | undefined): boolean =>
+    one?.status?.conditions?.some((c) => c.type === 'Established' && c.status === 'True') === true;
+  const found = await pollUntil(read, isServed, { timeoutMs: SERVED_TIMEOUT_MS, everyMs: 50 });
+  const why = found?.status?.conditions?.find((c) => c.status === 'False')?.message ?? 'no reason given';
+  if (!isServed(found)) throw new Error(`custom resource ${name} is not served after 30 s: ${why}`);
 }
 
 const describe = ({ kind, metadata }: TypedObject): string => `${kind} ${metadata.name}`;

@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pollUntil } from '../runtime/poll.js';
 
 /**
  * Ports are chosen below the ephemeral ranges of Linux (32768+) and macOS (49152+), so that no outgoing connection
@@ -23,12 +23,7 @@ async function becomesFree(
   port: number,
   { isFree = isPortFree, releaseTimeoutMs = 2000 }: Pick<PortRequest<string>, 'isFree' | 'releaseTimeoutMs'>,
 ): Promise<boolean> {
-  const deadline = Date.now() + releaseTimeoutMs;
-  for (;;) {
-    if (await isFree(port)) return true;
-    if (Date.now() >= deadline) return false;
-    await sleep(POLL_MS);
-  }
+  return pollUntil(() => isFree(port), Boolean, { timeoutMs: releaseTimeoutMs, everyMs: POLL_MS });
 }
 
 export interface PortRequest<Name extends string> {

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { open, readFile, rename, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
+import { pollUntil } from '../runtime/poll.js';
 import { processIdentity } from '../runtime/process-identity.js';
 import { createStartDeadline } from './start-deadline.js';
 import { isRecordedProcessAlive, type ProcessName, type ProcessRecord } from './state.js';
@@ -125,14 +126,8 @@ export async function stopProcess(record: ProcessRecord | undefined, graceMs: nu
   return outcome;
 }
 
-async function exitsWithin(record: ProcessRecord, ms: number): Promise<boolean> {
-  const deadline = Date.now() + ms;
-  while (await isRecordedProcessAlive(record)) {
-    if (Date.now() >= deadline) return false;
-    await sleep(25);
-  }
-  return true;
-}
+const exitsWithin = (record: ProcessRecord, timeoutMs: number): Promise<boolean> =>
+  pollUntil(async () => !(await isRecordedProcessAlive(record)), Boolean, { timeoutMs, everyMs: 25 });
 
 function sendSignal(pid: number, name: NodeJS.Signals): void {
   try {

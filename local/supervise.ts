@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../api/core/errors.js';
 import { backoffMs } from '../api/core/backoff.js';
+import { sleepUnlessAborted } from '../runtime/poll.js';
 import { listHubProcesses } from './hubs/records.js';
 import type { UpOptions } from './options.js';
 import { dataPaths } from './paths.js';
@@ -27,7 +27,7 @@ export async function supervise(options: SuperviseOptions): Promise<'aborted' | 
   let failures = 0;
   for (;;) {
     const pauseMs = failures === 0 ? every : backoffMs({ minMs: every * 2, maxMs: MAX_PAUSE_MS }, failures);
-    await sleep(pauseMs, undefined, { signal: options.signal }).catch(() => undefined);
+    await sleepUnlessAborted(pauseMs, options.signal);
     if (options.signal.aborted) return 'aborted';
     const state = await readState(paths.state);
     const records = Object.values(state?.processes ?? {});

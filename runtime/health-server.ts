@@ -1,8 +1,6 @@
-import { createServer } from 'node:http';
 import type { RequestListener, Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { listen } from './listen.js';
-import { requestUrl } from './request-url.js';
+import { listen, requestUrl, createHttpServer, closeServer } from './http-server.js';
 
 /** A server for probes and metrics. */
 export interface HealthServer {
@@ -58,7 +56,7 @@ export async function serveHealth(options: {
   const { host } = options;
   const servers = await Promise.all(
     [...new Set(options.ports)].map(async (port): Promise<Server> => {
-      const server = createServer(handleRequest);
+      const server = createHttpServer(handleRequest);
       await listen(server, { host, port, setting: '--health-port or --metrics-port' });
       return server;
     }),
@@ -66,17 +64,7 @@ export async function serveHealth(options: {
   return {
     ports: servers.map((server) => (server.address() as AddressInfo).port),
     async close() {
-      await Promise.all(
-        servers.map(
-          (server) =>
-            new Promise<void>((resolve) => {
-              server.close(() => {
-                resolve();
-              });
-              server.closeAllConnections();
-            }),
-        ),
-      );
+      await Promise.all(servers.map((server) => closeServer(server)));
     },
   };
 }

@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { createClusterClaim } from './cluster-claim.js';
 import type { ClaimNote, ClaimTokenStore } from './cluster-claim.js';
+import { sleepUnlessAborted } from './poll.js';
 import { isRefusedByTemporal } from './refused-by-temporal.js';
 
 /** A claim that was held when it was opened. */
@@ -62,12 +62,12 @@ export async function holdClaim(options: {
     if (problem !== shown) log.error({ cluster: where.cluster }, problem);
     shown = problem;
     onWait(problem);
-    await sleep(takenMs, undefined, { signal }).catch(() => undefined);
+    await sleepUnlessAborted(takenMs, signal);
   }
 
   const lost = (async () => {
     while (!signal.aborted) {
-      await sleep(heldMs, undefined, { signal }).catch(() => undefined);
+      await sleepUnlessAborted(heldMs, signal);
       if (signal.aborted) break;
       // A failed check must not stop a failover.
       const found = await claim.check().catch((error: unknown) => {

@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import { isGrpcServiceError } from '@temporalio/client';
 import type { Logger } from 'pino';
+import { sleepUnlessAborted } from '../runtime/poll.js';
 import type { WorkerBuild } from './build.js';
 
 /** Temporal learns of a build only shortly after its workers start polling. */
@@ -70,6 +70,6 @@ export async function makeBuildCurrent(
       if (tries === WARN_AFTER_TRIES)
         log.warn({ ...build, err: error }, 'cannot make this build current yet; retrying');
     }
-    await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
+    await sleepUnlessAborted(RETRY_MS, signal);
   }
 }

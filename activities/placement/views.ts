@@ -1,11 +1,11 @@
 /** Creates, recreates and waits for ManagedClusterViews of VRGs (P3.4, P3.6). */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../api/core/backoff.js';
 import { viewState } from '../../api/placement/managed-objects.js';
 import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { ManagedClusterView } from '../../api/placement/types.js';
 import { isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { drpcOwnerAnnotations } from './owner-annotations.js';
 
@@ -98,7 +98,7 @@ export async function recreateView(
       if (viewState(current) !== 'processing') return current;
     } else uid = undefined;
     if (Date.now() >= end) return newest;
-    await sleep(backoffMs(POLL_BACKOFF, polls), undefined, { signal }).catch(() => undefined);
+    await sleepUnlessAborted(backoffMs(POLL_BACKOFF, polls), signal);
   }
   return newest;
 }

@@ -120,7 +120,7 @@ async function executeCall(
     spec,
     signal,
     status: call.status,
-    takenUp: call.takenUp === true,
+    inherited: call.takenUp === true,
   });
   const conflict = await guard.checkReplacedController();
   const standing =

@@ -1,7 +1,7 @@
 /** Builds the contexts that are passed to the functions of a definition. */
 import type { Logger } from 'pino';
-import { isGoing } from '../../api/task-flow/context.js';
-import type { Attempt, Look, Peer, Ref, Step } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
+import type { Attempt, ReadContext, Peer, Ref, Step } from '../../api/task-flow/context.js';
 import type { FlowObject, Kind, Resource, ResourceType } from '../../api/task-flow/kind.js';
 import { failed, TaskError } from '../../api/task-flow/outcomes.js';
 import type { KubeClient } from '../../kube/client.js';
@@ -19,7 +19,7 @@ export interface ContextDependencies {
 }
 
 /** Read access to one namespace. */
-export type NamespaceReader = Pick<Look, 'get' | 'list' | 'shared'>;
+export type NamespaceReader = Pick<ReadContext, 'get' | 'list' | 'shared'>;
 
 /** Lists all objects of a kind, following pagination. */
 export async function listAllPages<T extends Resource>(
@@ -58,13 +58,14 @@ export const createLiveReader = (
 export function createReadContext(
   { log, ownerLabel, use }: ContextDependencies,
   reader: NamespaceReader,
-  own: Pick<Look, 'object' | 'spec' | 'status' | 'takenUp' | 'signal'>,
-): Look {
+  own: Pick<ReadContext, 'object' | 'spec' | 'status' | 'inherited' | 'signal'>,
+): ReadContext {
   const { name, namespace = '', uid = '' } = own.object.metadata;
-  const line = (level: keyof Look['log']) => (message: string) =>
+  const line = (level: keyof ReadContext['log']) => (message: string) =>
     log[level]({ object: `${namespace}/${name}` }, message);
   return {
     ...own,
+    takenUp: own.inherited,
     ...reader,
     name,
     use,
@@ -112,7 +113,7 @@ export function createAttemptContext(
       const found = await step.get(type, manifest.metadata.name);
       const displayName = `${type.kind} "${manifest.metadata.name}"`;
       if (found !== undefined) {
-        if (isGoing(found))
+        if (isTerminating(found))
           throw new TaskError('pending', 'Waiting', `${displayName} is still being deleted`);
         if (isChild(found, object, ownerLabel)) return found;
         throw failed(

@@ -1,6 +1,6 @@
 /** Decides what follows from an object's status (F2.1). */
-import { isGoing } from '../../api/task-flow/context.js';
-import type { Look } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
+import type { ReadContext } from '../../api/task-flow/context.js';
 import { initialStatusOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import { MAX_REQUEST_AGE_MS, requestedAt } from '../../api/task-flow/annotations.js';
@@ -18,7 +18,10 @@ type ObservedFields = FlowReply['shown'];
  * Returns the status fields that the operator's author defines. Nothing depends on them outside an idle status, so a
  * failed `observe` leaves them unchanged.
  */
-export async function observeForStatus(definition: Definition, context: Look): Promise<ObservedFields> {
+export async function observeForStatus(
+  definition: Definition,
+  context: ReadContext,
+): Promise<ObservedFields> {
   try {
     return requireBoundedSize('the status from observe', (await definition.observe(context)).status);
   } catch (error) {
@@ -33,7 +36,7 @@ export async function observeForStatus(definition: Definition, context: Look): P
  */
 export async function decideNextStep(
   definition: Definition,
-  context: Look,
+  context: ReadContext,
   timing: FlowTiming,
   statusGeneration?: number,
 ): Promise<FlowReply> {
@@ -51,7 +54,7 @@ export async function decideNextStep(
       selectFlow(definition, context, status, timing),
       observeForStatus(definition, context),
     ]);
-    const isOver = isFinalRunStatus(definition, status) || isGoing(object);
+    const isOver = isFinalRunStatus(definition, status) || isTerminating(object);
     return decided(
       flow ??
         (isOver
@@ -60,7 +63,7 @@ export async function decideNextStep(
       shown,
     );
   }
-  if (isGoing(object)) return decided({ next: 'end', succeeded: false });
+  if (isTerminating(object)) return decided({ next: 'end', succeeded: false });
   // The bridge checked this when it started the workflow, but no worker may have been running since then.
   if (run !== undefined && timing.now() - Date.parse(requestedAt(kind, object)) > MAX_REQUEST_AGE_MS) {
     const message = `the request was made at ${requestedAt(kind, object)} and did not start within ${MAX_REQUEST_AGE_MS / 1000} s; create a new one`;
@@ -90,7 +93,7 @@ export async function decideNextStep(
 /** Starts an object over if its definition asks for that and its spec is newer than the one that led here (F2.8). */
 function decideInTerminalStatus(
   definition: Definition,
-  { object, spec, status }: Look,
+  { object, spec, status }: ReadContext,
   statusGeneration: number | undefined,
 ): FlowDecision {
   if (definition.startOver?.includes(status) !== true) return { next: 'terminal' };
@@ -114,7 +117,7 @@ export function requireKnownStatus({ kind }: Definition, source: string, status:
 
 async function selectFlow(
   definition: Definition,
-  context: Look,
+  context: ReadContext,
   status: string,
   timing: FlowTiming,
 ): Promise<FlowDecision | undefined> {

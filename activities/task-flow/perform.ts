@@ -1,6 +1,6 @@
 /** Calls the definition function that a request names, and validates its result. */
 import { canonicalJson, isObject } from '../../api/core/json.js';
-import type { Attempt, Look, Step } from '../../api/task-flow/context.js';
+import type { Attempt, ReadContext, Step } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { AnyTask, Flow } from '../../api/task-flow/flow.js';
 import { failed, TaskError } from '../../api/task-flow/outcomes.js';
@@ -15,7 +15,7 @@ const MAX_ITEMS = 200;
 
 export interface WorkerRequestContext {
   definition: Definition;
-  context: Look;
+  context: ReadContext;
   timing: FlowTiming;
   withEffects: (step: Step, place: FlowPosition) => Attempt;
 }

@@ -1,7 +1,7 @@
 import { describeProblems } from '../../api/core/problem.js';
 import type { Problem } from '../../api/core/problem.js';
-import { isGoing } from '../../api/task-flow/context.js';
-import type { Look } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
+import type { ReadContext } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import { getLockHolder, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
@@ -11,12 +11,12 @@ import { truncateFlowMessage } from './errors.js';
 /** Determines whether work on an object is blocked and, if the object is being deleted, how the deletion proceeds. */
 export async function evaluateStanding(
   definition: Definition,
-  context: Look,
+  context: ReadContext,
   problems: readonly Problem[],
 ): Promise<ObjectStanding> {
   const { deletion, kind, run } = definition;
   const blocked = findBlockingReason(kind, context.object, problems);
-  if (!isGoing(context.object)) return { blocked };
+  if (!isTerminating(context.object)) return { blocked };
   if (run !== undefined && problems.length === 0) return { blocked, deletion: { way: 'finish' } };
   const hasFinalizer =
     deletion !== undefined && context.object.metadata.finalizers?.includes(deletion.finalizer) === true;
@@ -39,7 +39,7 @@ export function findBlockingReason(
       reason: 'Paused',
       message: `remove the annotation ${flowAnnotationKey(kind, 'pause-reconciling')} to resume`,
     };
-  if (!isGoing(object))
+  if (!isTerminating(object))
     return (
       problems[0] && { reason: problems[0].reason, message: truncateFlowMessage(describeProblems(problems)) }
     );

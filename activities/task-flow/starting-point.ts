@@ -2,7 +2,7 @@
  * Determines where a workflow starts: at the initial status, or at the position recorded in the object's status (F2.6).
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
-import type { Look } from '../../api/task-flow/context.js';
+import type { ReadContext } from '../../api/task-flow/context.js';
 import { initialStatusOf } from '../../api/task-flow/definition.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
@@ -28,7 +28,7 @@ export const unknownValueOutcome = (
 /** Builds the reply to `open`, a workflow's first request. */
 export function resolveStartingPoint(
   definition: Definition,
-  { object, spec }: Look,
+  { object, spec }: ReadContext,
   timing: FlowTiming,
 ): FlowOutcome {
   const { kind, run } = definition;

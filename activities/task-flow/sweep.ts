@@ -3,7 +3,7 @@
  * signals, so it needs no workflow (F2.5).
  */
 import { isDeepStrictEqual } from 'node:util';
-import { isGoing } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Resource, ResourceType } from '../../api/task-flow/kind.js';
 import { definitionOf } from '../../api/task-flow/operator.js';
@@ -50,10 +50,10 @@ async function needsRefresh(
   { object, reader, signal }: { object: FlowObject; reader: NamespaceReader; signal: AbortSignal },
 ): Promise<boolean> {
   const { status = '', conditions } = object.status ?? {};
-  if (!definition.idle.includes(status) || isGoing(object)) return false;
+  if (!definition.idle.includes(status) || isTerminating(object)) return false;
   const { spec, problems } = parseFlowSpec(definition, object);
   if (findBlockingReason(definition.kind, object, problems) !== undefined) return false;
-  const context = createReadContext(options, reader, { object, spec, status, signal, takenUp: false });
+  const context = createReadContext(options, reader, { object, spec, status, signal, inherited: false });
   const timedOut = new Promise<FlowReply>((resolve) =>
     signal.addEventListener('abort', () => resolve({ kind: 'lost' })),
   );

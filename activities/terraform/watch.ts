@@ -1,8 +1,8 @@
 /** Waits for updates of an operation (T7.3, T17.1). */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { OperationView } from '../../api/terraform/operation.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { OperationUpdate, WatchTask } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
 import { isOperationFinished, buildOperationUpdate } from './operation-update.js';
@@ -74,7 +74,7 @@ async function tickUntilSettled<T>(request: Promise<T>, work: () => Promise<void
   try {
     for (;;) {
       await work();
-      const pause = sleep(TICK_MS, undefined, { signal: stopped.signal }).catch(() => undefined);
+      const pause = sleepUnlessAborted(TICK_MS, stopped.signal);
       const answer = await Promise.race([answered, pause]);
       if (answer === undefined) continue;
       if ('error' in answer) throw answer.error;

@@ -1,7 +1,7 @@
 /**
  * Built-in Kubernetes kinds that most operators use. Their types declare the commonly read fields and allow all others.
  */
-import { isGoing } from './context.js';
+import { isTerminating } from './context.js';
 import { resourceType } from './kind.js';
 import type { ObjectOf } from './kind.js';
 
@@ -24,5 +24,5 @@ export const Job = resourceType<{ spec: Open; status?: { conditions?: Conditions
 /** Whether a Pod exists, is Ready and is not being deleted. */
 export const isPodReady = (pod: ObjectOf<typeof Pod> | undefined): boolean =>
   pod !== undefined &&
-  !isGoing(pod) &&
+  !isTerminating(pod) &&
   pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;

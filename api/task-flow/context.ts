@@ -10,7 +10,7 @@ import type { Kind, ObjectOf, Resource, ResourceType, SpecOf, StatusOf } from '.
 export type Peer<T> = (env: Readonly<Record<string, string | undefined>>) => T;
 
 /** The read-only context, passed to `observe`, `plan`, `when`, `items` and `until`. */
-export interface Look<K extends Kind = Kind> {
+export interface ReadContext<K extends Kind = Kind> {
   /** The object as it currently is on the API server. */
   readonly object: ObjectOf<K>;
   readonly name: string;
@@ -18,6 +18,8 @@ export interface Look<K extends Kind = Kind> {
   readonly spec: SpecOf<K>;
   readonly status: StatusOf<K>;
   /** Whether the work in progress was started by another workflow, or by the operator that this one replaces. */
+  readonly inherited: boolean;
+  /** @deprecated Use `inherited`. */
   readonly takenUp: boolean;
   /** Aborts when the attempt times out or the task is interrupted. */
   readonly signal: AbortSignal;
@@ -36,7 +38,7 @@ export interface Look<K extends Kind = Kind> {
 }
 
 /** The read-only context inside a flow. */
-export interface Step<K extends Kind = Kind, Plan = unknown> extends Look<K> {
+export interface Step<K extends Kind = Kind, Plan = unknown> extends ReadContext<K> {
   /** The result of the flow's `plan`. */
   readonly plan: Plan;
   /** The current item inside `each`; empty elsewhere. */
@@ -92,4 +94,4 @@ export interface Attempt<K extends Kind = Kind, Plan = unknown> extends Step<K, 
 export const refOf = ({ metadata: { name, uid = '' } }: Resource): Ref => ({ name, uid });
 
 /** Whether an object is being deleted. */
-export const isGoing = ({ metadata }: Resource): boolean => metadata.deletionTimestamp !== undefined;
+export const isTerminating = ({ metadata }: Resource): boolean => metadata.deletionTimestamp !== undefined;

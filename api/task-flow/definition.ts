@@ -1,5 +1,5 @@
 /** The definition that an operator's author writes for one kind. */
-import type { Look } from './context.js';
+import type { ReadContext } from './context.js';
 import type { AnyTask, Awaitable, Flow } from './flow.js';
 import type { Kind, ObjectOf, Resource, ResourceType, ShownOf, SpecOf, StatusOf } from './kind.js';
 import type { GoTo, Pending } from './outcomes.js';
@@ -16,7 +16,7 @@ export interface Violation {
 
 /** The context of `warn`. The object may not exist yet, so it has no status and no children. */
 export type AdmissionContext<K extends Kind = Kind> = Pick<
-  Look<K>,
+  ReadContext<K>,
   'name' | 'spec' | 'signal' | 'get' | 'list'
 >;
 
@@ -48,7 +48,7 @@ export interface ResourceOptions<K extends Kind, Facts> {
   /** The terminal statuses that a new spec also ends: the object returns to its initial status, as after a reset. */
   startOver?: readonly StatusOf<K>[];
   /** Reads the current state. Returns `facts` for `select`, and fields to write to the status. */
-  observe: (c: Look<K>) => Promise<{ facts: Facts; status?: Partial<ShownOf<K>> }>;
+  observe: (c: ReadContext<K>) => Promise<{ facts: Facts; status?: Partial<ShownOf<K>> }>;
   /** Returns the next status, or the current one if there is nothing to do. Must be a pure function. */
   select: (now: {
     status: StatusOf<K>;
@@ -62,7 +62,7 @@ export interface ResourceOptions<K extends Kind, Facts> {
     /** The status whose flow cleans up. */
     status: StatusOf<K>;
     /** Whether to skip the cleanup, for example because the owner was deleted too. */
-    skip?: (c: Look<K>) => Awaitable<boolean>;
+    skip?: (c: ReadContext<K>) => Awaitable<boolean>;
   };
   run?: RunOptions<K>;
   /**

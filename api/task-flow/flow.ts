@@ -1,5 +1,5 @@
 /** Flows and their tasks. Tasks are values, so the compiler checks that a flow's plan has what each of its tasks reads. */
-import type { Attempt, Look, Step } from './context.js';
+import type { Attempt, ReadContext, Step } from './context.js';
 import type { Kind, StatusOf } from './kind.js';
 import type { GoTo, Pending } from './outcomes.js';
 
@@ -70,7 +70,7 @@ export interface FlowOptions<K extends Kind, Plan> {
   /** The status that starts the flow. */
   on: StatusOf<K>;
   /** Selects among the flows of one status: the first flow whose `when` returns true, or that has no `when`, runs. */
-  when?: (c: Look<K>) => Awaitable<boolean>;
+  when?: (c: ReadContext<K>) => Awaitable<boolean>;
   /** The status after the last task (default: the first idle one). */
   to?: StatusOf<K>;
   /**
@@ -79,7 +79,7 @@ export interface FlowOptions<K extends Kind, Plan> {
    *
    * @param previous the earlier plan, when a flow restarts after the spec has changed
    */
-  plan?: (c: Look<K>, previous: unknown) => Awaitable<Plan>;
+  plan?: (c: ReadContext<K>, previous: unknown) => Awaitable<Plan>;
   tasks: readonly AnyTask<K, NoInfer<Plan>>[];
   onFailure?: FailureRule<StatusOf<K>>;
   /** For a flow that must not stop halfway: decides what happens when the flow is cancelled or its run is deleted. */

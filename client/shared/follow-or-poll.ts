@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { isRetryable, KubeError } from '../../kube/error.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import { followObject, type FollowedObjectEvent } from './follow.js';
 
 const POLL_MS = 500;
@@ -29,6 +29,6 @@ export async function* followOrPollObject<T extends { metadata: { uid?: string; 
       if (!isRetryable(error)) throw error;
       yield { kind: 'unreachable', message: errorMessage(error) };
     }
-    await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
+    await sleepUnlessAborted(POLL_MS, signal);
   }
 }

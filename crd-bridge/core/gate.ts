@@ -1,6 +1,6 @@
 import { errorMessage } from '../../api/core/errors.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { Log } from './log.js';
-import { sleepUnlessAborted } from './pause.js';
 
 export interface GateOptions {
   /**

@@ -1,9 +1,12 @@
 /** Serves an endpoint at which other systems POST to the bridge. */
-import { createServer as createHttpServer } from 'node:http';
 import type { IncomingMessage, RequestListener } from 'node:http';
-import { createServer, Server as HttpsServer } from 'node:https';
-import type { SecureContextOptions } from 'node:tls';
-import { listen } from '../../runtime/listen.js';
+import {
+  listen,
+  createHttpServer,
+  replaceCertificate,
+  closeServer,
+  type ServerCertificate,
+} from '../../runtime/http-server.js';
 import { readPem, validateKeyPair } from '../../runtime/pem.js';
 import type { Endpoint } from './controller.js';
 import type { Log } from './log.js';
@@ -32,8 +35,6 @@ export interface JsonEndpointOptions {
 const RELOAD_MS = 60_000;
 /** How long a request that is in progress at shutdown may continue. */
 const DRAIN_MS = 5000;
-const TIMEOUTS = { headersTimeout: 10_000, requestTimeout: 30_000 };
-
 /**
  * Starts the server if a port is configured. A renewed certificate is served within a minute.
  *
@@ -46,16 +47,13 @@ export async function serveJsonEndpoint(
 ): Promise<Endpoint | undefined> {
   const { flags, port, host, certFile } = options;
   if (port === undefined) return undefined;
-  const listener = createJsonListener(handle);
-  const server =
-    certFile === undefined
-      ? createHttpServer(TIMEOUTS, listener)
-      : createServer({ ...readCertificate(options), ...TIMEOUTS, handshakeTimeout: 10_000 }, listener);
+  const tls = certFile === undefined ? undefined : readCertificate(options);
+  const server = createHttpServer(createJsonListener(handle), { tls });
   await listen(server, { host, port, setting: `--${flags}-port` });
   log.info({ port }, `serving the ${flags} endpoint`);
   const reloading = setInterval(() => {
     try {
-      if (server instanceof HttpsServer) server.setSecureContext(readCertificate(options));
+      if (tls !== undefined) replaceCertificate(server, readCertificate(options));
     } catch (error) {
       log.warn(
         { err: error },
@@ -64,12 +62,10 @@ export async function serveJsonEndpoint(
     }
   }, RELOAD_MS).unref();
   return {
-    close: () =>
-      new Promise((resolve) => {
-        clearInterval(reloading);
-        server.close(() => resolve());
-        setTimeout(() => server.closeAllConnections(), DRAIN_MS).unref();
-      }),
+    close() {
+      clearInterval(reloading);
+      return closeServer(server, DRAIN_MS);
+    },
   };
 }
 
@@ -91,9 +87,9 @@ const createJsonListener =
     });
   };
 
-function readCertificate({ flags, certFile = '', keyFile = '' }: JsonEndpointOptions): SecureContextOptions {
+function readCertificate({ flags, certFile = '', keyFile = '' }: JsonEndpointOptions): ServerCertificate {
   const cert = readPem(certFile, `the ${flags} certificate (--${flags}-cert=${certFile})`);
   const key = readPem(keyFile, `the ${flags} key (--${flags}-key=${keyFile})`);
   validateKeyPair(cert, key, new Date());
-  return { cert: cert.text, key: key.text, minVersion: 'TLSv1.2' };
+  return { cert: cert.text, key: key.text };
 }

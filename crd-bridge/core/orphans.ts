@@ -1,9 +1,9 @@
 import type { SignalResult } from '../../client/runs/calls.js';
 import type { RunMemo, Runs } from '../../client/runs/runs.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { CancelRequest } from '../../workflows/core/contract.js';
 import type { Log } from './log.js';
-import { sleepUnlessAborted } from './pause.js';
 import type { Services } from './services.js';
 
 /** Asks an orphaned workflow to stop. */

@@ -3,9 +3,9 @@
  * When all would start the same run, one goes first and the others wait briefly, which avoids conflicting writes.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { Log } from './log.js';
 
 /** The bridge replicas of one cluster. */
@@ -105,7 +105,7 @@ export function createPeers(options: PeersOptions): Peers {
             log.warn({ err: error }, 'cannot discover the other bridge replicas; acting as the only one');
           hasWarned = true;
         }
-        await sleep(renewMs, undefined, { signal }).catch(() => undefined);
+        await sleepUnlessAborted(renewMs, signal);
       }
       await options
         .namespace()

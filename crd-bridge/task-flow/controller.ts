@@ -3,7 +3,7 @@
  */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
 import { canonicalJson } from '../../api/core/json.js';
-import { isGoing } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { isAbandoned, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
@@ -150,7 +150,8 @@ async function syncProtectionFinalizer(
     const { finalizers = [] } = current.metadata;
     const isProtected =
       getFlowAnnotation(kind, current, 'ignore-deletion') === 'true' && !isAbandoned(kind, current);
-    if (isProtected === finalizers.includes(finalizer) || (isProtected && isGoing(current))) return undefined;
+    if (isProtected === finalizers.includes(finalizer) || (isProtected && isTerminating(current)))
+      return undefined;
     return {
       finalizers: isProtected ? [...finalizers, finalizer] : finalizers.filter((name) => name !== finalizer),
     };

@@ -1,6 +1,6 @@
 /** Adapts a definition to the entity controller. */
 import { parseEpochAnnotation } from '../../api/core/epoch-annotation.js';
-import { isGoing } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
 import { finalizerOf, isFinalRunStatus } from '../../api/task-flow/definition.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { isAbandoned, flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annotations.js';
@@ -32,7 +32,7 @@ export function flowEntityKind(bridge: FlowBridge, served: ServedKind): EntityKi
     view: (object) => ({
       recorded: parseEpochAnnotation(object.metadata),
       over: isFinishedOrAbandoned(served, object),
-      deleting: isGoing(object),
+      deleting: isTerminating(object),
       held: finalizer !== undefined && object.metadata.finalizers?.includes(finalizer) === true,
       // The flow controller signals changes itself, including changes to annotations.
       observed: Infinity,

@@ -3,7 +3,7 @@
  * (F8.2). A workflow writes a flow's status before the flow's first task, and every task reads the annotation, so the
  * run and the object's own workflow never work at the same time.
  */
-import { isGoing } from '../../api/task-flow/context.js';
+import { isTerminating } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { getLockHolder, flowAnnotationKey } from '../../api/task-flow/annotations.js';
 import { ARCHIVED } from '../../workflows/task-flow/contract.js';
@@ -45,7 +45,7 @@ export async function acquireRunLocks(
       if (holder?.uid === uid) return undefined;
       if (holder !== undefined)
         obstacle = `is locked by ${holder.kind} "${holder.name}"; wait for it to finish, cancel it, or abandon it with "drover flow abandon"`;
-      else if (isGoing(current)) obstacle = 'is being deleted';
+      else if (isTerminating(current)) obstacle = 'is being deleted';
       else if (!force && !idle.includes(status))
         obstacle = `has the status "${status}"; try again when it is "${idle[0]}"`;
       if (obstacle !== undefined) return undefined;

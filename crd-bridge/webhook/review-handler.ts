@@ -4,13 +4,13 @@ import type { Histogram } from 'prom-client';
 import { errorMessage } from '../../api/core/errors.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { readTraceContext } from '../../api/core/trace-context.js';
+import { requestUrl, readTextBody } from '../../runtime/http-server.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { OpenSpan, Tracing } from '../../runtime/tracing/tracing.js';
 import type { Log } from '../core/log.js';
 import { buildAdmissionReview, parseAdmissionReview } from '../core/review.js';
 import type { ReviewRequest, AdmissionRules, ReviewResponse } from '../core/review.js';
 import { createReviewSlots } from './slots.js';
-import { requestUrl } from '../../runtime/request-url.js';
 
 export interface ReviewHandlerOptions {
   rules: AdmissionRules;
@@ -147,14 +147,9 @@ function logRefusal(
 }
 
 async function readBody(request: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request) {
-    size += (chunk as Buffer).length;
-    if (size > MAX_BODY_BYTES) throw new HttpError(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`);
-    chunks.push(chunk as Buffer);
-  }
-  return Buffer.concat(chunks).toString('utf8');
+  const body = await readTextBody(request, MAX_BODY_BYTES);
+  if (body === undefined) throw new HttpError(413, `the request body exceeds ${MAX_BODY_BYTES} bytes`);
+  return body;
 }
 
 function parse(text: string): unknown {

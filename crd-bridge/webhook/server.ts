@@ -1,9 +1,8 @@
-import { createServer } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
-import { listen } from '../../runtime/listen.js';
+import { listen, createHttpServer, replaceCertificate, closeServer } from '../../runtime/http-server.js';
 import { REVIEW_TIMEOUT_MS, createReviewHandler, HttpError } from './review-handler.js';
 import type { ReviewFailure, ReviewHandlerOptions } from './review-handler.js';
 
@@ -58,39 +57,22 @@ export async function serveReviews(options: WebhookServerOptions): Promise<Webho
     );
   }
 
-  const server = createServer(
-    {
-      ...options.certificate,
-      minVersion: 'TLSv1.2',
-      keepAlive: true,
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      headersTimeout: 10_000,
-      requestTimeout: 30_000,
-    },
-    listener,
-  );
+  const server = createHttpServer(listener, {
+    tls: options.certificate,
+    keepAlive: true,
+    keepAliveTimeout: KEEP_ALIVE_MS,
+  });
   server.on('tlsClientError', (error) => {
     log.debug({ err: error }, 'a TLS handshake failed');
   });
   await listen(server, { host: options.host, port: options.port, setting: '--webhook-port' });
   return {
     port: (server.address() as AddressInfo).port,
-    setCertificate(certificate) {
-      server.setSecureContext({ ...certificate, minVersion: 'TLSv1.2' });
-    },
+    setCertificate: (certificate) => replaceCertificate(server, certificate),
     drain() {
       isDraining = true;
       return sleep(options.drainMs ?? 0);
     },
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => {
-          resolve();
-        });
-        server.closeIdleConnections();
-        setTimeout(() => {
-          server.closeAllConnections();
-        }, REVIEW_TIMEOUT_MS).unref();
-      }),
+    close: () => closeServer(server, REVIEW_TIMEOUT_MS),
   };
 }

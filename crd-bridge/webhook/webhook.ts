@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { Log } from '../core/log.js';
 import type { CertificateSource, ServingCertificate } from './certificate-source.js';
 import { validityOf } from './certificates.js';
@@ -76,7 +77,7 @@ export function startWebhook(options: WebhookOptions): AdmissionWebhook {
         problem = isServed ? undefined : `admission webhook: ${message}`;
         log.warn({ err: error }, `cannot update the admission webhook: ${message}`);
       }
-      await sleep(pause, undefined, { signal: abort.signal }).catch(() => undefined);
+      await sleepUnlessAborted(pause, abort.signal);
     }
   }
 

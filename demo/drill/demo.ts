@@ -15,7 +15,7 @@ import {
   buildCheck,
   checkEqual,
   executionAddress,
-  pollUntil,
+  waitUntil,
   type DemoTools,
 } from '../tools.js';
 import { startTrafficProcess } from '../traffic-process.js';
@@ -46,7 +46,7 @@ const untilExecution = (
   what: string,
   isDone: (status: NonNullable<DRPlanExecution['status']>) => boolean,
 ): Promise<DRPlanExecution> =>
-  pollUntil(
+  waitUntil(
     `execution ${name} ${what}`,
     () => readExecution(kube, name),
     ({ status = {} }) => isDone(status),
@@ -79,7 +79,7 @@ async function setUp(demo: DrillDemo): Promise<void> {
   heading('2. Set up the web shop and its failover plan, and check that the plan is ready');
   for (const file of ['switchover/00-setup.yaml', 'switchover/10-workflows.yaml', 'drill/00-setup.yaml'])
     await applyExample(demo, file);
-  await pollUntil(
+  await waitUntil(
     'the shop to run on site-a',
     () => readShop(kube, traffic.production),
     ({ deployed }) => Object.values(deployed).some(({ phase }) => phase === 'Success'),
@@ -138,7 +138,7 @@ async function drill(demo: DrillDemo): Promise<void> {
 async function proposeFailover(demo: DrillDemo): Promise<string> {
   const { kube, heading, out, author, onCall } = demo;
   heading('5. An alert proposes a real failover');
-  await pollUntil(
+  await waitUntil(
     `trigger ${TRIGGER} to be active`,
     () =>
       kube.get<Pick<DRPlanExecution, 'status'>>({

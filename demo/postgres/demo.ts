@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ObjectAddress } from '../../api/core/console-path.js';
 import { generateExecutionName } from '../../client/shared/execution-name.js';
 import { displayPath } from '../../runtime/shipped-path.js';
-import { buildCheck, executionAddress, pollUntil, type DemoTools } from '../tools.js';
+import { buildCheck, executionAddress, waitUntil, type DemoTools } from '../tools.js';
 import { countLostWrites, measureDowntimeMs, startWriter, watchPrimaries, type Writer } from './clients.js';
 import { assertMemberAddresses, FIRST, RECORD, SECOND, type Layout, type Member } from './layout.js';
 import { patroniUrl, readCluster } from './patroni.js';
@@ -78,7 +78,7 @@ async function runSwitch(
   const lastWriteBefore = writer.acknowledged.length - 1;
   await expectExit(0, ...command, '-n', NAMESPACE, '--watch', '--yes');
   heading('   Verify the database, the record and the writes');
-  const { cluster } = await pollUntil(
+  const { cluster } = await waitUntil(
     `the client to write to ${to.name}, and the other member to be its synchronous standby`,
     async () => {
       signal.throwIfAborted();

@@ -1,7 +1,7 @@
 /** Connects the plan in `examples/postgres` to the demo's servers. */
 import { API_VERSION } from '../../api/core/group.js';
 import type { DRPlan } from '../../api/plan/types.js';
-import { applyExample, pollUntil, type DemoTools } from '../tools.js';
+import { applyExample, waitUntil, type DemoTools } from '../tools.js';
 import { RECORD, SECOND, ZONE, type Layout } from './layout.js';
 import { PATRONI_USER, patroniUrl } from './patroni.js';
 import { powerdnsUrl } from './powerdns.js';
@@ -24,7 +24,7 @@ export async function installPlan(
   };
   for (const [name, stringData] of Object.entries(credentials))
     await kube.create({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
-  await pollUntil(
+  await waitUntil(
     `plan ${PLAN} to be Ready`,
     async () =>
       (await kube.get<DRPlan>({ apiVersion: API_VERSION, kind: 'DRPlan', namespace, name: PLAN }))?.status,

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { builders, defineKind, defineOperator, defineRescue, defineResource, z } from 'drover/operator';
 import { ConfigMap, failed, pending, refOf } from 'drover/operator';
-import type { Look } from 'drover/operator';
+import type { ReadContext } from 'drover/operator';
 
 const api = { group: 'bundle.example.com', version: 'v1' };
 export const Bundle = defineKind({
@@ -14,7 +14,7 @@ export const Bundle = defineKind({
   statuses: ['merging', 'ready'],
 });
 const { task, wait, flow } = builders(Bundle);
-type Context = Look<typeof Bundle>;
+type Context = ReadContext<typeof Bundle>;
 
 async function readEntries(c: Context): Promise<[string, string][]> {
   const parts = await c.list(ConfigMap, { app: c.spec.app });

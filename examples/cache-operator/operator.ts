@@ -1,7 +1,7 @@
 /** A cache cluster: Pods, plus a ConfigMap that lists the members for clients. */
 import { builders, defineKind, defineOperator, defineRescue, defineResource, z } from 'drover/operator';
-import { ConfigMap, failed, isGoing, isPodReady, pending, Pod, refOf } from 'drover/operator';
-import type { Look, Ref } from 'drover/operator';
+import { ConfigMap, failed, isTerminating, isPodReady, pending, Pod, refOf } from 'drover/operator';
+import type { ReadContext, Ref } from 'drover/operator';
 
 const api = { group: 'cache.example.com', version: 'v1' };
 export const Cache = defineKind({
@@ -17,9 +17,9 @@ export const Cache = defineKind({
   statuses: ['new', 'running', 'growing', 'shrinking', 'restarting', 'upgrading', 'deleting'],
 });
 const { task, wait, each, flow } = builders(Cache);
-type Context = Look<typeof Cache>;
+type Context = ReadContext<typeof Cache>;
 
-const members = async (c: Context) => (await c.children(Pod)).filter((pod) => !isGoing(pod));
+const members = async (c: Context) => (await c.children(Pod)).filter((pod) => !isTerminating(pod));
 const podOf = ({ spec }: Context, name: string) => ({
   metadata: { name, annotations: { restartedAt: spec.restartedAt } },
   spec: { containers: [{ name: 'cache', image: spec.image }] },

@@ -8,6 +8,7 @@ import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { TypedObject } from '../../kube/object.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 import { createDeployer, type Deployer } from './deploy.js';
 import { simulatorFieldManager } from './field-manager.js';
 import { reconcileClusternet } from './reconcile.js';
@@ -66,7 +67,7 @@ export async function runSimulator(options: SimulatorOptions): Promise<void> {
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
     const pause = isWaiting ? waitingPassMs : idlePassMs;
-    await Promise.race([triggered, sleep(pause, undefined, { signal: idle.signal }).catch(() => undefined)]);
+    await Promise.race([triggered, sleepUnlessAborted(pause, idle.signal)]);
     signal.removeEventListener('abort', stop);
     idle.abort();
     await sleep(debounceMs);
@@ -106,7 +107,7 @@ async function watchResource(options: {
       // The resourceVersion has expired, so list again.
       if (error instanceof KubeError && error.code === 410) continue;
       log(`${resource}: ${errorMessage(error)}; retrying in 1 s`);
-      await sleep(1000, undefined, { signal }).catch(() => undefined);
+      await sleepUnlessAborted(1000, signal);
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Controls the simulated hubs in a data directory. Used by the CLI, the demo and tests. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../kube/client.js';
+import { pollUntil } from '../../runtime/poll.js';
 import { applyObject } from '../apply.js';
 import { openLocalCluster } from '../open-cluster.js';
 import { dataPaths } from '../paths.js';
@@ -105,12 +105,8 @@ async function addCluster(hub: KubeClient, name: string, leaseSeconds: number): 
 }
 
 async function waitUntil(what: string, isReached: () => Promise<boolean>): Promise<void> {
-  const end = Date.now() + WAIT_TIMEOUT_MS;
-  while (!(await isReached())) {
-    if (Date.now() > end)
-      throw new Error(
-        `timed out after ${WAIT_TIMEOUT_MS / 1000} s waiting for ${what}; see logs/hubs.log in the data directory`,
-      );
-    await sleep(150);
-  }
+  if (await pollUntil(isReached, Boolean, { timeoutMs: WAIT_TIMEOUT_MS, everyMs: 150 })) return;
+  throw new Error(
+    `timed out after ${WAIT_TIMEOUT_MS / 1000} s waiting for ${what}; see logs/hubs.log in the data directory`,
+  );
 }

@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
 import type { KubeClient } from '../../kube/client.js';
 import { KubeError } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
+import { sleepUnlessAborted } from '../../runtime/poll.js';
 
 /** An informer-style cache of the objects of one kind. */
 export interface SimCache<T extends KubeObject = KubeObject> {
@@ -58,7 +58,7 @@ export function createSimCache<T extends KubeObject = KubeObject>(options: SimCa
             unlisten?.();
           }
         }
-        await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
+        await sleepUnlessAborted(RETRY_MS, signal);
       }
     },
   };

@@ -1,11 +1,9 @@
-import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import type { PayloadCodec } from '@temporalio/common';
 import { z } from 'zod';
 import { errorMessage } from '../../api/core/errors.js';
-import { readBearerToken, readTextBody } from '../http-request.js';
-import { requestUrl } from '../request-url.js';
+import { readBearerToken, readTextBody, requestUrl, createHttpServer } from '../http-server.js';
 
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
@@ -48,7 +46,7 @@ export function createCodecEndpoint(options: CodecEndpointOptions): Server {
       sendError(response, 500, errorMessage(error));
     });
   };
-  return createServer({ requestTimeout: 30_000, headersTimeout: 10_000 }, listener);
+  return createHttpServer(listener);
 }
 
 async function handleRequest(

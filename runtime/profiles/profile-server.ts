@@ -1,13 +1,11 @@
 /** Serves on-demand profiles to authorized users on a dedicated loopback port. */
-import { createServer } from 'node:http';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../api/core/errors.js';
-import { listen } from '../listen.js';
+import { listen, requestUrl, createHttpServer, closeServer } from '../http-server.js';
 import { takeHeapSnapshot, takeProfile, threadNames } from './take-profile.js';
-import { requestUrl } from '../request-url.js';
 
 /** Whether a caller may read a path. */
 export type AuthorizeProfile = (request: {
@@ -54,7 +52,7 @@ export async function serveProfiles(options: {
 }): Promise<ProfileServer> {
   const { log } = options;
   const state: State = { isBusy: false };
-  const server = createServer({ requestTimeout: 10_000, headersTimeout: 10_000 }, (request, response) => {
+  const server = createHttpServer((request, response) => {
     handleRequest(request, response, { ...options, state }).catch((error: unknown) => {
       log.warn({ err: error }, 'failed to take a profile');
       if (response.headersSent) response.destroy();
@@ -166,13 +164,4 @@ async function sendProfile(
 
 function send(response: ServerResponse, status: number, text: string): void {
   response.writeHead(status, { 'content-type': 'text/plain' }).end(`${text}\n`);
-}
-
-function closeServer(server: Server): Promise<void> {
-  return new Promise((resolve) => {
-    server.close(() => {
-      resolve();
-    });
-    server.closeAllConnections();
-  });
 }

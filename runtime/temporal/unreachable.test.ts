@@ -4,7 +4,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { createServer as createTcp } from 'node:net';
 import type { SecureServerOptions } from 'node:http2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { listen } from '../listen.js';
+import { listen } from '../http-server.js';
 import { issueCertificate, createCertificateAuthority, validFor } from '../x509.js';
 import type { KeyPair } from '../x509.js';
 import { explainTemporalUnreachable } from './unreachable.js';

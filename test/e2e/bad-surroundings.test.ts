@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { dataPaths } from '../../local/paths.js';
 import { startDetached, stopProcess } from '../../local/processes.js';
 import { freePort } from '../../runtime/free-port.js';
-import { listen } from '../../runtime/listen.js';
+import { listen } from '../../runtime/http-server.js';
 import { createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import { drover } from '../support/drover.js';
 import { recordServer } from '../support/leftovers.js';

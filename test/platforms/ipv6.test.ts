@@ -1,6 +1,6 @@
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { listen } from '../../runtime/listen.js';
+import { listen } from '../../runtime/http-server.js';
 import { startRecorder } from '../support/recorder.js';
 import { servers } from '../support/servers.js';
 import { http, openStack } from '../support/stack.js';

@@ -14,7 +14,7 @@ import { createEgressPolicy } from '../../activities/core/egress.js';
 import type { EgressOptions } from '../../activities/core/egress-rules.js';
 import { createSelfSignedCertificate } from '../../activities/core/testing/self-signed.js';
 import { freePort } from '../../runtime/free-port.js';
-import { listen } from '../../runtime/listen.js';
+import { listen } from '../../runtime/http-server.js';
 import { ensureDebianTool } from '../support/image/tools.js';
 import { poll } from '../support/poll.js';
 import { startRecorder, type Recorder } from '../support/recorder.js';

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
-import { listen } from '../../runtime/listen.js';
+import { listen } from '../../runtime/http-server.js';
 import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/x509.js';
 import type { KeyPair, Validity } from '../../runtime/x509.js';
 import { servers } from './servers.js';

@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError, isRetryable } from '../../../kube/error.js';
 import { isResourceVersionExpired, listAndWatch } from '../../../kube/list-and-watch.js';
 import { startLongTimer } from '../../../kube/long-timer.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
 
 /** A set of objects to watch. */
 export interface WatchSelection {
@@ -163,7 +163,7 @@ async function streamByPolling(
       if (signal.aborted) return;
       if (!isRetryable(error)) throw error;
     }
-    await sleep(RETRY_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
+    await sleepUnlessAborted(RETRY_INTERVAL_MS, signal);
   }
 }
 

@@ -2,11 +2,11 @@
  * Turns the preflight into a prediction of the whole run (O5.9). A problem remains one only if it is sure to fail a
  * Planned run, because a gate refuses runs for it.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { findModeSkip } from '../../../api/plan/snapshot/compile.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { warningFinding } from '../../core/finding.js';
 import type { PreflightFinding, StepVerdict } from '../../core/finding.js';
 import { createFurtherChecks } from './further-checks.js';
@@ -50,7 +50,7 @@ async function checkPatiently(options: PreflightOptions): Promise<ActionPrefligh
   let actions = await checkOnce(options);
   for (const delay of RETRY_DELAYS_MS) {
     if (!actions.some(hasTransientProblem) || Date.now() - start > RETRY_WITHIN_MS) break;
-    await sleep(delay, undefined, { signal: options.signal }).catch(() => undefined);
+    await sleepUnlessAborted(delay, options.signal);
     const again = await checkOnce(options);
     actions = actions.map((action, index) =>
       hasTransientProblem(action) ? (again[index] ?? action) : action,

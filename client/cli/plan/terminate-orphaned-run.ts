@@ -1,9 +1,9 @@
 /** Terminates a stuck run whose execution was deleted. Only its plan still refers to the run. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clusterId } from '../../../api/core/cluster-id.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import type { ClusterConnection } from '../core/cluster.js';
 import { confirmAction } from '../core/confirm.js';
 import type { CommandContext } from '../core/context.js';
@@ -85,7 +85,7 @@ async function waitForPlanUnlock(
         if (output !== undefined) await printValue(terminal, withoutManagedFields(now), output);
         return EXIT.ok;
       }
-      await sleep(POLL_INTERVAL_MS, undefined, { signal: interrupt.signal }).catch(() => undefined);
+      await sleepUnlessAborted(POLL_INTERVAL_MS, interrupt.signal);
     }
   } finally {
     interrupt.dispose();

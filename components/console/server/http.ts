@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { errorMessage } from '../../../api/core/errors.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import { KubeError } from '../../../kube/error.js';
-import { readTextBody } from '../../../runtime/http-request.js';
+import { readTextBody } from '../../../runtime/http-server.js';
 
 export interface Exchange {
   request: IncomingMessage;

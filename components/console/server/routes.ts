@@ -1,6 +1,6 @@
 /** Every route of the console. There is no proxy: each handler builds its own upstream requests (O10.10). */
 import type { RequestListener } from 'node:http';
-import { requestUrl } from '../../../runtime/request-url.js';
+import { requestUrl } from '../../../runtime/http-server.js';
 import type { Problem, SessionInfo } from '../protocol.js';
 import { sendAsset, type Assets } from './assets.js';
 import { OIDC_CALLBACK_PATH, OIDC_START_PATH } from './auth/oidc.js';

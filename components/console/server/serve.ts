@@ -1,10 +1,9 @@
 /** Assembles the console's server and starts it. */
-import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { KubeConfig } from '../../../kube/client-node.js';
 import type { KubeRequestObserver } from '../../../kube/exchange.js';
-import { listen } from '../../../runtime/listen.js';
+import { listen, createHttpServer, closeServer } from '../../../runtime/http-server.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 import type { SignInMethod } from '../protocol.js';
 import { loadAssets } from './assets.js';
@@ -49,7 +48,7 @@ export async function serveConsole(settings: ConsoleSettings): Promise<RunningCo
   const cipher = createCipher(settings.key);
   const assets = await loadAssets(join(packageRoot(), 'dist', 'console'));
   const connect = createConnector(kubeConfig, settings.onExchange);
-  const server = createServer({ headersTimeout: 10_000, requestTimeout: 30_000 });
+  const server = createHttpServer();
   await listen(server, { host, port: settings.port, setting: '--port' });
   const { port } = server.address() as AddressInfo;
   const url = new URL(settings.url ?? `http://${host.includes(':') ? `[${host}]` : host}:${port}`);
@@ -74,11 +73,7 @@ export async function serveConsole(settings: ConsoleSettings): Promise<RunningCo
   );
   return {
     url: url.origin,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        // Streams never end by themselves. Their pages reconnect.
-        server.closeAllConnections();
-      }),
+    // Streams never end by themselves. Their pages reconnect.
+    close: () => closeServer(server),
   };
 }

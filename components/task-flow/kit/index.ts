@@ -13,7 +13,7 @@ export { runOperator } from './run-operator.js';
 
 export { failed, goTo, pending, TaskError, transient, unreachable } from '../../../api/task-flow/outcomes.js';
 export { describePodStatus } from '../../../api/core/pod-status.js';
-export { isGoing, refOf } from '../../../api/task-flow/context.js';
+export { isTerminating, refOf } from '../../../api/task-flow/context.js';
 export {
   ConfigMap,
   isPodReady,
@@ -24,7 +24,7 @@ export {
   Service,
 } from '../../../api/task-flow/built-in.js';
 
-export type { Attempt, Look, Manifest, Peer, Ref, Step } from '../../../api/task-flow/context.js';
+export type { Attempt, ReadContext, Manifest, Peer, Ref, Step } from '../../../api/task-flow/context.js';
 export type { AdmissionContext, Definition, Violation } from '../../../api/task-flow/definition.js';
 export type { Flow, Task, Wait } from '../../../api/task-flow/flow.js';
 export type {
@@ -38,3 +38,6 @@ export type {
 } from '../../../api/task-flow/kind.js';
 export type { Operator } from '../../../api/task-flow/operator.js';
 export type { GoTo, Pending } from '../../../api/task-flow/outcomes.js';
+
+// The names of releases up to 0.2.0.
+export { isTerminating as isGoing, type ReadContext as Look } from '../../../api/task-flow/context.js';

@@ -1,5 +1,5 @@
 import { builders, defineResource, pending, Secret } from 'drover/operator';
-import type { Look } from 'drover/operator';
+import type { ReadContext } from 'drover/operator';
 import { isSameParameterValue } from './database/parameter-values.js';
 import { ignoreFailures } from './failures.js';
 import {
@@ -36,7 +36,7 @@ const setParameter = task('set obparameter', {
  * Returns the name of another OBParameter that takes precedence for the same parameter: the one that the OBCluster
  * owns, otherwise the oldest.
  */
-async function findConflictingParameter(c: Look<typeof OBParameter>): Promise<string | undefined> {
+async function findConflictingParameter(c: ReadContext<typeof OBParameter>): Promise<string | undefined> {
   const all = (await listSiblings(c, OBParameter)).filter(
     ({ spec }) => spec.parameter.name === c.spec.parameter.name,
   );

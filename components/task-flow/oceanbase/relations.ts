@@ -2,8 +2,8 @@
  * How clusters, zones, servers and parameters relate to each other. Labels, annotations and finalizers match
  * ob-operator's.
  */
-import { failed, isGoing, pending } from 'drover/operator';
-import type { Kind, Look, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
+import { failed, isTerminating, pending } from 'drover/operator';
+import type { Kind, ReadContext, ObjectOf, Pending, Resource, ResourceType } from 'drover/operator';
 import { connectToCluster } from './database/session.js';
 import type { Session } from './database/session.js';
 import { isNewCluster } from './database/login.js';
@@ -52,7 +52,7 @@ export const inheritedAnnotations = ({ metadata }: Resource): Record<string, str
 export const clusterNameOf = ({ metadata }: Resource): string => metadata.labels?.['ref-obcluster'] ?? '';
 
 /** Creates a session with the database that a zone, server or parameter belongs to. */
-export async function connectToOwnCluster(c: Look): Promise<Session> {
+export async function connectToOwnCluster(c: ReadContext): Promise<Session> {
   const name = clusterNameOf(c.object);
   if (name === '')
     throw failed(
@@ -63,8 +63,8 @@ export async function connectToOwnCluster(c: Look): Promise<Session> {
 }
 
 /** Lists the zones, servers or parameters of the same cluster that are not being deleted. */
-export const listSiblings = async <T extends Resource>(c: Look, type: ResourceType<T>): Promise<T[]> =>
-  (await c.list(type, { 'ref-obcluster': clusterNameOf(c.object) })).filter((one) => !isGoing(one));
+export const listSiblings = async <T extends Resource>(c: ReadContext, type: ResourceType<T>): Promise<T[]> =>
+  (await c.list(type, { 'ref-obcluster': clusterNameOf(c.object) })).filter((one) => !isTerminating(one));
 
 export const oldestFirst = (a: Resource, b: Resource): number =>
   Date.parse(a.metadata.creationTimestamp ?? '') - Date.parse(b.metadata.creationTimestamp ?? '');
@@ -90,24 +90,24 @@ export const ownClusterWatch = {
 };
 
 /** Whether a new zone or server is preparing for the bootstrap rather than joining a running database. */
-export async function isBeforeBootstrap(c: Look): Promise<boolean> {
+export async function isBeforeBootstrap(c: ReadContext): Promise<boolean> {
   const cluster = await c.get(OBCluster, clusterNameOf(c.object));
   return cluster !== undefined && isNewCluster(cluster);
 }
 
 /** Whether the database is gone, so that there is nothing to clean up in it (F7.6). */
-export async function isClusterGone(c: Look, name = clusterNameOf(c.object)): Promise<boolean> {
+export async function isClusterGone(c: ReadContext, name = clusterNameOf(c.object)): Promise<boolean> {
   const cluster = await c.get(OBCluster, name);
   // A protected cluster keeps serving after its deletion was requested.
   return (
     cluster === undefined ||
-    (isGoing(cluster) && getOceanbaseAnnotation(cluster, 'ignore-deletion') !== 'true')
+    (isTerminating(cluster) && getOceanbaseAnnotation(cluster, 'ignore-deletion') !== 'true')
   );
 }
 
 /** Whether a server counts toward its zone's replicas (F7.5). */
 export const isViableServer = (server: ObjectOf<typeof OBServer>): boolean =>
-  !isGoing(server) && !['observer unrecoverable', 'Failed'].includes(server.status?.status ?? '');
+  !isTerminating(server) && !['observer unrecoverable', 'Failed'].includes(server.status?.status ?? '');
 
 /** The address by which the database knows a server, taken from the server's status. */
 export const serverAddress = ({ status }: ObjectOf<typeof OBServer>): string =>

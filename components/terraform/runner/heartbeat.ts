@@ -2,7 +2,6 @@
  * Sends a heartbeat every second, and immediately when the engine starts changing a resource. It carries output and
  * progress to the state server and returns the server's interrupt and kill orders (T7.3).
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Redactor } from '../../../api/core/redact.js';
 import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
 import { MAX_LOG_LINE_BYTES, MAX_RESOURCE_ROWS, MAX_SYNC_BYTES } from '../../../api/terraform/bounds.js';
@@ -14,6 +13,7 @@ import {
   type OperationStep,
   type RunnerIdentity,
 } from '../../../api/terraform/operation-terms.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import type { FolderPaths } from './folder.js';
 import type { Interruption } from './interruption.js';
 import { createLineReader } from './line-reader.js';
@@ -155,7 +155,7 @@ export function startRunnerHeartbeat(options: RunnerHeartbeatOptions): RunnerHea
     while (!isStopped && Date.now() < until) {
       const left = until - Date.now();
       const ms = failures > 0 ? left : Math.min(left, everyMs / POLLS_PER_BEAT);
-      await sleep(ms, undefined, { signal: stopped.signal }).catch(() => undefined);
+      await sleepUnlessAborted(ms, stopped.signal);
       // If this read fails, the next heartbeat retries it and reports the error.
       if (!isStopped && failures === 0) await serialize(() => read(false)).catch(() => undefined);
       if ([...unconfirmed.values()].some(({ status }) => status === 'applying')) return;

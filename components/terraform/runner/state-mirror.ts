@@ -6,11 +6,11 @@
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { FoundState } from '../../../api/terraform/operation-result.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
 import { validateStateUpdate, type StateFacts } from '../../../api/terraform/state.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { readStateFile, type StateFile } from './state-file.js';
 
 /** A complete version of the state, and whether the server has it. */
@@ -53,8 +53,7 @@ export function mirrorState(options: StateMirrorOptions): StateMirror {
   let last: StateVersion | undefined;
   let seen = '';
   const over = new AbortController();
-  const pause = (ms: number): Promise<unknown> =>
-    sleep(ms, undefined, { signal: over.signal }).catch(() => undefined);
+  const pause = (ms: number): Promise<unknown> => sleepUnlessAborted(ms, over.signal);
   let lastProblem = '';
 
   /** Reads a state file. A state that is not allowed to replace the previous one is reported as torn. */

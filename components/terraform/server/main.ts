@@ -11,13 +11,13 @@ import { loadKubeConfig } from '../../../kube/config.js';
 import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
 import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.js';
 import { serveHealth } from '../../../runtime/health-server.js';
+import { listen as listenOn, closeServer } from '../../../runtime/http-server.js';
 import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
 import { createComponentMetrics } from '../../../runtime/program-metrics.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
 import { mintServerToken } from '../shared/server-tokens.js';
 import { traceRequests } from '../../../runtime/tracing/requests.js';
 import { createExemplarProvider } from '../../../runtime/tracing/trace-fields.js';
-import { listen as listenOn } from '../../../runtime/listen.js';
 import { createUserReviewer } from './auth/callers.js';
 import { cachePodReviews } from './auth/pods.js';
 import type { ServerContext } from './context.js';
@@ -122,7 +122,7 @@ async function serve(
   } finally {
     notReadyReasons.add('stopping');
     for (const timer of timers) clearInterval(timer);
-    await Promise.all(listeners.map(({ server }) => close(server)));
+    await Promise.all(listeners.map(({ server }) => closeServer(server, CLOSE_MS)));
     await store.close();
     await Promise.all([probes.close(), profiles.close()]);
   }
@@ -218,15 +218,3 @@ async function listen(server: Server, { host, port }: ListenerConfig): Promise<n
   await listenOn(server, { host, port, setting: '--host and --port, or their --public- forms' });
   return (server.address() as AddressInfo).port;
 }
-
-/** Closes the server, giving in-flight requests a grace period. */
-async function close(server: Server): Promise<void> {
-  const timer = setTimeout(() => server.closeAllConnections(), CLOSE_MS);
-  await new Promise<void>((resolve) => {
-    server.close(() => resolve());
-    server.closeIdleConnections();
-  });
-  clearTimeout(timer);
-}
-
-await runComponent({ program: SERVER, component: 'server', run });

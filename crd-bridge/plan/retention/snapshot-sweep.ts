@@ -4,7 +4,7 @@ import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeMeta, KubeObject } from '../../../kube/object.js';
 import { listPages } from '../../../kube/pages.js';
-import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
+import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
 import { REVISION_TYPE } from '../start/revisions.js';
 import type { DrDeps } from '../types.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';

@@ -2,9 +2,9 @@
  * Deletes finished runs beyond their workspace's `historyLimit`, oldest first. Runs of a deleted workspace are kept.
  */
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
+import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { keyOf } from '../../core/object-ref.js';
-import { sleepUnlessAborted, addJitter } from '../../core/pause.js';
 import type { Sweep } from '../../core/controller.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { readRunOrigin } from '../activities/create-run.js';

@@ -15,7 +15,7 @@ import { serveConsole, type ConsoleSettings } from '../../../components/console/
 import { createSignInLink } from '../../../components/console/server/sign-in-link.js';
 import { KubeConfig } from '../../../kube/client-node.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { readTextBody } from '../../../runtime/http-request.js';
+import { readTextBody } from '../../../runtime/http-server.js';
 import { SAMPLE_LOG, SAMPLE_PLAN_TEXT, sampleEvents } from './samples.js';
 
 const KEY = 'k'.repeat(32);

@@ -1,16 +1,17 @@
 /** Kills each component before and after each step of a migration, then audits the hubs. */
-import { join } from 'node:path';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { isMigrationEndPhase } from '../../../api/migration/stages.js';
 import { keyOf, type KubeClient } from '../../../kube/client.js';
 import type { ProcessName } from '../../../local/state.js';
+import { group, optional, setting } from '../../../runtime/options/option.js';
+import { count, listOf, oneOf, onOff } from '../../../runtime/options/types.js';
 import {
   randomName,
   startMigrationTestEnvironment,
   type MigrationTestEnvironment,
 } from '../../migration/support/environment.js';
-import { createTestRoot, removeTestRoot } from '../../support/leftovers.js';
+import { print, defineFaultHarness } from '../runner.js';
 import { installWriteInterceptor, type InterceptedWrite } from '../write-interceptor.js';
 import { STEP_RESOURCES, MIGRATION_STEPS, type MigrationScenario } from './steps.js';
 
@@ -29,13 +30,19 @@ const NATIVE: Victim[] = [
 const WITH_KAFKA: Victim[] = [['gateway'], ['kafka']];
 const MAX_STARTS = 5;
 const SCENARIO_MS = 30 * 60_000;
-const HELP = `Each round is one migration, in which a different component is killed at each of ${Object.keys(MIGRATION_STEPS).length} steps.
-Together, the rounds kill every component at every step.
+const summary = `Each round is one migration, in which a different component is killed at each of ${Object.keys(MIGRATION_STEPS).length} steps.
+Together, the rounds kill every component at every step.`;
 
-  --sides before,after   kill before or after the step's write (default both)
-  --rounds 0,1           rounds to run (default all: one for each component)
-  --kafka                use CloudEvents, and kill the gateway and the broker
-`;
+const OPTIONS = group('Faults', {
+  sides: setting(listOf(oneOf('before', 'after')), 'before,after', {
+    description: "kill before or after the step's write",
+  }),
+  rounds: optional(listOf(count({ min: 0 })), {
+    description: 'rounds to run',
+    otherwise: 'one for each component',
+  }),
+  kafka: setting(onOff, 'false', { description: 'use CloudEvents, and kill the gateway and the broker' }),
+});
 
 /** One migration and the faults that remain to be injected into it. */
 interface Round {
@@ -46,32 +53,13 @@ interface Round {
   pendingFault?: Promise<unknown>;
 }
 
-const log = (line: string): void =>
-  void process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${line}\n`);
-
-/** @returns the exit code */
-export async function injectMigrationFaults(args: string[]): Promise<number> {
-  const { values } = parseArgs({
-    args,
-    options: {
-      sides: { type: 'string', default: 'before,after' },
-      rounds: { type: 'string' },
-      kafka: { type: 'boolean', default: false },
-      help: { type: 'boolean' },
-    },
-  });
-  if (values.help === true) {
-    process.stdout.write(HELP);
-    return 0;
-  }
-  const components = values.kafka ? WITH_KAFKA : NATIVE;
-  const root = await createTestRoot();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const)
-    process.once(signal, () => void removeTestRoot(root).then(() => process.exit(130)));
-  const findings: string[] = [];
-  let faultCount = 0;
-  try {
-    const environment = await startMigrationTestEnvironment(join(root, 'data'), {
+export const injectMigrationFaults = defineFaultHarness(
+  { name: 'faults migration', summary, options: OPTIONS },
+  async (values, { log, dataDir }) => {
+    const components = values.kafka ? WITH_KAFKA : NATIVE;
+    const findings: string[] = [];
+    let faultCount = 0;
+    const environment = await startMigrationTestEnvironment(dataDir, {
       durable: true,
       hubs: { transport: values.kafka ? 'kafka' : 'native' },
     });
@@ -82,13 +70,13 @@ export async function injectMigrationFaults(args: string[]): Promise<number> {
     let round: Round | undefined;
     await installWriteInterceptor(
       servers,
-      { folder: root, resources: STEP_RESOURCES },
+      { folder: dirname(dataDir), resources: STEP_RESOURCES },
       async (write) =>
         round === undefined ||
         interceptWrite(environment, round, write, servers[write.server] ?? environment.global),
     );
-    for (const side of values.sides.split(',')) {
-      for (const shift of values.rounds?.split(',').map(Number) ?? components.keys()) {
+    for (const side of values.sides) {
+      for (const shift of values.rounds ?? components.keys()) {
         const [[good], [bad]] = await Promise.all([
           environment.clusters(1),
           environment.clusters(1, { reconnect: 'never' }),
@@ -109,12 +97,9 @@ export async function injectMigrationFaults(args: string[]): Promise<number> {
         log(`round ${shift}, ${side}: ${found.join('; ') || 'no violations'}`);
       }
     }
-  } finally {
-    await removeTestRoot(root);
-  }
-  log(`${faultCount} faults, ${findings.length} violations`);
-  return findings.length === 0 && faultCount > 0 ? 0 : 1;
-}
+    return { report: [`${faultCount} faults injected`], violations: findings, isConclusive: faultCount > 0 };
+  },
+);
 
 async function interceptWrite(
   environment: MigrationTestEnvironment,
@@ -135,7 +120,7 @@ async function interceptWrite(
   const killed = (isAfter ? waitUntilStored(kube, write) : Promise.resolve()).then(() =>
     environment.kill(...victim),
   );
-  log(`kill -9 ${victim.join(' of ')} ${round.side} ${step}`);
+  print(`kill -9 ${victim.join(' of ')} ${round.side} ${step}`);
   round.pendingFault = killed.then(() => restartWithRetry(environment)).then(() => delete round.pendingFault);
   if (!isAfter) await killed;
   return isAfter;
@@ -150,7 +135,7 @@ async function restartWithRetry(environment: MigrationTestEnvironment): Promise<
       await environment.restartDead();
       return;
     } catch (error) {
-      log(`restart failed: ${String(error)}`);
+      print(`restart failed: ${String(error)}`);
       await sleep(2000);
     }
   }

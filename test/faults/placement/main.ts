@@ -1,10 +1,9 @@
 /** Fault injection for placements: `npm run faults -- --kind placement --help`. */
-import { group, setting, type ComponentDefinition } from '../../../runtime/options/option.js';
-import { readOptions } from '../../../runtime/options/read-options.js';
+import { group, setting } from '../../../runtime/options/option.js';
 import { count } from '../../../runtime/options/types.js';
 import { startPlacementTestEnv } from '../../placement/support/environment.js';
-import { openSessionConsole } from '../console.js';
 import { markdownTable } from '../markdown-table.js';
+import { defineFaultHarness } from '../runner.js';
 import { PLACEMENT_FAULT_NAMES } from './faults.js';
 import { runPlacementSession, FAULT_TARGET_STEPS, type PlacementFaultOutcome } from './session.js';
 
@@ -25,50 +24,35 @@ const OPTIONS = group('Faults', {
   seconds: setting(count(), '3600', { description: 'seconds after which no more faults are injected' }),
 });
 
-const PROGRAM: ComponentDefinition<typeof OPTIONS> = {
-  name: 'faults --kind placement',
-  summary: `Moves applications while the hub and clusters fail. Checks that invariants I1 to I5 hold and no synced data is lost.
+export const runPlacementFaults = defineFaultHarness(
+  {
+    name: 'faults --kind placement',
+    summary: `Moves applications while the hub and clusters fail. Checks that invariants I1 to I5 hold and no synced data is lost.
 Faults: ${PLACEMENT_FAULT_NAMES.join(', ')}.`,
-  options: OPTIONS,
-  prefix: 'DROVER_FAULTS',
-};
-
-/** @returns the exit code: 1 for a violation, 3 if too few faults were injected */
-export async function runPlacementFaults(argv: readonly string[]): Promise<number> {
-  const read = readOptions(PROGRAM, argv, process.env);
-  if (read.kind !== 'values') {
-    process.stdout.write(read.kind === 'help' ? read.text : `${read.problems.join('\n')}\ntry --help\n`);
-    return read.kind === 'help' ? 0 : 2;
-  }
-  const { values } = read;
-  const { log, signal } = openSessionConsole();
-  log('starting a hub and two clusters');
-  const env = await startPlacementTestEnv({
-    isDurable: true,
-    timeoutMs: values.patience * 1000,
-    // Every sync loads three API servers. Without a delay, a demotion would finish before its step is reached.
-    settings: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
-  });
-  try {
+    options: OPTIONS,
+  },
+  async (values, { log, signal }) => {
+    log('starting a hub and two clusters');
+    const env = await startPlacementTestEnv({
+      isDurable: true,
+      timeoutMs: values.patience * 1000,
+      // Every sync loads three API servers. Without a delay, a demotion would finish before its step is reached.
+      settings: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
+    });
     const { injected, moves, violations } = await runPlacementSession(env, {
       ...values,
       log,
       signal,
-    });
-    process.stdout.write(
-      `\nFaults by step: before + while waiting for the step's result\n\n${formatFaultTable(injected)}\n\n`,
-    );
-    log(
+    }).finally(() => env.close());
+    const report = [
+      "Faults by step: before + while waiting for the step's result",
+      formatFaultTable(injected),
       [...new Set(moves)].map((move) => `${moves.filter((one) => one === move).length} ${move}`).join(', '),
-    );
-    log(
-      `${injected.length} faults injected into ${moves.length} moves: ${violations.length} violations (seed ${values.seed})`,
-    );
-    return violations.length > 0 ? 1 : injected.length < values.faults ? 3 : 0;
-  } finally {
-    await env.close();
-  }
-}
+      `${injected.length} faults injected into ${moves.length} moves (seed ${values.seed})`,
+    ];
+    return { report, violations, isConclusive: injected.length >= values.faults };
+  },
+);
 
 function formatFaultTable(injected: PlacementFaultOutcome['injected']): string {
   const cell = (step: string, fault: string): string => {

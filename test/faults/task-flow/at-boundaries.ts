@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { Client, Connection } from '@temporalio/client';
 import type { OperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
+import { print } from '../runner.js';
 import { installWriteInterceptor } from '../write-interceptor.js';
 import { injectProcessFault } from './process-faults.js';
 import { faultAtBoundary, BOUNDARIES, boundaryOf, TERMINATED_AT } from './boundaries.js';
@@ -14,7 +15,7 @@ import { createHolds } from './holds.js';
 import type { Holds } from './holds.js';
 import { lifecycleScenario } from './lifecycle-scenario.js';
 import { EXTRA_SCENARIOS } from './extra-scenarios.js';
-import { runFaultSession, print, runFlowScenario } from './session.js';
+import { runFaultSession, runFlowScenario } from './session.js';
 import type { FaultSessionResult } from './session.js';
 
 /** How long to let more flows reach their boundaries. A wait task polls for at most 15 s. */

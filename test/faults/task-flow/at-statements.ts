@@ -4,10 +4,11 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OperatorTestEnvironment } from '../../../scripts/task-flow/test-environment.js';
+import { print } from '../runner.js';
 import { LATE_STATEMENTS } from './audit.js';
 import { nthProcessFault, injectProcessFault, FLOW_VICTIMS } from './process-faults.js';
 import { lifecycleScenario } from './lifecycle-scenario.js';
-import { runFaultSession, print, runFlowScenario } from './session.js';
+import { runFaultSession, runFlowScenario } from './session.js';
 import type { FaultSessionResult } from './session.js';
 
 /** How long to let flows reach the hold. */

@@ -1,72 +1,53 @@
 /** `npm run faults -- flow`. */
-import { parseArgs } from 'node:util';
+import { group, optional, setting } from '../../../runtime/options/option.js';
+import { count, listOf, oneOf, text } from '../../../runtime/options/types.js';
+import { defineFaultHarness } from '../runner.js';
 import { injectFaultsAtBoundaries } from './at-boundaries.js';
 import { injectFaultsAtStatements } from './at-statements.js';
 import { FLOW_VICTIMS } from './process-faults.js';
 import { BOUNDARIES } from './boundaries.js';
-import { print } from './session.js';
 import type { FaultSessionResult } from './session.js';
 
-const HELP = `Runs cluster and tenant lifecycles while components are killed and frozen.\nEach kill or freeze (a "strike") counts as one fault for each flow that it hits.
+const OPTIONS = group('Faults', {
+  at: setting(listOf(oneOf('statements', 'boundaries')), 'statements,boundaries', {
+    description: 'sessions to run',
+  }),
+  faults: setting(count({ min: 0 }), '300', { description: 'minimum number of faults at statements' }),
+  strikes: setting(count({ min: 0 }), '24', {
+    description: 'minimum number of kills and freezes; 24 cover every combination',
+  }),
+  journeys: setting(count(), '4', { description: 'number of concurrent scenarios, each with two clusters' }),
+  from: setting(count({ min: 0 }), '0', { description: 'number of the first kill or freeze' }),
+  only: optional(text, {
+    description: 'a pattern for the boundaries, such as "after OBZone"',
+    otherwise: 'all',
+  }),
+});
 
-  --at statements,boundaries   sessions to run (both)
-
-At statements: ${FLOW_VICTIMS.join(', ')} in turn.
-Each strike also injects a lost response, 500 errors and conflicts; every third also delays effects.
-
-  --faults N     minimum number of faults (300)
-  --strikes N    minimum number of strikes (24: each component, killed and frozen, before and after an effect)
-  --journeys N   number of concurrent scenarios, each with two clusters (4)
-  --from N       number of the first strike (0)
-
+const summary = `Runs cluster and tenant lifecycles while components are killed and frozen. Each flow that is hit counts as a fault.
+At statements: ${FLOW_VICTIMS.join(', ')} in turn, with a lost response, 500 errors, conflicts and sometimes delayed effects.
 At boundaries: a flow is held at each of ${BOUNDARIES.length} points. The worker is frozen before each task, and killed after it.
-The bridge is killed during its writes.
+The bridge is killed during its writes.`;
 
-  --only REGEXP  only the boundaries whose names match, such as "after OBZone" (all)`;
-
-/** @returns the exit code: 1 for a violation, 2 for invalid arguments, 3 if no fault hit a flow */
-export async function injectFlowFaults(args: string[]): Promise<number> {
-  const { values } = parseArgs({
-    args,
-    options: {
-      at: { type: 'string', default: 'statements,boundaries' },
-      faults: { type: 'string', default: '300' },
-      strikes: { type: 'string', default: '24' },
-      journeys: { type: 'string', default: '4' },
-      from: { type: 'string', default: '0' },
-      only: { type: 'string', default: '' },
-      help: { type: 'boolean' },
-    },
-  });
-  const sessions = values.at.split(',');
-  if (values.help === true || sessions.some((name) => !['statements', 'boundaries'].includes(name))) {
-    print(HELP);
-    return values.help === true ? 0 : 2;
-  }
-  const sizes = {
-    faults: Number(values.faults),
-    strikes: Number(values.strikes),
-    journeys: Number(values.journeys),
-    from: Number(values.from),
-  };
-  for (const name of sessions) {
-    const code = report(
-      await (name === 'statements'
-        ? injectFaultsAtStatements(sizes)
-        : injectFaultsAtBoundaries(new RegExp(values.only))),
-    );
-    if (code !== 0) return code;
-  }
-  return 0;
-}
-
-function report({ strikes, struck, violations }: FaultSessionResult): number {
-  const places = new Set(struck.toSorted());
-  for (const place of places)
-    print(`${String(struck.filter((one) => one === place).length).padStart(5)}  ${place}`);
-  for (const violation of violations) print(`VIOLATION ${violation}`);
-  print(
-    `${strikes} kills and freezes hit ${struck.length} flows at ${places.size} different points: ${violations.length} violations`,
-  );
-  return violations.length > 0 ? 1 : struck.length === 0 ? 3 : 0;
-}
+export const injectFlowFaults = defineFaultHarness(
+  { name: 'faults flow', summary, options: OPTIONS },
+  async ({ at, only = '', ...sizes }) => {
+    const results: FaultSessionResult[] = [];
+    for (const name of at)
+      results.push(
+        await (name === 'statements'
+          ? injectFaultsAtStatements(sizes)
+          : injectFaultsAtBoundaries(new RegExp(only))),
+      );
+    return {
+      report: results.flatMap(({ strikes, struck }) => [
+        ...[...new Set(struck.toSorted())].map(
+          (place) => `${String(struck.filter((one) => one === place).length).padStart(5)}  ${place}`,
+        ),
+        `${strikes} kills and freezes hit ${struck.length} flows`,
+      ]),
+      violations: results.flatMap(({ violations }) => violations),
+      isConclusive: results.length > 0 && results.every(({ struck }) => struck.length > 0),
+    };
+  },
+);

@@ -21,8 +21,6 @@ export interface FaultSessionResult {
   violations: string[];
 }
 
-export const print = (line: string): void => void process.stdout.write(`${line}\n`);
-
 /**
  * Runs a session in a test environment that keeps its data on disk.
  * @param overrides changes to the operator's command

@@ -5,7 +5,7 @@
 import { errorToFlowReply } from '../../../activities/task-flow/errors.js';
 import { executeWorkerRequest } from '../../../activities/task-flow/perform.js';
 import { canonicalJson } from '../../../api/core/json.js';
-import type { Attempt, Look } from '../../../api/task-flow/context.js';
+import type { Attempt, ReadContext } from '../../../api/task-flow/context.js';
 import type { Definition } from '../../../api/task-flow/definition.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import { applyFlowView, withFailedGeneration } from '../../../crd-bridge/task-flow/status.js';
@@ -130,9 +130,9 @@ export class InterpreterDriver {
           object,
           spec: object.spec,
           status: call.status,
-          takenUp: call.takenUp === true,
+          inherited: call.takenUp === true,
           log: { debug: noop, info: noop, warn: noop },
-        } as Look;
+        } as ReadContext;
         const timing = { backoffMs: 1000, quietMs: 0, now: () => this.now };
         const reply = await executeWorkerRequest(
           { ...call, request },

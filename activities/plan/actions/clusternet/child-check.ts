@@ -8,6 +8,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';
 import { describeKey } from '../../../../kube/object.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { connectToChildCluster } from './child-cluster.js';
 import type { ChildConnection } from './child-cluster.js';
 import { evaluateObjectReadiness } from './child-readiness.js';
@@ -101,7 +102,8 @@ export async function checkChildClusters(
       const failure = seen.failures.length > 0 ? { failure: formatList(seen.failures) } : {};
       return { kind: 'waiting', for: text, ...failure };
     }
-    await pause(POLL_INTERVAL_MS, signal);
+    await sleepUnlessAborted(POLL_INTERVAL_MS, signal);
+    signal.throwIfAborted();
   }
 }
 
@@ -225,18 +227,4 @@ function replicasOf({ kind, spec }: KubeObject): number | undefined {
 function formatList(texts: readonly string[]): string {
   const more = texts.length - MAX_NAMED;
   return `${texts.slice(0, MAX_NAMED).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
-}
-
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted();
-  return new Promise((resolve, reject) => {
-    const done = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', done);
-      if (signal.aborted) reject(signal.reason as Error);
-      else resolve();
-    };
-    const timer = setTimeout(done, ms);
-    signal.addEventListener('abort', done, { once: true });
-  });
 }

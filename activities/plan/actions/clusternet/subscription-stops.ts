@@ -2,6 +2,7 @@
  * Checks whether the workloads that a Subscription action removed have really stopped. Clusternet drops its records for
  * an unreachable cluster without waiting, so "deleted" does not mean "stopped" (S3.41).
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject } from '../../../../api/core/json.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject, ObjectKey } from '../../../../kube/object.js';
@@ -118,7 +119,7 @@ async function waitUntilStopped(
         : ((await findRemainingObjects(attempt, cluster, keys)) ?? []);
     const isGone = left.length === 0 && pending === undefined;
     if (isGone || Date.now() + POLL_INTERVAL_MS >= end) return { left, pending };
-    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    await sleep(POLL_INTERVAL_MS);
     attempt.signal.throwIfAborted();
   }
 }

@@ -6,6 +6,7 @@ import { isMissingFieldError, quoteCondition } from '../../../../api/core/cel.js
 import { formatDuration, parseDuration } from '../../../../api/core/duration.js';
 import { DEFAULT_POLL_INTERVAL_MS } from '../../../../api/plan/actions/http.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { withBoundedSignal } from '../../../core/bounded-signal.js';
 import type { OutboundDeps } from '../../../core/http-exchange.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
@@ -45,11 +46,7 @@ const REMEMBER_INTERVAL_MS = 5000;
 /** Longer delays overflow a timer. */
 const MAX_SLEEP_MS = 2 ** 31 - 1;
 
-export async function pollUntil(
-  poll: Poll,
-  attempt: Attempt,
-  outgoing: OutboundDeps,
-): Promise<AttemptResult> {
+export async function pollHttp(poll: Poll, attempt: Attempt, outgoing: OutboundDeps): Promise<AttemptResult> {
   const { signal } = attempt;
   const intervalMs = parseDuration(poll.http.interval ?? '') ?? DEFAULT_POLL_INTERVAL_MS;
   const end = endOf(poll, attempt);
@@ -83,9 +80,7 @@ export async function pollUntil(
     );
     if (isOverdue(attempt)) break;
     const next = Math.max(start + intervalMs, limitRetryAfter(last, end, attempt));
-    await sleep(Math.min(Math.min(next, end) - Date.now(), MAX_SLEEP_MS), undefined, { signal }).catch(
-      () => undefined,
-    );
+    await sleepUnlessAborted(Math.min(Math.min(next, end) - Date.now(), MAX_SLEEP_MS), signal);
     if (next >= end) break;
   }
   const effect = isReadMethod(poll.request.method) ? 'None' : 'Unknown';

@@ -5,7 +5,7 @@ import type { OutboundDeps } from '../../../core/http-exchange.js';
 import { declaresOutputs } from '../../attempt/handler.js';
 import type { Attempt, AttemptResult, PreflightHandler } from '../../attempt/handler.js';
 import { applyResponseConditions } from './http-conditions.js';
-import { pollUntil } from './http-poll.js';
+import { pollHttp } from './http-poll.js';
 import { preflightRequest } from './http-preflight.js';
 import { buildHttpRequest } from './http-request.js';
 import { evaluateStatus, reportResponse, toOutputSource } from './http-response.js';
@@ -53,7 +53,7 @@ async function send(attempt: Attempt, outgoing: OutboundDeps, tokens: TokenCache
   const { until, successCodes = [] } = http;
   const disclosure = { redact, isSensitive: http.sensitive, bodyBytes: attempt.bodyBytes };
   if (until !== undefined)
-    return pollUntil({ http: { ...http, until }, request, disclosure }, attempt, outgoing);
+    return pollHttp({ http: { ...http, until }, request, disclosure }, attempt, outgoing);
 
   const isSuccess = (status: number): boolean =>
     successCodes.length > 0 ? successCodes.includes(status) : status >= 200 && status <= 299;

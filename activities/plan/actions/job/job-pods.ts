@@ -1,7 +1,7 @@
 /** Confirms that a Job's pods, which outlive the Job, have really stopped (S3.26, S3.27). */
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import type { PodsStopState } from '../../attempt/handler.js';
 import { LimitReached } from '../../attempt/limited-client.js';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { isLivePod } from '../../../../api/core/pod-status.js';
@@ -104,7 +104,7 @@ export async function waitForPodsToStop(wait: PodsWait): Promise<PodsStopState> 
         wait.report(message);
     }
     isSure = true;
-    await sleep(POD_POLL_MS, undefined, { signal }).catch(() => undefined);
+    await sleepUnlessAborted(POD_POLL_MS, signal);
   }
   return { kind: 'waiting', message };
 }

@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../../api/core/backoff.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import { isResourceVersionExpired, listAndWatch } from '../../../../kube/list-and-watch.js';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { explainBlockedPods } from './job-diagnosis.js';
 import { jobEndOf, keyOfJob } from './job-state.js';
 import type { Job, JobEnd } from './job-state.js';
@@ -83,7 +83,7 @@ export async function reportWhileJobBlocked(
 ): Promise<void> {
   const shown = `Job ${created.metadata.namespace ?? 'default'}/${created.metadata.name}`;
   for (let polls = 1; ; polls += 1) {
-    await pause(backoffMs(BLOCKED_POLL_BACKOFF, polls), signal);
+    await sleepUnlessAborted(backoffMs(BLOCKED_POLL_BACKOFF, polls), signal);
     if (signal.aborted) return;
     const job = await kube.get<Job>(keyOfJob(created), { signal }).catch(() => undefined);
     if (job === undefined) continue;
@@ -128,11 +128,8 @@ export async function deleteJob(kube: KubeClient, job: Job, signal: AbortSignal)
       if (error instanceof KubeError && error.code === 409) return absent;
       if (!isRetryable(error)) throw error;
       absent = 'deleted';
-      await pause(RETRY_MS, signal);
+      await sleepUnlessAborted(RETRY_MS, signal);
     }
   }
   return 'unanswered';
 }
-
-const pause = (milliseconds: number, signal: AbortSignal): Promise<void> =>
-  sleep(milliseconds, undefined, { signal }).catch(() => undefined);

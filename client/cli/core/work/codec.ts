@@ -1,5 +1,5 @@
 import type { AddressInfo } from 'node:net';
-import { listen } from '../../../../runtime/listen.js';
+import { listen, closeServer } from '../../../../runtime/http-server.js';
 import type { CommandContext } from '../context.js';
 import { clientDataConverter } from '../encryption.js';
 import { EXIT } from '../exit-codes.js';
@@ -38,8 +38,7 @@ export async function runCodecCommand(context: CommandContext, options: CodecOpt
       resolve();
     });
   });
-  server.close();
-  server.closeAllConnections();
+  await closeServer(server);
   interrupt.dispose();
   return EXIT.ok;
 }

@@ -2,8 +2,8 @@
  * Waits for the response to a `resolve` or `abandon` request. The response is an Event, because requests can also be
  * made with `kubectl annotate`.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { KubeError } from '../../../../kube/error.js';
+import { pollUntil } from '../../../../runtime/poll.js';
 import type { LoadedDrpc } from '../control.js';
 
 const TIMEOUT_MS = 20_000;
@@ -23,14 +23,14 @@ export async function expectPlacementResponse(loaded: LoadedDrpc): Promise<() =>
   const earlier = (await listResponseEvents(loaded))?.map(({ metadata }) => metadata.name);
   return async () => {
     if (earlier === undefined) return { kind: 'unknown' };
-    for (const end = Date.now() + TIMEOUT_MS; Date.now() < end; await sleep(POLL_MS)) {
-      const event = (await listResponseEvents(loaded))?.find(
-        ({ metadata }) => !earlier.includes(metadata.name),
-      );
-      if (event !== undefined)
-        return { kind: event.reason === 'DRPCResolved' ? 'taken' : 'refused', message: event.message ?? '' };
-    }
-    return { kind: 'unknown' };
+    const event = await pollUntil(
+      async () =>
+        (await listResponseEvents(loaded))?.find(({ metadata }) => !earlier.includes(metadata.name)),
+      Boolean,
+      { timeoutMs: TIMEOUT_MS, everyMs: POLL_MS },
+    );
+    if (event === undefined) return { kind: 'unknown' };
+    return { kind: event.reason === 'DRPCResolved' ? 'taken' : 'refused', message: event.message ?? '' };
   };
 }
 

@@ -1,4 +1,5 @@
 /** Tests Drover's assumptions about Clusternet against a real installation, one at a time. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { KubeError } from '../../../../kube/error.js';
 import type { ClusternetCheckMember, ClusternetCheckFixture, FeedState } from './fixture.js';
 
@@ -249,6 +250,6 @@ async function poll(context: CheckContext, probe: () => Promise<true | string>):
 }
 
 async function pause(signal: AbortSignal): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, 250));
+  await sleep(250);
   if (signal.aborted) throw new CheckFailedError('interrupted');
 }

@@ -1,5 +1,6 @@
 /** Creates the temporary objects of the Clusternet check, and reads their effect on member clusters. */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connectToChildCluster } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { ChildConnection } from '../../../../activities/plan/actions/clusternet/child-cluster.js';
 import type { KubeClient } from '../../../../kube/client.js';
@@ -191,7 +192,7 @@ export class ClusternetCheckFixture {
       if (!isLater(index)) continue;
       await this.#kube.delete(key);
       for (let tries = 0; tries < 40 && (await this.#kube.get(key)) !== undefined; tries++) {
-        await new Promise((resolve) => setTimeout(resolve, 250));
+        await sleep(250);
       }
     }
     for (const [index, key] of keys.entries()) if (!isLater(index)) await this.#kube.delete(key);
@@ -242,7 +243,7 @@ export class ClusternetCheckFixture {
           remaining.push(describeKey(key));
           break;
         }
-        await new Promise((resolve) => setTimeout(resolve, 200));
+        await sleep(200);
       }
     }
     return remaining;

@@ -1,7 +1,7 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -61,7 +61,7 @@ export async function runLogsCommand(
       // The last Events and log lines arrive shortly after the final status, so poll once more.
       if (options.follow !== true || sawEnd) return EXIT.ok;
       sawEnd = ended;
-      await sleep(FOLLOW_PAUSE_MS, undefined, { signal: interrupt.signal }).catch(() => undefined);
+      await sleepUnlessAborted(FOLLOW_PAUSE_MS, interrupt.signal);
       if (interrupt.interrupted()) return EXIT.interrupted;
     }
   } finally {

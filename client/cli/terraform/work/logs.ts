@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleepUnlessAborted } from '../../../../runtime/poll.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
@@ -43,7 +43,7 @@ export async function printTfLogs(
       const isEnd = options.follow !== true || hasTfRunEnded(run);
       for (const part of await reader.read(isEnd)) last = printLogPart(context, part, options, last);
       if (isEnd) return EXIT.ok;
-      await sleep(FOLLOW_PAUSE_MS, undefined, { signal: interrupt.signal }).catch(() => undefined);
+      await sleepUnlessAborted(FOLLOW_PAUSE_MS, interrupt.signal);
       if (interrupt.interrupted()) return EXIT.interrupted;
     }
   } finally {

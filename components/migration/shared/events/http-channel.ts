@@ -1,12 +1,11 @@
 /** The HTTP binding of CloudEvents. Both sides POST, and each pair of peers shares a bearer token. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
-import { createServer as createSecureServer } from 'node:https';
+import type { IncomingMessage, RequestListener } from 'node:http';
 import { HTTP } from 'cloudevents';
 import { request } from 'undici';
 import { z } from 'zod';
-import { listen } from '../../../../runtime/listen.js';
+import { listen, createHttpServer, closeServer, readTextBody } from '../../../../runtime/http-server.js';
 import {
   MAX_EVENT_BYTES,
   PeerUnavailableError,
@@ -54,10 +53,9 @@ export async function openHttpChannel(
       .catch(() => 503)
       .then((code) => response.writeHead(code).end());
   };
-  const server =
-    tls === undefined
-      ? createServer(listener)
-      : createSecureServer({ cert: await readFile(tls.cert), key: await readFile(tls.key) }, listener);
+  const server = createHttpServer(listener, {
+    tls: tls && { cert: await readFile(tls.cert), key: await readFile(tls.key) },
+  });
   await listen(server, { host, port, setting: '"port" in --http-config' });
   return {
     async send(to, event) {
@@ -79,11 +77,7 @@ export async function openHttpChannel(
       if (statusCode >= 300)
         throw new SendRejectedError(`${to} returned ${statusCode}; check its URL and token in --http-config`);
     },
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
+    close: () => closeServer(server),
   };
 }
 
@@ -100,15 +94,10 @@ async function handleRequest(
     [];
   if (via === undefined) return 401;
   if (method !== 'POST') return 405;
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of incoming as AsyncIterable<Buffer>)
-    if ((bytes += chunk.length) <= MAX_EVENT_BYTES) chunks.push(chunk);
-  const isTooLarge = bytes > MAX_EVENT_BYTES;
-  const event = isTooLarge
-    ? undefined
-    : parseCloudEvent(() => HTTP.toEvent({ headers, body: Buffer.concat(chunks).toString() }));
+  const body = await readTextBody(incoming, MAX_EVENT_BYTES);
+  incoming.resume();
+  const event = body === undefined ? undefined : parseCloudEvent(() => HTTP.toEvent({ headers, body }));
   await receive({ event, via });
   if (event !== undefined) return 202;
-  return isTooLarge ? 413 : 400;
+  return body === undefined ? 413 : 400;
 }

@@ -1,6 +1,6 @@
 /** Reads everything that the decisions of a backup policy depend on. */
-import { failed, isGoing, pending } from 'drover/operator';
-import type { Look, ObjectOf, Pending, SpecOf } from 'drover/operator';
+import { failed, isTerminating, pending } from 'drover/operator';
+import type { ReadContext, ObjectOf, Pending, SpecOf } from 'drover/operator';
 import { isDataBackup } from '../backup/definition.js';
 import { isSameLocation, resolveDestination } from '../backup/destination.js';
 import type { StorageUri } from '../database/statements/backup.js';
@@ -13,7 +13,7 @@ import { computeDueTimes, isUnfinished } from './schedule.js';
 import { connectToPolicyTenant, findOlderPolicy } from './target.js';
 import type { PolicyTenant } from './target.js';
 
-type Context = Look<typeof OBTenantBackupPolicy>;
+type Context = ReadContext<typeof OBTenantBackupPolicy>;
 type Spec = SpecOf<typeof OBTenantBackupPolicy>;
 
 export interface PolicyState extends PolicyTenant {
@@ -30,7 +30,7 @@ export interface SettingChanges {
 }
 
 export const listDataBackups = async (c: Context): Promise<PolicyState['backups']> =>
-  (await c.children(OBTenantBackup)).filter((one) => isDataBackup(one.spec) && !isGoing(one));
+  (await c.children(OBTenantBackup)).filter((one) => isDataBackup(one.spec) && !isTerminating(one));
 
 export async function readPolicyState(c: Context): Promise<PolicyState> {
   const tenant = await connectToPolicyTenant(c, c.spec);

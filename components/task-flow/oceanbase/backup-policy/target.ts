@@ -1,6 +1,6 @@
 /** Finds the tenant of a backup policy. */
 import { failed, TaskError } from 'drover/operator';
-import type { Look, ObjectOf, SpecOf } from 'drover/operator';
+import type { ReadContext, ObjectOf, SpecOf } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import { OBTenantBackupPolicy } from '../kinds/backup.js';
@@ -17,7 +17,7 @@ export interface PolicyTenant {
   db: Session;
 }
 
-async function identifyTenant(c: Look, spec: Spec): Promise<Omit<PolicyTenant, 'db'>> {
+async function identifyTenant(c: ReadContext, spec: Spec): Promise<Omit<PolicyTenant, 'db'>> {
   const { obClusterName, tenantCRName, tenantName = '', tenantSecret } = spec;
   if (!tenantCRName) return { name: tenantName, secret: tenantSecret };
   const tenant = await c.get(OBTenant, tenantCRName);
@@ -37,21 +37,21 @@ async function identifyTenant(c: Look, spec: Spec): Promise<Omit<PolicyTenant, '
   return { name, secret: tenantSecret || rootSecretOf(tenant) };
 }
 
-export async function connectToPolicyTenant(c: Look, spec: Spec): Promise<PolicyTenant> {
+export async function connectToPolicyTenant(c: ReadContext, spec: Spec): Promise<PolicyTenant> {
   const { name, secret } = await identifyTenant(c, spec);
   return { name, secret, db: await (await connectToCluster(c, spec.obClusterName)).as('root', name, secret) };
 }
 
 /** Returns the name that a policy's tenant has in the database, if it is known. */
 export const findTenantName = async (
-  c: Look,
+  c: ReadContext,
   { tenantCRName, tenantName }: Spec,
 ): Promise<string | undefined> =>
   tenantCRName ? (await c.get(OBTenant, tenantCRName))?.spec.tenantName : tenantName;
 
 /** A tenant has one set of backup settings, which belongs to its oldest policy. */
 export async function findPolicyOf(
-  c: Look,
+  c: ReadContext,
   cluster: string,
   tenant: string,
 ): Promise<ObjectOf<typeof OBTenantBackupPolicy> | undefined> {
@@ -63,7 +63,7 @@ export async function findPolicyOf(
 
 /** Returns the name of the tenant's policy if that is another one. */
 export async function findOlderPolicy(
-  c: Look<typeof OBTenantBackupPolicy>,
+  c: ReadContext<typeof OBTenantBackupPolicy>,
   tenant: string,
 ): Promise<string | undefined> {
   const name = (await findPolicyOf(c, c.spec.obClusterName, tenant))?.metadata.name;

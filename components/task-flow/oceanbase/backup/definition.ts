@@ -1,6 +1,6 @@
 /** OBTenantBackup: starts one backup, and follows its job in the database. */
-import { builders, defineResource, failed, goTo, isGoing, pending, Secret } from 'drover/operator';
-import type { Attempt, Look, ObjectOf, ShownOf, StatusOf } from 'drover/operator';
+import { builders, defineResource, failed, goTo, isTerminating, pending, Secret } from 'drover/operator';
+import type { Attempt, ReadContext, ObjectOf, ShownOf, StatusOf } from 'drover/operator';
 import { connectToPolicyTenant, findPolicyOf } from '../backup-policy/target.js';
 import { connectToCluster } from '../database/session.js';
 import type { Session } from '../database/session.js';
@@ -13,7 +13,7 @@ import { requireUnchanged } from '../rules.js';
 import { isSameLocation, readBackupPassword } from './destination.js';
 
 type Backup = typeof OBTenantBackup;
-type Context = Look<Backup>;
+type Context = ReadContext<Backup>;
 type Observation = { facts: { status: string; comment: string } | undefined; status?: ShownOf<Backup> };
 const { task, flow } = builders(OBTenantBackup);
 
@@ -65,7 +65,7 @@ const startBackup = task('create backup job in ob', {
     const { archive, running } = await db.read('latest jobs');
     if ((await findJob(c, db)) !== undefined) return undefined;
     const policy = await findPolicy(c);
-    if (policy !== undefined && (policy.spec.suspend === true || isGoing(policy)))
+    if (policy !== undefined && (policy.spec.suspend === true || isTerminating(policy)))
       return goTo('CANCELED', { reason: 'BackupCanceled', message: 'the policy was suspended or deleted' });
     if (running !== undefined)
       return pending(`the backup job ${running.job_id} of the tenant is still running`);

@@ -1,7 +1,7 @@
 /** Validates backup destinations and turns them into the URIs that the database takes. */
 import { posix } from 'node:path';
 import { failed, Secret } from 'drover/operator';
-import type { Look, Violation } from 'drover/operator';
+import type { ReadContext, Violation } from 'drover/operator';
 import { readPassword, readSecretKey, requireCluster } from '../database/login.js';
 import type { StorageUri } from '../database/statements/backup.js';
 import type { Destination } from '../kinds/backup.js';
@@ -71,7 +71,7 @@ export function isSameLocation(reported: string | undefined, wanted: string): bo
 
 /** Returns the URI of a destination with its credentials, as the servers of a cluster use it. */
 export async function resolveDestination(
-  c: Look,
+  c: ReadContext,
   cluster: string,
   destination: Destination,
 ): Promise<StorageUri> {
@@ -111,7 +111,7 @@ export async function resolveDestination(
 }
 
 /** Reads the password that protects a backup. A restore takes a list of passwords, separated by commas. */
-export async function readBackupPassword(c: Look, secret: string | undefined): Promise<string> {
+export async function readBackupPassword(c: ReadContext, secret: string | undefined): Promise<string> {
   const password = await readPassword(c, secret);
   if (secret && (password === '' || password.includes(',')))
     throw failed(

@@ -9,7 +9,7 @@ import {
   Service,
   TaskError,
 } from 'drover/operator';
-import type { Look, Pending } from 'drover/operator';
+import type { ReadContext, Pending } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import { isStandalone, listZonePools, MAX_RETRY, NO_OP_TASK, zoneInUse } from '../relations.js';
 import { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
@@ -25,7 +25,7 @@ const annotate = task('annotate obcluster', NO_OP_TASK);
 const optimize = task('optimize cluster by scenario', NO_OP_TASK);
 
 /** An outage is a fact and not an error, because it must not hold up the changes that need no database. */
-async function findOutage(c: Look): Promise<Pending | undefined> {
+async function findOutage(c: ReadContext): Promise<Pending | undefined> {
   try {
     await (await connectToCluster(c, c.name)).read('zones');
     return undefined;

@@ -1,6 +1,6 @@
 /** Pure functions that compare a cluster's children with its spec. */
 import { isDeepStrictEqual } from 'node:util';
-import { isGoing } from 'drover/operator';
+import { isTerminating } from 'drover/operator';
 import type { ObjectOf, SpecOf } from 'drover/operator';
 import { storageClassesOf } from '../relations.js';
 import type { OBCluster, OBParameter, OBZone } from '../kinds/cluster.js';
@@ -61,7 +61,7 @@ export function zoneDifferences(spec: Spec, zones: readonly Zone[]): ZoneDiffere
   }));
   const pairs = all.flatMap((wanted) =>
     zones
-      .filter((zone) => !isGoing(zone) && zone.spec.topology.zone === wanted.topology.zone)
+      .filter((zone) => !isTerminating(zone) && zone.spec.topology.zone === wanted.topology.zone)
       .map((zone) => ({ zone, wanted })),
   );
   const changed = pairs.flatMap(({ zone, wanted }) =>
@@ -96,6 +96,6 @@ export const parameterDifferences = (
     (parameter) => !present.some(({ spec }) => isDeepStrictEqual(spec.parameter, parameter)),
   ),
   surplus: present.filter(
-    (one) => !isGoing(one) && !parameters.some(({ name }) => name === one.spec.parameter.name),
+    (one) => !isTerminating(one) && !parameters.some(({ name }) => name === one.spec.parameter.name),
   ),
 });

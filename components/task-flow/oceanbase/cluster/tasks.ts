@@ -1,6 +1,6 @@
 /** Tasks that reconcile a cluster's zones and parameters with its spec. */
-import { builders, isGoing, pending, refOf } from 'drover/operator';
-import type { Look, Pending, Ref } from 'drover/operator';
+import { builders, isTerminating, pending, refOf } from 'drover/operator';
+import type { ReadContext, Pending, Ref } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import { allHaveStatus, FINALIZERS, inheritedAnnotations, listZonePools } from '../relations.js';
 import { OBCluster, OBParameter, OBServer, OBZone } from '../kinds/cluster.js';
@@ -10,12 +10,13 @@ import { parameterDifferences, zoneDifferences } from './differences.js';
 import type { ZoneDifferences } from './differences.js';
 import { placeSysReplicas } from './sys-replicas.js';
 
-type Context = Look<typeof OBCluster>;
+type Context = ReadContext<typeof OBCluster>;
 const { task, wait, each } = builders(OBCluster);
 
 const differences = async (c: Context): Promise<ZoneDifferences> =>
   zoneDifferences(c.spec, await c.children(OBZone));
-const remainingZones = async (c: Context) => (await c.children(OBZone)).filter((zone) => !isGoing(zone));
+const remainingZones = async (c: Context) =>
+  (await c.children(OBZone)).filter((zone) => !isTerminating(zone));
 
 /**
  * Excludes zones that have a pool, because they could never be emptied. `select` checks this too, but the spec may have
@@ -91,7 +92,7 @@ export const deleteZones = task<{ delete: Ref[] }>('delete obzone', {
 
 export const waitZonesDeleted = wait('wait obzone deleted', {
   deadline: '168h',
-  until: async (c) => allHaveStatus((await c.children(OBZone)).filter(isGoing)),
+  until: async (c) => allHaveStatus((await c.children(OBZone)).filter(isTerminating)),
 });
 
 export const modifyReplicas = task('modify obzone replica', {

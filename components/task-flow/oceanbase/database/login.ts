@@ -1,6 +1,6 @@
 /** Where and as which user the operator logs in (F7.12). */
 import { failed, Secret } from 'drover/operator';
-import type { Look, ObjectOf } from 'drover/operator';
+import type { ReadContext, ObjectOf } from 'drover/operator';
 import { userSecretsOf } from '../cluster/defaults.js';
 import { OBCluster, OBServer } from '../kinds/cluster.js';
 import type { Credentials } from './connection.js';
@@ -26,7 +26,7 @@ export interface Login {
 }
 
 /** Reads one key of a Secret. */
-export async function readSecretKey(c: Look, secret: string, key: string): Promise<string> {
+export async function readSecretKey(c: ReadContext, secret: string, key: string): Promise<string> {
   const value = (await c.get(Secret, secret))?.data?.[key];
   if (value === undefined)
     throw failed('SecretNotFound', `Secret "${secret}" with the key "${key}" not found; create it`);
@@ -34,10 +34,10 @@ export async function readSecretKey(c: Look, secret: string, key: string): Promi
 }
 
 /** Reads the password from a Secret. Returns an empty string if no Secret is named. */
-export const readPassword = (c: Look, secret: string | undefined): Promise<string> =>
+export const readPassword = (c: ReadContext, secret: string | undefined): Promise<string> =>
   secret ? readSecretKey(c, secret, 'password') : Promise.resolve('');
 
-export async function requireCluster(c: Look, name: string): Promise<Cluster> {
+export async function requireCluster(c: ReadContext, name: string): Promise<Cluster> {
   const cluster = await c.get(OBCluster, name);
   if (cluster === undefined)
     throw failed('ClusterNotFound', `OBCluster "${name}" not found in this namespace`);
@@ -49,7 +49,7 @@ export const isNewCluster = ({ status }: Cluster): boolean =>
   ['', 'new', 'failed'].includes(status?.status ?? '');
 
 /** Lists the addresses of a cluster's servers, members first. */
-export async function listEndpoints(c: Look, cluster: Cluster): Promise<Endpoint[]> {
+export async function listEndpoints(c: ReadContext, cluster: Cluster): Promise<Endpoint[]> {
   const { name, creationTimestamp = '' } = cluster.metadata;
   return (await c.list(OBServer, { 'ref-obcluster': name }))
     .flatMap(({ metadata, status }): Endpoint[] => {
@@ -63,7 +63,7 @@ export async function listEndpoints(c: Look, cluster: Cluster): Promise<Endpoint
 }
 
 /** The login to the tenant `sys`: root until the cluster has its users, and then `operator`. */
-export async function buildSysLogin(c: Look, cluster: Cluster): Promise<Login> {
+export async function buildSysLogin(c: ReadContext, cluster: Cluster): Promise<Login> {
   const { name } = cluster.metadata;
   const mayBeNew = isNewCluster(cluster);
   // The status of an archived flow does not show whether the users were created.
@@ -91,7 +91,7 @@ export async function buildSysLogin(c: Look, cluster: Cluster): Promise<Login> {
 
 /** The login of another user to the same servers. */
 export async function buildUserLogin(
-  c: Look,
+  c: ReadContext,
   base: Login,
   { user, tenant, secret }: { user: string; tenant: string; secret: string | undefined },
 ): Promise<Login> {

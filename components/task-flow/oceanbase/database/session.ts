@@ -2,7 +2,7 @@
  * Sessions with the database of an OBCluster. Passwords are read inside the task, and are never passed anywhere else
  * (F7.9).
  */
-import type { Attempt, Look } from 'drover/operator';
+import type { Attempt, ReadContext } from 'drover/operator';
 import { ignoreFailures } from '../failures.js';
 import { Database } from './client.js';
 import type { Statement } from './driver.js';
@@ -42,7 +42,7 @@ export interface Session {
   as: (user: string, tenant: string, secret: string | undefined) => Promise<Session>;
 }
 
-function createSession(c: Look, login: Login): Session {
+function createSession(c: ReadContext, login: Login): Session {
   const database = c.use(Database);
   return {
     login,
@@ -69,7 +69,7 @@ function createSession(c: Look, login: Login): Session {
 }
 
 /** Creates a session in the tenant `sys`. */
-export const connectToCluster = async (c: Look, name: string): Promise<Session> =>
+export const connectToCluster = async (c: ReadContext, name: string): Promise<Session> =>
   createSession(c, await buildSysLogin(c, await requireCluster(c, name)));
 
 /** Resolves to the rows, or to none if the cluster is not bootstrapped. */

@@ -1,6 +1,6 @@
 /** Checks that run before an operation has any side effect (F8.1). */
 import { failed } from 'drover/operator';
-import type { Look, SpecOf } from 'drover/operator';
+import type { ReadContext, SpecOf } from 'drover/operator';
 import { readPassword } from '../database/login.js';
 import { MAX_SCN } from '../database/views/tenant.js';
 import { ignoreFailures, withSpecPath } from '../failures.js';
@@ -47,7 +47,7 @@ const SECTIONS: Record<string, string> = {
 };
 
 /** @throws the failure that the operation ends with */
-export async function checkOperation(c: Look<Operation>): Promise<void> {
+export async function checkOperation(c: ReadContext<Operation>): Promise<void> {
   const { type } = c.spec;
   const names = operationTenants(c.spec);
   if (names.length === 0)
@@ -59,7 +59,7 @@ export async function checkOperation(c: Look<Operation>): Promise<void> {
   await withSpecPath(`spec.${SECTIONS[type]}`, checkTenants(c, names));
 }
 
-async function checkTenants(c: Look<Operation>, names: readonly string[]): Promise<void> {
+async function checkTenants(c: ReadContext<Operation>, names: readonly string[]): Promise<void> {
   const { type, changePwd } = c.spec;
   // The flow decides how to handle an unreachable side.
   const [first, second] = await Promise.all(
@@ -76,7 +76,11 @@ async function checkTenants(c: Look<Operation>, names: readonly string[]): Promi
  * Promoting the standby of a different tenant would leave that tenant with two primaries. With a standby that cannot
  * catch up, the demotion would stop writes for nothing.
  */
-export async function checkStandbyPair(c: Look, primary: FoundTenant, standby: FoundTenant): Promise<void> {
+export async function checkStandbyPair(
+  c: ReadContext,
+  primary: FoundTenant,
+  standby: FoundTenant,
+): Promise<void> {
   if (!(await isStandbyOf(c, standby, primary)))
     throw failed(
       'WrongRole',

@@ -1,5 +1,5 @@
 import { builders, defineResource, goTo, Secret } from 'drover/operator';
-import type { Look } from 'drover/operator';
+import type { ReadContext } from 'drover/operator';
 import { isDefiniteFailure } from '../failures.js';
 import { FINALIZERS, MAX_RETRY } from '../relations.js';
 import { OBTenant, OBTenantOperation } from '../kinds/tenant.js';
@@ -13,10 +13,10 @@ const ofType = (type: string) =>
   ({
     on: 'RUNNING',
     to: 'SUCCESSFUL',
-    when: ({ spec }: Look<typeof OBTenantOperation>) => spec.type === type,
+    when: ({ spec }: ReadContext<typeof OBTenantOperation>) => spec.type === type,
   }) as const;
 
-async function snapshot(c: Look, name: string): Promise<Record<string, unknown> | undefined> {
+async function snapshot(c: ReadContext, name: string): Promise<Record<string, unknown> | undefined> {
   const tenant = await c.get(OBTenant, name);
   return (
     tenant && {

@@ -1,6 +1,6 @@
 /** Keeps a failover from creating a second primary (F8.7). */
 import { failed } from 'drover/operator';
-import type { Look, TaskError } from 'drover/operator';
+import type { ReadContext, TaskError } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import { ignoreFailures } from '../failures.js';
 import { OBTenant } from '../kinds/tenant.js';
@@ -25,7 +25,7 @@ const primaryAlive = (tenant: string, cluster: string): TaskError =>
   );
 
 /** Checks the source that the database reports, which need not have an OBTenant. */
-async function checkLogSource(c: Look, { db, row }: FoundTenant): Promise<void> {
+async function checkLogSource(c: ReadContext, { db, row }: FoundTenant): Promise<void> {
   const source = await db.read('log source', row.id);
   if (source === undefined) return;
   const checkCluster = async (cluster: string): Promise<void> => {
@@ -38,7 +38,7 @@ async function checkLogSource(c: Look, { db, row }: FoundTenant): Promise<void> 
 }
 
 /** Checks every other copy of the same tenant, because another standby may have become the primary. */
-async function checkCopies(c: Look, { object }: FoundTenant): Promise<void> {
+async function checkCopies(c: ReadContext, { object }: FoundTenant): Promise<void> {
   const specs = new Map((await c.list(OBTenant)).map(({ metadata, spec }) => [metadata.name, spec]));
   const originOf = (name: string, seen: string[] = []): string => {
     const spec = specs.get(name);
@@ -57,7 +57,7 @@ async function checkCopies(c: Look, { object }: FoundTenant): Promise<void> {
 
 /** The checks run together, because each waits for a timeout if its cluster is lost. */
 export async function checkPrimaryIsDown(
-  c: Look<typeof OBTenantOperation>,
+  c: ReadContext<typeof OBTenantOperation>,
   standby: FoundTenant,
 ): Promise<void> {
   if (c.spec.force === true || standby.row.role === 'PRIMARY') return;

@@ -1,6 +1,6 @@
 /** Executes the moves from `switch-table.ts`. Each attempt reads both sides and makes one move. */
 import { builders, goTo, pending, TaskError } from 'drover/operator';
-import type { Attempt, Look, Pending, Step } from 'drover/operator';
+import type { Attempt, ReadContext, Pending, Step } from 'drover/operator';
 import { Database } from '../database/client.js';
 import { SLOW_STATEMENT } from '../database/session.js';
 import { isDefiniteFailure } from '../failures.js';
@@ -36,13 +36,14 @@ interface Notes {
   cause?: string;
 }
 
-const tenantOf = ({ spec }: Look<Operation>, side: Side): string => spec.switchover?.[`${side}Tenant`] ?? '';
+const tenantOf = ({ spec }: ReadContext<Operation>, side: Side): string =>
+  spec.switchover?.[`${side}Tenant`] ?? '';
 
-function currentNotes(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>, now: number): Notes {
+function currentNotes(c: Pick<Step, 'notes' | 'interrupted' | 'inherited' | 'status'>, now: number): Notes {
   // If the operation was resumed from another workflow or operator, it is unknown what was sent before.
   const notes = (c.notes as Notes | undefined) ?? {
-    untouched: !c.takenUp && c.status === 'RUNNING',
-    sent: c.takenUp ? { primary: now, standby: now } : {},
+    untouched: !c.inherited && c.status === 'RUNNING',
+    sent: c.inherited ? { primary: now, standby: now } : {},
   };
   const possiblySent = c.interrupted &&
     notes.sending !== undefined && { [STATEMENTS[notes.sending].side]: now };
@@ -51,11 +52,11 @@ function currentNotes(c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'statu
 
 /** Cancellation or deletion reverts a switchover, unless the promotion may already have been sent (F8.5). */
 export const onSwitchoverCut = (
-  c: Pick<Step, 'notes' | 'interrupted' | 'takenUp' | 'status'>,
+  c: Pick<Step, 'notes' | 'interrupted' | 'inherited' | 'status'>,
 ): 'REVERTING' | 'finish' =>
   currentNotes(c, Date.now()).sent.standby === undefined ? 'REVERTING' : 'finish';
 
-async function readRole(c: Look<Operation>, side: Side): Promise<ObservedRole> {
+async function readRole(c: ReadContext<Operation>, side: Side): Promise<ObservedRole> {
   try {
     const { row } = await findTenant(c, tenantOf(c, side));
     const { role, switchoverStatus } = row;
@@ -70,7 +71,7 @@ async function readRole(c: Look<Operation>, side: Side): Promise<ObservedRole> {
 }
 
 /** This happens when the namespace is deleted, at which point a rescue can no longer be created. */
-async function areClustersGone(c: Look<Operation>): Promise<boolean> {
+async function areClustersGone(c: ReadContext<Operation>): Promise<boolean> {
   for (const name of operationTenants(c.spec)) {
     const tenant = await c.get(OBTenant, name);
     if (tenant === undefined || !(await isClusterGone(c, tenant.spec.obcluster))) return false;

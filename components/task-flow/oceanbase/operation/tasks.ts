@@ -1,6 +1,6 @@
 /** Tasks for FAILOVER and CHANGE_PASSWORD. */
 import { builders, goTo, pending, refOf } from 'drover/operator';
-import type { Attempt, Look } from 'drover/operator';
+import type { Attempt, ReadContext } from 'drover/operator';
 import { SLOW_STATEMENT } from '../database/session.js';
 import { canLogIn, ensurePassword, ensureUser, hasGrant } from '../database/users.js';
 import { isDefiniteFailure, waitOnFailure } from '../failures.js';
@@ -13,7 +13,8 @@ import { requireNewPasswordSecret, operationTenants } from './checks.js';
 import { checkPrimaryIsDown } from './live-primary.js';
 
 const { task } = builders(OBTenantOperation);
-const targetOf = (c: Look<typeof OBTenantOperation>) => findTenant(c, operationTenants(c.spec)[0] ?? '');
+const targetOf = (c: ReadContext<typeof OBTenantOperation>) =>
+  findTenant(c, operationTenants(c.spec)[0] ?? '');
 
 export const activateStandby = task('activate standby tenant', {
   ...SLOW_STATEMENT,
@@ -26,7 +27,7 @@ export const activateStandby = task('activate standby tenant', {
       return await tenant.db.run(c, 'activate standby', { name: tenant.row.name });
     } catch (error) {
       // FAILED implies that nothing has changed, which cannot be known once an attempt has been lost.
-      if (!isDefiniteFailure(error) || c.interrupted || c.takenUp) throw error;
+      if (!isDefiniteFailure(error) || c.interrupted || c.inherited) throw error;
       return goTo('FAILED', { reason: error.reason, message: error.message });
     }
   },

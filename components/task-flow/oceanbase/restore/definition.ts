@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { builders, defineResource, Secret } from 'drover/operator';
-import type { Look } from 'drover/operator';
+import type { ReadContext } from 'drover/operator';
 import { OBCluster } from '../kinds/cluster.js';
 import { OBTenantRestore } from '../kinds/restore.js';
 import { MAX_RETRY } from '../relations.js';
@@ -8,7 +8,7 @@ import { requireRoleName, requireUnchanged, violationUnless, warnIfMissing } fro
 import { validateRestoreSource, warnAboutRestoreSource } from './source.js';
 import { activate, awaitRestore, readRestore, replayLog, startRestore } from './tasks.js';
 
-type Context = Look<typeof OBTenantRestore>;
+type Context = ReadContext<typeof OBTenantRestore>;
 const { flow } = builders(OBTenantRestore);
 
 const running = { on: 'RUNNING', tasks: [awaitRestore] } as const;

@@ -1,5 +1,5 @@
 /** Validates and resolves what a restore reads, and up to which point. */
-import type { Look, Violation } from 'drover/operator';
+import type { ReadContext, Violation } from 'drover/operator';
 import { rejectCredentials, resolveDestination, validateDestination } from '../backup/destination.js';
 import type { LogPosition, StorageUri } from '../database/statements/backup.js';
 import type { RestorePoint, RestoreSource } from '../kinds/restore.js';
@@ -69,7 +69,7 @@ export const warnAboutRestoreSource = (source: RestoreSource, role: string, at: 
 ];
 
 export async function resolveRestoreSource(
-  c: Look,
+  c: ReadContext,
   cluster: string,
   source: RestoreSource,
 ): Promise<StorageUri> {

@@ -1,5 +1,5 @@
 import { builders, failed, goTo, pending } from 'drover/operator';
-import type { Attempt, GoTo, Look } from 'drover/operator';
+import type { Attempt, GoTo, ReadContext } from 'drover/operator';
 import { readPassword } from '../database/login.js';
 import { connectToCluster, SLOW_STATEMENT } from '../database/session.js';
 import type { Session } from '../database/session.js';
@@ -27,7 +27,7 @@ interface RestoreState {
   row?: TenantRow;
 }
 
-export async function readRestore(c: Look<typeof OBTenantRestore>): Promise<RestoreState> {
+export async function readRestore(c: ReadContext<typeof OBTenantRestore>): Promise<RestoreState> {
   const db = await connectToCluster(c, c.spec.targetCluster);
   // A job that ob-operator started has only its ID in status.
   const job = (await db.read('restore jobs', c.spec.targetTenant)).find(

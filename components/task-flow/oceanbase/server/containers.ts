@@ -1,5 +1,5 @@
 /** The containers of a server's Pod, as the images of OceanBase and obagent expect them. */
-import type { Look, ObjectOf, Pod, SpecOf } from 'drover/operator';
+import type { ReadContext, ObjectOf, Pod, SpecOf } from 'drover/operator';
 import { applyClusterDefaults, userSecretsOf } from '../cluster/defaults.js';
 import { RPC_PORT, SQL_PORT } from '../database/connection.js';
 import type { OBCluster, OBServer } from '../kinds/cluster.js';
@@ -7,7 +7,7 @@ import { GIB, quantityToNumber } from '../kinds/shared.js';
 import { isStandalone, STANDALONE_ADDRESS } from '../relations.js';
 
 type Container = ObjectOf<typeof Pod>['spec']['containers'][number];
-type Server = Pick<Look<typeof OBServer>, 'object' | 'spec'>;
+type Server = Pick<ReadContext<typeof OBServer>, 'object' | 'spec'>;
 
 export interface PodSurroundings {
   cluster: SpecOf<typeof OBCluster>;

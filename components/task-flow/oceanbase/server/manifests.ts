@@ -1,12 +1,12 @@
 /** The Pod, PersistentVolumeClaims and Service of a server. */
-import type { Look, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } from 'drover/operator';
+import type { ReadContext, Manifest, ObjectOf, PersistentVolumeClaim, Pod, Service } from 'drover/operator';
 import { getOceanbaseAnnotation, clusterNameOf } from '../relations.js';
 import type { OBServer } from '../kinds/cluster.js';
 import { quantityToNumber } from '../kinds/shared.js';
 import { buildMonitorContainers, buildObserverContainer, PORTS } from './containers.js';
 import type { PodSurroundings } from './containers.js';
 
-type Context = Look<typeof OBServer>;
+type Context = ReadContext<typeof OBServer>;
 
 export const BACKUP_MOUNT_PATH = '/ob-backup';
 

@@ -2,7 +2,7 @@ import {
   builders,
   failed,
   goTo,
-  isGoing,
+  isTerminating,
   isPodReady,
   pending,
   PersistentVolumeClaim,
@@ -10,7 +10,7 @@ import {
   refOf,
   Service,
 } from 'drover/operator';
-import type { Look, ObjectOf, Ref, Resource, ResourceType, Step } from 'drover/operator';
+import type { ReadContext, ObjectOf, Ref, Resource, ResourceType, Step } from 'drover/operator';
 import { requireCluster } from '../database/login.js';
 import { isBootstrapped, noneBeforeBootstrap } from '../database/session.js';
 import type { ServerRow } from '../database/views/cluster.js';
@@ -25,7 +25,7 @@ import {
 import { OBServer } from '../kinds/cluster.js';
 import { buildServerClaims, buildServerPod, buildServerService } from './manifests.js';
 
-type Context = Look<typeof OBServer>;
+type Context = ReadContext<typeof OBServer>;
 const { task, wait } = builders(OBServer);
 
 /** A server behind a Service keeps its address, so a new Pod can replace a lost one. */
@@ -39,7 +39,7 @@ export const statusAfterPodLoss = (server: Resource): 'recover observer' | 'obse
   hasFixedAddress(server) ? 'recover observer' : 'observer unrecoverable';
 
 export const isPodLost = (pod: ObjectOf<typeof Pod>): boolean =>
-  isGoing(pod) || pod.status?.phase === 'Failed';
+  isTerminating(pod) || pod.status?.phase === 'Failed';
 
 /** Returns a server's Pod, unless it is lost, and the server's address. */
 export async function locateServer(
@@ -137,7 +137,7 @@ export const deletePod = task<{ lost: Ref[] }>('delete pod', {
 });
 
 export const waitPodDeleted = wait('wait for pod deleted', {
-  until: async (c) => !(await c.children(Pod)).some(isGoing) || pending(`Pod ${c.name} still exists`),
+  until: async (c) => !(await c.children(Pod)).some(isTerminating) || pending(`Pod ${c.name} still exists`),
 });
 
 /** Returns the database row of the server being deleted. The address of a lost Pod may now belong to another server. */

@@ -1,6 +1,6 @@
 /** Tasks that create a tenant. */
 import { builders, failed, goTo, pending } from 'drover/operator';
-import type { Attempt, Look, Pending, TaskError } from 'drover/operator';
+import type { Attempt, ReadContext, Pending, TaskError } from 'drover/operator';
 import { readPassword } from '../database/login.js';
 import { connectToCluster, noneBeforeBootstrap, SLOW_STATEMENT } from '../database/session.js';
 import { canLogIn, ensurePassword, ensureUser } from '../database/users.js';
@@ -17,7 +17,7 @@ type Context = Attempt<typeof OBTenant>;
 export type Creation = { poolsBefore: string[] };
 const { task, wait } = builders(OBTenant);
 
-export async function planCreation(c: Look<typeof OBTenant>): Promise<Creation> {
+export async function planCreation(c: ReadContext<typeof OBTenant>): Promise<Creation> {
   const db = await ignoreFailures(
     ['ClusterNotFound', 'SecretNotFound'],
     connectToCluster(c, c.spec.obcluster),
@@ -26,7 +26,7 @@ export async function planCreation(c: Look<typeof OBTenant>): Promise<Creation> 
   return { poolsBefore: pools.map(({ name }) => name).filter((name) => isNamedAfter(c.spec, name)) };
 }
 
-const nameIsTaken = ({ spec }: Look<typeof OBTenant>): TaskError =>
+const nameIsTaken = ({ spec }: ReadContext<typeof OBTenant>): TaskError =>
   failed(
     'TenantExists',
     `spec.tenantName is "${spec.tenantName}", which already exists in the database; use another name, or reset the status to running to adopt it`,
@@ -75,7 +75,7 @@ export const checkPools = wait('check pool and config', {
 });
 
 export const checkPrimary = wait('check primary tenant ls integrity', {
-  until: waitOnFailure(async (c: Look<typeof OBTenant>) => {
+  until: waitOnFailure(async (c: ReadContext<typeof OBTenant>) => {
     const name = sourceTenantName(c.spec);
     if ((await c.get(OBTenant, name))?.status?.status !== 'running')
       return pending(`spec.source.tenant is "${name}"; no OBTenant with that name is running`);
@@ -107,7 +107,7 @@ async function ensureTenant(c: Context): Promise<Pending | void> {
   const { db, row, isOwn } = await lookUpTenant(c, c.object);
   if (row !== undefined) {
     // ob-operator sets no comment on the tenants that it creates.
-    if (!isOwn && !(c.takenUp && row.comment === '')) throw nameIsTaken(c);
+    if (!isOwn && !(c.inherited && row.comment === '')) throw nameIsTaken(c);
     return row.status === 'NORMAL'
       ? undefined
       : pending(

@@ -1,6 +1,6 @@
 /** The link from a standby to its primary. */
 import { failed } from 'drover/operator';
-import type { Attempt, Look } from 'drover/operator';
+import type { Attempt, ReadContext } from 'drover/operator';
 import { hostAndPort, SQL_PORT } from '../database/connection.js';
 import { readPassword } from '../database/login.js';
 import type { LogSourceLogin } from '../database/statements/tenant.js';
@@ -23,7 +23,7 @@ const MAX_LAG_MS = 600_000;
  * the Secret of the tenant that was the primary first. After a switchover, that tenant is the standby.
  */
 export async function buildLogSourceLogin(
-  c: Look,
+  c: ReadContext,
   { object, db, row }: FoundTenant,
   standby: Standby['object'],
 ): Promise<LogSourceLogin> {
@@ -54,7 +54,10 @@ export async function buildLogSourceLogin(
  * Returns the names of the OBClusters that a log source can refer to. Addresses go stale when servers are replaced, so
  * they only decide between clusters that have the same ID.
  */
-export async function findSourceClusters(c: Look, { clusterId, addresses }: LogSource): Promise<string[]> {
+export async function findSourceClusters(
+  c: ReadContext,
+  { clusterId, addresses }: LogSource,
+): Promise<string[]> {
   const names = (await c.list(OBCluster))
     .filter(({ spec }) => spec.clusterId === clusterId)
     .map(({ metadata }) => metadata.name);
@@ -68,7 +71,11 @@ export async function findSourceClusters(c: Look, { clusterId, addresses }: LogS
 }
 
 /** Whether the database reports that the first tenant reads the log of the second. */
-export async function isStandbyOf(c: Look, standby: Standby, { db, row }: FoundTenant): Promise<boolean> {
+export async function isStandbyOf(
+  c: ReadContext,
+  standby: Standby,
+  { db, row }: FoundTenant,
+): Promise<boolean> {
   const source = await standby.db.read('log source', standby.row.id);
   return (
     source?.tenantId === row.id &&

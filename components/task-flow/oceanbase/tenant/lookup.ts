@@ -1,6 +1,6 @@
 /** Looks up an OBTenant in its database. */
 import { failed } from 'drover/operator';
-import type { Look, ObjectOf } from 'drover/operator';
+import type { ReadContext, ObjectOf } from 'drover/operator';
 import { connectToCluster, noneBeforeBootstrap } from '../database/session.js';
 import type { Session } from '../database/session.js';
 import type { TenantRow } from '../database/views/tenant.js';
@@ -28,7 +28,7 @@ export interface TenantLookup extends Omit<FoundTenant, 'row'> {
 }
 
 /** Finds the row with the tenant's name and determines which OBTenant owns it. */
-export async function lookUpTenant(c: Look, object: Tenant): Promise<TenantLookup> {
+export async function lookUpTenant(c: ReadContext, object: Tenant): Promise<TenantLookup> {
   const db = await connectToCluster(c, object.spec.obcluster);
   const row = (await noneBeforeBootstrap(db.read('tenants'))).find(
     ({ name }) => name === object.spec.tenantName,
@@ -42,7 +42,7 @@ export async function lookUpTenant(c: Look, object: Tenant): Promise<TenantLooku
  * Returns the OBTenant that created or restored a row or, if there is none, the oldest one that adopted it. Tenant IDs
  * start over in each database, so the ID in an OBTenant that is older than its cluster proves nothing.
  */
-async function ownerOf(c: Look, { object, db, row }: FoundTenant): Promise<Tenant | undefined> {
+async function ownerOf(c: ReadContext, { object, db, row }: FoundTenant): Promise<Tenant | undefined> {
   if (row.comment === object.metadata.uid) return object;
   const { obcluster } = object.spec;
   const cluster = await c.get(OBCluster, obcluster);
@@ -67,7 +67,7 @@ export const hasHadRow = ({ status }: Tenant): boolean => Boolean(status?.tenant
  * @throws a `TenantNotFound` failure unless both the OBTenant and its row exist, or `TenantExists` if another OBTenant
  *   manages the row
  */
-export async function findTenant(c: Look, name: string): Promise<FoundTenant> {
+export async function findTenant(c: ReadContext, name: string): Promise<FoundTenant> {
   const object = await c.get(OBTenant, name);
   if (object === undefined) throw failed('TenantNotFound', `OBTenant "${name}" not found in this namespace`);
   const found = await lookUpTenant(c, object);

@@ -1,4 +1,4 @@
-import type { Look, ShownOf } from 'drover/operator';
+import type { ReadContext, ShownOf } from 'drover/operator';
 import { canLogIn } from '../database/users.js';
 import type { PoolRow, TenantRow } from '../database/views/tenant.js';
 import { ignoreFailures } from '../failures.js';
@@ -26,7 +26,7 @@ export interface TenantFacts {
  * one before.
  */
 export async function observe(
-  c: Look<typeof OBTenant>,
+  c: ReadContext<typeof OBTenant>,
 ): Promise<{ facts: TenantFacts | undefined; status?: TenantStatus }> {
   const found = await lookUpTenant(c, c.object);
   const { object, db, row, isOwn } = found;
@@ -76,7 +76,7 @@ function poolStatus(
  * database accepts its password (F8.8). Passwords are replicated, so the Secret of the source tenant comes next.
  */
 async function currentRootSecret(
-  c: Look<typeof OBTenant>,
+  c: ReadContext<typeof OBTenant>,
   { db, row }: FoundTenant,
 ): Promise<string | undefined> {
   const current = rootSecretOf(c.object);

@@ -1,6 +1,6 @@
 /** Tasks that create a tenant from a backup, through an OBTenantRestore. */
 import { builders, failed, goTo, refOf } from 'drover/operator';
-import type { Attempt, Look, ObjectOf, Pending, Ref } from 'drover/operator';
+import type { Attempt, ReadContext, ObjectOf, Pending, Ref } from 'drover/operator';
 import { connectToCluster } from '../database/session.js';
 import { OBTenantRestore } from '../kinds/restore.js';
 import { OBTenant } from '../kinds/tenant.js';
@@ -19,7 +19,7 @@ const statusOf = ({ status }: Restore): string => status?.status || 'STARTING';
 const hasFailed = (restore: Restore): boolean => ['FAILED', 'Failed', 'CANCELED'].includes(statusOf(restore));
 const isCancelable = (restore: Restore): boolean => ['STARTING', 'RUNNING'].includes(statusOf(restore));
 
-export const planRestore = async (c: Look<typeof OBTenant>): Promise<RestorePlan> => ({
+export const planRestore = async (c: ReadContext<typeof OBTenant>): Promise<RestorePlan> => ({
   ...(await planCreation(c)),
   previous: (await c.children(OBTenantRestore)).filter(hasFailed).map(refOf),
 });

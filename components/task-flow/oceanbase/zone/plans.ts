@@ -1,12 +1,12 @@
 /** Plans which servers to create and delete. Each plan is computed once per flow, from the existing objects (F7.4). */
 import { randomInt } from 'node:crypto';
 import { failed, refOf } from 'drover/operator';
-import type { Look, ObjectOf, Ref, SpecOf } from 'drover/operator';
+import type { ReadContext, ObjectOf, Ref, SpecOf } from 'drover/operator';
 import { getOceanbaseAnnotation, isViableServer, storageClassesOf } from '../relations.js';
 import { OBServer } from '../kinds/cluster.js';
 import type { OBZone } from '../kinds/cluster.js';
 
-type Context = Look<typeof OBZone>;
+type Context = ReadContext<typeof OBZone>;
 type Server = ObjectOf<typeof OBServer>;
 
 export interface ScaleUpPlan {

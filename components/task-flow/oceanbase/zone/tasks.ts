@@ -1,5 +1,5 @@
-import { builders, failed, isGoing, pending, refOf } from 'drover/operator';
-import type { Attempt, Look } from 'drover/operator';
+import { builders, failed, isTerminating, pending, refOf } from 'drover/operator';
+import type { Attempt, ReadContext } from 'drover/operator';
 import { noneBeforeBootstrap } from '../database/session.js';
 import {
   allHaveStatus,
@@ -18,7 +18,7 @@ import type { ScaleUpPlan, ReplacementPlan, ScaleDownPlan } from './plans.js';
 const { task, wait, each } = builders(OBZone);
 
 /** Returns the zone's state in the database, or undefined if the database does not have the zone. */
-export const stateInDatabase = async (c: Look<typeof OBZone>): Promise<string | undefined> =>
+export const stateInDatabase = async (c: ReadContext<typeof OBZone>): Promise<string | undefined> =>
   (await noneBeforeBootstrap((await connectToOwnCluster(c)).read('zones'))).find(
     ({ name }) => name === c.spec.topology.zone,
   )?.status;
@@ -97,7 +97,7 @@ export const waitReplicaMatch = wait('wait replica match', {
     // Units cannot migrate to missing servers, so those must be added first.
     return (
       servers.filter(isViableServer).length < c.spec.topology.replica ||
-      allHaveStatus(servers.filter(isGoing))
+      allHaveStatus(servers.filter(isTerminating))
     );
   },
 });

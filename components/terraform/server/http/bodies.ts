@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
 import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
+import { streamRequestBody } from '../../../../runtime/http-server.js';
 import { RequestRefused } from './refusal.js';
 
 const DIGEST = /^[0-9a-f]{64}$/;
@@ -40,17 +41,12 @@ export function parseBody<T>(body: Buffer, schema: z.ZodType<T>): T {
 }
 
 /** Streams the body. @throws RequestRefused `TooLarge` */
-export async function* streamBody(request: IncomingMessage, maxBytes: number): AsyncIterable<Uint8Array> {
-  const tooLarge = (): RequestRefused =>
-    new RequestRefused('TooLarge', `the body exceeds the limit of ${maxBytes} bytes`);
-  if (Number(request.headers['content-length'] ?? 0) > maxBytes) throw tooLarge();
-  let bytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > maxBytes) throw tooLarge();
-    yield chunk;
-  }
-}
+export const streamBody = (request: IncomingMessage, maxBytes: number): AsyncIterable<Uint8Array> =>
+  streamRequestBody(
+    request,
+    maxBytes,
+    () => new RequestRefused('TooLarge', `the body exceeds the limit of ${maxBytes} bytes`),
+  );
 
 /**
  * Reads the digest that the request declares for its body.

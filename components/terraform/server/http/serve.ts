@@ -1,16 +1,14 @@
 /** The HTTP listener: routes each request and writes its response. */
-import { createServer as createHttpServer } from 'node:http';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
-import { createServer as createTlsServer } from 'node:https';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
 import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
+import { requestUrl, createHttpServer } from '../../../../runtime/http-server.js';
 import type { ServerCaller } from '../auth/callers.js';
 import type { ServerMetrics } from '../metrics.js';
 import { RequestRefused, toErrorResponse, type ErrorResponse } from './refusal.js';
 import type { RouteResponse, Route } from './route.js';
-import { requestUrl } from '../../../../runtime/request-url.js';
 
 export interface RouteServerOptions {
   routes: readonly Route[];
@@ -33,7 +31,6 @@ const plainErrors = ({ reason, message }: ErrorResponse): { type: string; body: 
 const JSON_TYPE = 'application/json';
 
 const REQUEST_MS = 30 * 60_000;
-const HEADERS_MS = 10_000;
 /** Longer than any long poll for an operation. */
 const IDLE_MS = 120_000;
 /** How long an unread request body is drained, so that the client can read the error response. */
@@ -45,11 +42,7 @@ export function createRouteServer(options: RouteServerOptions): Server {
     void serve(request, response, options);
   };
   const { tls, requestMs = REQUEST_MS } = options;
-  const times = { requestTimeout: requestMs, headersTimeout: HEADERS_MS };
-  const server =
-    tls === undefined
-      ? createHttpServer(times, listener)
-      : createTlsServer({ ...times, ...tls, minVersion: 'TLSv1.2' }, listener);
+  const server = createHttpServer(listener, { tls, requestTimeout: requestMs });
   server.timeout = IDLE_MS;
   return server;
 }

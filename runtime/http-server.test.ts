@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { listen } from './listen.js';
+import { listen } from './http-server.js';
 
 it('reports why a port cannot be bound and how to fix it', async () => {
   const at = { host: '127.0.0.1', port: 0, setting: '--metrics-port' };
