@@ -7,18 +7,15 @@ import type {
   ManifestWork,
   PlacementDecision,
 } from '../../api/placement/types.js';
-import type {
-  ClusterAnswer,
-  PlacementValidation,
-  ObserveTask,
-} from '../../workflows/placement/contract-activities.js';
+import type { ObserveTask } from '../../workflows/placement/contract-activities.js';
+import type { ClusterAnswer, PlacementValidation } from '../../workflows/placement/contract-observation.js';
+import { lastVrgOf } from '../../workflows/placement/contract-observation.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { readApplicationDestination, type DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
 import { isPlacementRule, type UserPlacement } from '../../api/placement/placement-rule.js';
 import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
-import { lastVrgOf } from '../../workflows/placement/contract-activities.js';
 
 /** The hub objects that have already been read. */
 export interface DrpcValidationInput {

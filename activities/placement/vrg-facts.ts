@@ -12,7 +12,11 @@ import {
   volSyncClaimsOf,
   volSyncDestinationsOf,
 } from '../../api/placement/volsync.js';
-import type { ReplicationId, VolSyncFacts, VrgFacts } from '../../workflows/placement/contract-activities.js';
+import type {
+  ReplicationId,
+  VolSyncFacts,
+  VrgFacts,
+} from '../../workflows/placement/contract-observation.js';
 
 const MAX_MESSAGE = 300;
 const MAX_PVCS = 10;

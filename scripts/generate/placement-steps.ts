@@ -1,8 +1,9 @@
 /** Generates `docs/reference/placement-steps.md` from the step tables that the placement workflow executes. */
-import { ADOPTION_RULES } from '../../workflows/placement/adoption.js';
-import { gateOf, proofOf } from '../../workflows/placement/checks.js';
+import { ADOPTION_RULES } from '../../workflows/placement/adoption-rules.js';
 import { PLAN_CONFLICTS } from '../../workflows/placement/conflicts.js';
 import { PLACEMENT_TIMES } from '../../workflows/placement/contract.js';
+import { gateOf } from '../../workflows/placement/gates.js';
+import { proofOf } from '../../workflows/placement/proofs.js';
 import { DELETE_STEPS } from '../../workflows/placement/retire.js';
 import { PLACEMENT_SEQUENCES, placementStepOf } from '../../workflows/placement/steps.js';
 import type { PlacementStep, PlacementStepName, StepWrite } from '../../workflows/placement/steps.js';

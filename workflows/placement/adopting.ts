@@ -1,10 +1,10 @@
 /** Adopts the existing state of a placement (P13.3). */
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { formatFencingToken } from '../../api/placement/token.js';
+import type { Adoption, AdoptionContext } from './adoption-rules.js';
+import type { PlacementObservation, VrgFacts, VrgWant } from './contract-observation.js';
 import type { RecordedPlan } from './contract.js';
-import type { PlacementObservation, VrgFacts, VrgWant } from './contract-activities.js';
 import { decideAdoption, highestFence, inferRamenPlan, findOrphanedVrgs } from './adoption.js';
-import type { Adoption, AdoptionContext } from './adoption.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven, vrgWorkOf } from './facts.js';
 import {
   clearWait,

@@ -1,6 +1,7 @@
 /** What all parts of a placement's reconcile loop share: its side effects, its in-memory context and its waits. */
 import type { WaitRecord } from '../../api/core/wait.js';
 import type { Desired, Retirement } from '../core/contract-entity.js';
+import type { PlacementObservation } from './contract-observation.js';
 import type {
   PlacementDesired,
   PlacementEvent,
@@ -10,7 +11,6 @@ import type {
 } from './contract.js';
 import type {
   PlacementMutation,
-  PlacementObservation,
   ObserveTask,
   RemoveResult,
   RemoveTask,

@@ -3,8 +3,9 @@
  * the latest request, repairs drift, runs the plan and waits. It does not depend on Temporal: all side effects go
  * through `PlacementEffects`, so tests can run it against two in-memory clusters.
  */
+import type { PlacementObservation } from './contract-observation.js';
 import type { PlacementEvent, PlacementTimes, PlacementUpdate, WriteToken } from './contract.js';
-import type { PlacementMutation, PlacementObservation } from './contract-activities.js';
+import type { PlacementMutation } from './contract-activities.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import { formatRecordedSteps } from '../../api/placement/steps.js';

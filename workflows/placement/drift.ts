@@ -1,5 +1,6 @@
 /** Detects and repairs drift from what the workflow last wrote (P3.8). Pure, except for the writes. */
-import type { HubFacts, PlacementMutation, PlacementObservation, WorkFacts } from './contract-activities.js';
+import type { PlacementMutation } from './contract-activities.js';
+import type { HubFacts, PlacementObservation, WorkFacts } from './contract-observation.js';
 import { clusterAnswerOf, describeDecisions, isUnflaggedPrimary } from './facts.js';
 import {
   mirrorPlacementStatus,

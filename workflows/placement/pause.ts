@@ -1,4 +1,5 @@
 /** The behavior of a placement whose adoption is paused (P13.4). */
+import { lastVrgOf, type PlacementObservation } from './contract-observation.js';
 import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven } from './facts.js';
 import {
   clearWait,
@@ -9,12 +10,12 @@ import {
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { expectedTokensOf } from './plan.js';
-import { beginPlan, archivePlan, beginPlanInPlace } from './planning.js';
+import { beginPlan, archivePlan } from './planning.js';
 import { checkRequestGate } from './request-gates.js';
 import { findSourceCluster, placementIntentOf } from './requests.js';
+import { beginPlanInPlace } from './reverse-plan.js';
 import type { PlacementIntent } from './state.js';
 import { noteHeldRequest } from './held-request.js';
-import { lastVrgOf, type PlacementObservation } from './contract-activities.js';
 
 /** Reports the reason for the pause in status. */
 export function reportPaused(placement: PlacementContext): void {

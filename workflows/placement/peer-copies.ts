@@ -1,7 +1,7 @@
 /** Keeps the Recipe and the namespaces of a discovered application current on its peer (P18.7). */
-import type { PlacementObservation } from './contract-activities.js';
 import { placementTimesFor, writePlacementObject } from './context.js';
 import type { IdleProblem, PlacementContext } from './context-types.js';
+import type { PlacementObservation } from './contract-observation.js';
 import { clusterAnswerOf, otherClusterOf } from './facts.js';
 import { restingPollMs } from './waits.js';
 

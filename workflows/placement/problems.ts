@@ -1,6 +1,6 @@
 /** Problems of an idle placement that cannot be repaired right now (P3.10). */
 import { vrgWorkName } from '../../api/placement/names.js';
-import type { PlacementObservation } from './contract-activities.js';
+import type { PlacementObservation } from './contract-observation.js';
 import {
   clusterAnswerOf,
   isVrgUpToDate,

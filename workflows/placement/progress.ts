@@ -1,6 +1,6 @@
 /** Builds the result of the `progress` query. Pure. */
+import type { ClusterAnswer } from './contract-observation.js';
 import type { PlacementProgress, PlanView } from './contract.js';
-import type { ClusterAnswer } from './contract-activities.js';
 import type { PlacementContext } from './context-types.js';
 import type { RunningPlan } from './state.js';
 

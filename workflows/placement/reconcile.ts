@@ -2,8 +2,11 @@
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { REQUEST_GATES } from '../../api/placement/steps.js';
 import { adoptPlacement, yieldToRamen } from './adopting.js';
+import type { PlacementObservation } from './contract-observation.js';
+import { evaluateRequest } from './evaluate-request.js';
+import { beginPlanInPlace } from './reverse-plan.js';
 import { runPlanSteps, isStepOnHold, hasNoPendingRequest, planPositionOf } from './run-plan.js';
-import type { PlacementObservation, ObserveTask } from './contract-activities.js';
+import type { ObserveTask } from './contract-activities.js';
 import { repairPlacementDrift, clustersMissingVrg } from './drift.js';
 import {
   EpochOver,
@@ -13,10 +16,7 @@ import {
   recordWait,
   recordPlacementAnnotations,
   mirrorPlacementStatus,
-  queuePlacementEvent,
   placementTimesFor,
-  writePlacementObject,
-  noteRefusal,
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { isSecondaryProven, clusterAnswerOf, otherClusterOf } from './facts.js';
@@ -25,31 +25,18 @@ import { yieldToHigherFence, reconcilePaused } from './pause.js';
 import {
   RECORDED_ANNOTATIONS,
   expectedTokensOf,
-  currentCheckOf,
   readsForCheck,
   needsMaintenanceModes,
   stepNameOf,
   stepSummaryOf,
 } from './plan.js';
-import {
-  beginPlan,
-  BEGIN_EVENT_REASONS,
-  dropPlan,
-  promoteOrRevertTest,
-  reverseFailover,
-  cancelReversal,
-  beginPlanInPlace,
-  reverseRelocate,
-} from './planning.js';
 import { showsLastWrite } from './checks.js';
-import { freshReadsForRequest, decidePlacementRequest } from './requests.js';
-import type { PlacementRequestDecision } from './requests.js';
+import { freshReadsForRequest } from './requests.js';
 import { deletePlacement } from './retire.js';
 import type { PlacementState } from './state.js';
 import { recordIdleProblem } from './problems.js';
 import { pollAfter, slowPollAfter } from './waits.js';
 import { handlePlacementManualRequest } from './manual-requests.js';
-import { noteHeldRequest } from './held-request.js';
 import { maintainVolSync, volSyncDueAt } from './volsync-upkeep.js';
 import { maintainPeerCopies } from './peer-copies.js';
 
@@ -146,171 +133,6 @@ async function observe(placement: PlacementContext): Promise<PlacementObservatio
   else placement.observedPosition = planPositionOf(running);
   placement.evaluatedGeneration = desired.generation;
   return obs;
-}
-
-/**
- * Evaluates the latest request and applies it to the running plan. Returns false if a new observation is needed first.
- */
-async function evaluateRequest(placement: PlacementContext, obs: PlacementObservation): Promise<boolean> {
-  const { state, effects } = placement;
-  const desired = effects.desired();
-  const retiring = effects.retiring() !== undefined;
-  const isPending = desired.generation > state.handled;
-  // If the hub has a newer generation than the bridge has sent, wait for the bridge to send it.
-  const isCurrent =
-    placement.evaluatedGeneration === desired.generation &&
-    obs.hub.judgement?.generation === desired.generation;
-  if (isPending && isCurrent && isAccepted(placement, obs))
-    await applyDecision(placement, decidePlacementRequest({ state, desired, obs, retiring }), obs);
-  else {
-    if (isPending && isCurrent) withdrawRequest(placement);
-    const decision = decidePlacementRequest({
-      state,
-      desired: { ...desired, generation: state.handled },
-      obs,
-      retiring,
-    });
-    if (decision.kind !== 'handled') await applyDecision(placement, decision, obs);
-  }
-  return (
-    state.running === undefined ||
-    placement.observedPosition === planPositionOf(state.running) ||
-    currentCheckOf(state.running) === undefined
-  );
-}
-
-/** Whether the latest spec passed validation (P2). */
-function isAccepted(placement: PlacementContext, { hub: { judgement } }: PlacementObservation): boolean {
-  const { state, effects } = placement;
-  const { generation } = effects.desired();
-  if (judgement === undefined) return true;
-  const isNewGeneration = state.observed < generation;
-  state.observed = Math.max(state.observed, generation);
-  switch (judgement.kind) {
-    case 'Accepted':
-      if (isNewGeneration)
-        for (const { reason, message } of judgement.warnings)
-          queuePlacementEvent(placement, 'Warning', reason, message);
-      return true;
-    case 'Awaited':
-      rejectSpec(placement, 'Error', judgement.message);
-      return false;
-    case 'Refused':
-      rejectSpec(placement, 'ValidationFailed', judgement.message);
-      return false;
-  }
-}
-
-function rejectSpec(placement: PlacementContext, reason: string, message: string): void {
-  const { state, effects } = placement;
-  const { generation } = effects.desired();
-  const shown = state.refused?.generation === generation ? state.refused.message : undefined;
-  if (noteRefusal(placement, message, shown) && reason === 'ValidationFailed')
-    queuePlacementEvent(placement, 'Warning', 'DRPCRequestRefused', message);
-  const isShown = state.refused !== undefined && state.shown.available?.message === state.refused.message;
-  const available = isShown ? state.refused?.available : state.shown.available;
-  state.refused = { generation, message, ...(available !== undefined && { available }) };
-  if (state.running !== undefined) return;
-  state.shown = {
-    ...state.shown,
-    phase: state.shown.phase ?? 'Initiating',
-    available: { status: 'False', reason, message, observedGeneration: generation },
-  };
-}
-
-function restoreAvailable({ state }: PlacementContext): void {
-  const { refused } = state;
-  if (refused === undefined) return;
-  delete state.refused;
-  if (state.shown.available?.message !== refused.message) return;
-  const { available: _, ...shown } = state.shown;
-  state.shown = { ...shown, ...(refused.available !== undefined && { available: refused.available }) };
-}
-
-/** Drops a pending request that the spec no longer asks for. */
-function withdrawRequest(placement: PlacementContext): void {
-  delete placement.request;
-  cancelReversal(placement);
-}
-
-async function applyDecision(
-  placement: PlacementContext,
-  decision: PlacementRequestDecision,
-  obs: PlacementObservation,
-): Promise<void> {
-  const { state, effects } = placement;
-  const { generation } = effects.desired();
-  if (decision.kind !== 'refused') restoreAvailable(placement);
-  switch (decision.kind) {
-    case 'handled':
-      state.handled = Math.max(state.handled, generation);
-      if (decision.settled !== undefined) state.settled = decision.settled;
-      withdrawRequest(placement);
-      return;
-    case 'begin': {
-      const event = BEGIN_EVENT_REASONS[decision.sequence];
-      if (event !== undefined) queuePlacementEvent(placement, 'Normal', event, `to ${decision.intent.to}`);
-      showPreferred(placement);
-      await beginPlan(placement, decision);
-      return;
-    }
-    case 'drop':
-      await dropPlan(placement);
-      return;
-    case 'turn':
-      await reverseRelocate(placement, decision.intent);
-      return;
-    case 'back':
-      await reverseFailover(placement);
-      return;
-    case 'revert':
-      promoteOrRevertTest(placement, 'revert', Math.max(decision.generation, state.handled));
-      return;
-    case 'promote':
-      promoteOrRevertTest(placement, 'promote', generation, decision.intent);
-      return;
-    case 'refused':
-      rejectSpec(placement, 'ValidationFailed', decision.message);
-      withdrawRequest(placement);
-      return;
-    case 'wait':
-      await holdRequest(placement, decision, obs);
-  }
-}
-
-function showPreferred({ state, effects }: PlacementContext): void {
-  const { preferredCluster } = effects.desired().spec;
-  if (preferredCluster === undefined || state.shown.preferredDecision !== undefined) return;
-  state.shown = {
-    ...state.shown,
-    preferredDecision: { clusterName: preferredCluster, clusterNamespace: preferredCluster },
-  };
-}
-
-async function holdRequest(
-  placement: PlacementContext,
-  { intent, wait, names, provision, isBack }: Extract<PlacementRequestDecision, { kind: 'wait' }>,
-  obs: PlacementObservation,
-): Promise<void> {
-  if (isBack !== true) cancelReversal(placement);
-  const request = noteHeldRequest(placement, intent, wait);
-  if (names !== undefined && request.told === undefined) {
-    queuePlacementEvent(placement, 'Normal', 'DRPCClusterSwitchFailed', wait.seen);
-    request.told = names;
-  }
-  // A target without a VRG gets a secondary one, as in D4 (F1).
-  if (provision === undefined || obs.hub.clusters[provision]?.work !== undefined) return;
-  const want = {
-    replicationState: 'secondary' as const,
-    prepareForFinalSync: false,
-    runFinalSync: false,
-    dryRun: false,
-    action: '' as const,
-  };
-  const summary = `F1 set up ${provision}`;
-  const namespace = await writePlacementObject(placement, { kind: 'namespace', cluster: provision }, summary);
-  if (namespace.kind === 'done')
-    await writePlacementObject(placement, { kind: 'vrg', cluster: provision, want }, summary);
 }
 
 /** Repairs drift, then runs the plan or, without one, waits. */

@@ -1,4 +1,5 @@
 /** The gates that a request passes before its plan begins: F1, R1 and P8.1. Pure. */
+import type { PlacementObservation } from './contract-observation.js';
 import {
   clusterAnswerOf,
   foundVrgOf,
@@ -21,7 +22,6 @@ import {
 } from './volsync.js';
 import type { Desired } from '../core/contract-entity.js';
 import type { PlacementDesired } from './contract.js';
-import type { PlacementObservation } from './contract-activities.js';
 
 export interface PlacementRequestContext {
   state: PlacementState;

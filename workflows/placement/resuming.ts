@@ -1,15 +1,16 @@
 /** Resumes from the state left by an earlier epoch, hub or controller (P13.3). */
 import { outlineOf } from '../../api/placement/steps.js';
+import type { PlacementObservation } from './contract-observation.js';
 import type { RecordedPlan } from './contract.js';
-import type { PlacementObservation } from './contract-activities.js';
 import { findLostDecision, findResumeStep } from './adoption.js';
 import { clusterAnswerOf, hasFinalSyncFlag, isSecondaryProven, otherClusterOf } from './facts.js';
 import { recordPlacementAnnotations, queuePlacementEvent, writePlacementObject } from './context.js';
 import type { PlacementContext } from './context-types.js';
 import { reportPaused } from './pause.js';
 import { RECORDED_ANNOTATIONS, atStep } from './plan.js';
-import { enterStep, stepIndexOf, beginPlanInPlace } from './planning.js';
+import { enterStep, stepIndexOf } from './planning.js';
 import { isSameIntent, placementIntentOf } from './requests.js';
+import { beginPlanInPlace } from './reverse-plan.js';
 import type { PlacementPause, PlacementState, RunningPlan, PlacementIntent } from './state.js';
 import { PLACEMENT_SEQUENCES } from './steps.js';
 import type { PlacementSequenceName } from './terms.js';

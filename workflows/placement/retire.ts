@@ -1,5 +1,6 @@
 /** Deletes a placement (P12). Protection is removed; the workload and its decision remain. */
-import type { PlacementObservation, RemoveTask, WorkFacts } from './contract-activities.js';
+import type { RemoveTask } from './contract-activities.js';
+import type { PlacementObservation, WorkFacts } from './contract-observation.js';
 import { clusterAnswerOf, otherClusterOf, describeClusterAnswer } from './facts.js';
 import {
   clearWait,

@@ -1,6 +1,6 @@
 /** Runs a plan step by step (P4.2). */
 import { outlineOf, REQUEST_GATES } from '../../api/placement/steps.js';
-import type { PlacementMutation, PlacementObservation } from './contract-activities.js';
+import type { PlacementMutation } from './contract-activities.js';
 import {
   clearWait,
   recordPlacementAnnotations,
@@ -11,21 +11,22 @@ import {
 } from './context.js';
 import type { PlacementWriteOutcome } from './context.js';
 import type { PlacementContext } from './context-types.js';
+import type { PlacementObservation } from './contract-observation.js';
 import { isVrgPrimary, clusterAnswerOf, otherClusterOf, foundVrgOf } from './facts.js';
+import { nextPlanOperation, advancePastWrite } from './next-operation.js';
 import { yieldToHigherFence } from './pause.js';
 import {
   atStep,
   stepBoundOf,
   currentCheckOf,
   readsForCheck,
-  nextPlanOperation,
   stepNameOf,
   stepSummaryOf,
   fillClusterNames,
-  advancePastWrite,
 } from './plan.js';
 import { endPlan, enterStep, reportCleanup, reportStepMoment } from './planning.js';
-import { PROOFS, showsLastWrite } from './checks.js';
+import { showsLastWrite } from './checks.js';
+import { PROOFS } from './proofs.js';
 import type { RunningPlan } from './state.js';
 import { placementStepOf } from './steps.js';
 import { pollAfter } from './waits.js';

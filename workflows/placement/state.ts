@@ -1,5 +1,6 @@
 /** The state that a placement carries across continue-as-new (P16). Property names are stored and must not change. */
 import type { WaitRecord } from '../../api/core/wait.js';
+import type { ReplicationId, VolSyncClaims, VrgWant } from './contract-observation.js';
 import type {
   PlacementAction,
   PlacementCondition,
@@ -8,7 +9,6 @@ import type {
   RecordedPlan,
   WriteToken,
 } from './contract.js';
-import type { ReplicationId, VolSyncClaims, VrgWant } from './contract-activities.js';
 import type { PlacementSequenceName, StuckReason } from './terms.js';
 
 /** The action that a spec requests. */

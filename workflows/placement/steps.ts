@@ -5,9 +5,10 @@
  */
 import { PLACEMENT_OUTLINE, PLACEMENT_SEQUENCES, planStepsOf } from '../../api/placement/steps.js';
 import type { PlacementStepName, PlacementStepOutline } from '../../api/placement/steps.js';
-import type { GateName, ProofName } from './checks.js';
+import type { VrgWant } from './contract-observation.js';
 import type { PlacementTimes, RecordedPlan } from './contract.js';
-import type { VrgWant } from './contract-activities.js';
+import type { GateName } from './gates.js';
+import type { ProofName } from './proofs.js';
 import type { PlanClusterRole, StuckReason } from './terms.js';
 
 export { PLACEMENT_SEQUENCES, type PlacementStepName };

@@ -1,7 +1,11 @@
 /** What a placement knows about its VolSync claims, and the checks that depend on it (P19). Pure. */
 import { planStepsOf } from '../../api/placement/steps.js';
-import { lastVrgOf } from './contract-activities.js';
-import type { PlacementObservation, VolSyncClaims, VrgWant } from './contract-activities.js';
+import {
+  lastVrgOf,
+  type PlacementObservation,
+  type VolSyncClaims,
+  type VrgWant,
+} from './contract-observation.js';
 import {
   clusterAnswerOf,
   foundVrgOf,

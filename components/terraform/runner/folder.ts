@@ -2,12 +2,13 @@
  * The operation folder holds everything that the host knows about an operation. Files are written so that a crash
  * leaves none half-written (T7.2).
  */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, realpath, stat } from 'node:fs/promises';
+import { join, relative } from 'node:path';
 import { parseJson } from '../../../api/core/json.js';
 import type { InterruptCause, OperationResult } from '../../../api/terraform/operation-result.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/runner-order.js';
+import { OperationRefused } from './refused.js';
 
 export type FolderPaths = Record<
   | keyof typeof FOLDER_FILES
@@ -84,4 +85,22 @@ export async function readTextIfExists(path: string): Promise<string | undefined
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw error;
   }
+}
+
+/** Resolves the requested working directory inside the configuration. */
+export async function resolveWorkdir(work: string, workdir: string): Promise<string> {
+  const folder = join(work, workdir);
+  const isThere = await stat(folder).then(
+    (found) => found.isDirectory(),
+    () => false,
+  );
+  const root = await realpath(work);
+  const real = isThere ? await realpath(folder) : undefined;
+  if (real === undefined || relative(root, real).startsWith('..')) {
+    throw new OperationRefused({
+      reason: 'InvalidConfiguration',
+      message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such folder`,
+    });
+  }
+  return real;
 }

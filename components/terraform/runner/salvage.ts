@@ -26,6 +26,7 @@ import {
   readTextIfExists,
   type FolderContent,
   type FolderPaths,
+  resolveWorkdir,
 } from './folder.js';
 import { writeOnce } from '../shared/durable-files.js';
 import { createInterruption, type Interruption } from './interruption.js';
@@ -38,7 +39,6 @@ import type { ServerClient } from './server-client.js';
 import { readStateFile, readStateInstances, type StateFile } from './state-file.js';
 import { redactOperationResult } from './redacted-result.js';
 import { mirrorState } from './state-mirror.js';
-import { resolveWorkdir } from './work-folder.js';
 
 export interface SalvageOptions {
   folder: string;

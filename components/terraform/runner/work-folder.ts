@@ -1,7 +1,7 @@
 /** Creates the engine's working directory, which contains only the snapshot's configuration (T5.1, T5.3, T8.1). */
 import { createReadStream, createWriteStream } from 'node:fs';
-import { chmod, readFile, readdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { chmod, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { CONFIGURATION_RULES, PLAN_DIRECTORY_RULES } from '../../../api/terraform/archive.js';
@@ -9,7 +9,7 @@ import { validateConfigFiles, isConfigFile, type ConfigFile } from '../../../api
 import { canonicalJson } from '../../../api/core/json.js';
 import { CHECKOUT_FOLDER, unpackArchive } from './archive-files.js';
 import type { OperationContext } from './context.js';
-import { folderPaths, readTextIfExists } from './folder.js';
+import { folderPaths, readTextIfExists, resolveWorkdir } from './folder.js';
 import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
 import { fetchArtefact } from './inputs.js';
 import { writeBackendOverride } from './local-backend.js';
@@ -59,24 +59,6 @@ async function fetchPlanDirectory(context: OperationContext, tar: string): Promi
   );
   await rm(compressed);
   return true;
-}
-
-/** Resolves the requested working directory inside the configuration. */
-export async function resolveWorkdir(work: string, workdir: string): Promise<string> {
-  const folder = join(work, workdir);
-  const isThere = await stat(folder).then(
-    (found) => found.isDirectory(),
-    () => false,
-  );
-  const root = await realpath(work);
-  const real = isThere ? await realpath(folder) : undefined;
-  if (real === undefined || relative(root, real).startsWith('..')) {
-    throw new OperationRefused({
-      reason: 'InvalidConfiguration',
-      message: `workdir is ${JSON.stringify(workdir)}, but the configuration has no such folder`,
-    });
-  }
-  return real;
 }
 
 export async function readConfigFiles(folder: string): Promise<ConfigFile[]> {

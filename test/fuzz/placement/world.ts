@@ -4,19 +4,21 @@
  * test oracle and is independent of the product's logic.
  */
 import { compareFencingTokens } from '../../../api/placement/token.js';
+import type {
+  ClusterAnswer,
+  HubFacts,
+  PlacementObservation,
+  VolSyncFacts,
+  VrgFacts,
+  VrgWant,
+} from '../../../workflows/placement/contract-observation.js';
 import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/plan.js';
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import type { PlacementDesired, RecordedPlan, WriteToken } from '../../../workflows/placement/contract.js';
 import type {
-  ClusterAnswer,
-  HubFacts,
   PlacementMutation,
-  PlacementObservation,
   ObserveTask,
   StoreAnswer,
-  VolSyncFacts,
-  VrgFacts,
-  VrgWant,
   WriteResult,
 } from '../../../workflows/placement/contract-activities.js';
 import {
