@@ -21,9 +21,18 @@ const CONTRACTS = WORKFLOW_FOLDERS.flatMap((folder) =>
 /** These files define what a seal covers. Only processes that hold the seal keys import them. */
 const SEALS = ['workflows/core/sealed-entity.ts', 'workflows/plan/sealed.ts', 'workflows/plan/adoption.ts'];
 
+/** A top-level folder may import only those before it, so no two import each other. */
+const LAYERS =
+  'api runtime kube workflows temporal activities worker crd-bridge components local client examples scripts demo bench test'.split(
+    ' ',
+  );
+
 const BASE = ['api', 'kube', 'runtime'];
-const TERRAFORM_SHARED = 'components/terraform/shared';
-const MIGRATION_SHARED = 'components/migration/shared';
+const RUNNER_PROTOCOL = 'activities/terraform/runner';
+const MIGRATION_SHARED = 'activities/migration/shared';
+/** What the hub agent and the gateway have in common. */
+const REMOTE_HUBS = [...BASE, ...CONTRACTS, MIGRATION_SHARED, 'components/migration/shared'];
+const RUNNER = ['api/terraform', 'api/core/json.ts', 'api/core/redact.ts', 'api/core/refusal.ts', 'runtime'];
 
 /** A simulator that shared code with the product would share its bugs, so it uses only the Kubernetes client. */
 const SIMULATOR = ['local', 'runtime/package-root.ts', 'kube/client.ts', 'kube/error.ts', 'kube/object.ts'];
@@ -38,15 +47,7 @@ export const ALLOWED_IMPORTS = {
   kube: ['api/core'],
   runtime: [],
   workflows: ['api'],
-  // Terraform activities start runners, and recover the state and logs of a runner that crashed.
-  activities: [
-    ...BASE,
-    ...CONTRACTS,
-    ...SEALS,
-    'components/terraform/runner',
-    TERRAFORM_SHARED,
-    MIGRATION_SHARED,
-  ],
+  activities: [...BASE, ...CONTRACTS, ...SEALS],
   worker: [...BASE, 'workflows', 'activities'],
   'crd-bridge': [
     ...BASE,
@@ -54,13 +55,11 @@ export const ALLOWED_IMPORTS = {
     ...SEALS,
     'workflows/plan/run-digest.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
-    'client/runs',
-    'components/report',
-    TERRAFORM_SHARED,
+    'temporal',
     MIGRATION_SHARED,
   ],
 
-  'client/runs': [...BASE, ...CONTRACTS],
+  temporal: [...BASE, ...CONTRACTS],
   // `drover/client`, and the code that it shares with the CLI, never connect to Temporal.
   'client/shared': ['api', 'kube'],
   'client/api': ['api', 'kube', 'client/shared'],
@@ -69,7 +68,7 @@ export const ALLOWED_IMPORTS = {
     ...BASE,
     ...CONTRACTS,
     'local',
-    'client/runs',
+    'temporal',
     'client/shared',
     'activities/core/egress.ts',
     'activities/plan/preflight',
@@ -77,47 +76,38 @@ export const ALLOWED_IMPORTS = {
     'activities/plan/actions/clusternet/override-sources.ts',
     'components/console/server/local.ts',
     'components/console/server/options.ts',
-    'components/report',
     'components/task-flow/kit/generate',
-    TERRAFORM_SHARED,
     MIGRATION_SHARED,
   ],
 
-  'components/report': ['api'],
   // The console has no access to Temporal, and reads only plans and logs from the state server (O10.4).
-  'components/console': [...BASE, 'components/report', `${TERRAFORM_SHARED}/server-requests.ts`],
+  'components/console': BASE,
   'components/console/web': [
     'api/core',
     'api/task-flow/holds.ts',
     'components/console/inputs.ts',
     'components/console/permissions.ts',
     'components/console/protocol.ts',
-    'components/report/format.ts',
-    'components/report/graph-layout.ts',
-    'components/report/ticks.ts',
+    'api/plan/report/page/format.ts',
+    'api/plan/report/page/graph-layout.ts',
+    'api/plan/report/page/ticks.ts',
   ],
 
-  [TERRAFORM_SHARED]: ['runtime'],
   // The runner wraps one engine process. It must not be able to reach Kubernetes or Temporal.
-  'components/terraform/runner': [
-    'api/terraform',
-    'api/core/json.ts',
-    'api/core/redact.ts',
-    'api/core/refusal.ts',
-    'runtime',
-    TERRAFORM_SHARED,
-  ],
+  'components/terraform/runner': [...RUNNER, RUNNER_PROTOCOL],
+  [RUNNER_PROTOCOL]: RUNNER,
   // The store keeps states and operations without interpreting them. Only the server uses it.
-  'components/terraform/store': ['runtime', TERRAFORM_SHARED],
-  'components/terraform/server': [...BASE, 'components/terraform/store', TERRAFORM_SHARED],
+  'components/terraform/store': ['runtime'],
+  'components/terraform/server': [...BASE, 'components/terraform/store'],
 
   [MIGRATION_SHARED]: BASE,
+  'components/migration/shared': [...BASE, MIGRATION_SHARED],
   // The agent runs on a remote hub, so it has neither seal keys nor workflow code.
-  'components/migration/hub-agent': [...BASE, ...CONTRACTS, MIGRATION_SHARED],
-  'components/migration/gateway': [...BASE, ...CONTRACTS, 'client/runs', MIGRATION_SHARED],
+  'components/migration/hub-agent': REMOTE_HUBS,
+  'components/migration/gateway': [...REMOTE_HUBS, 'temporal'],
 
   // The kit runs a bridge and a worker in the process of one operator.
-  'components/task-flow/kit': [...BASE, ...CONTRACTS, 'activities', 'worker', 'crd-bridge', 'client/runs'],
+  'components/task-flow/kit': [...BASE, ...CONTRACTS, 'activities', 'worker', 'crd-bridge', 'temporal'],
   // Like any third-party operator, it imports only `drover/operator`.
   'components/task-flow/oceanbase': [],
 
@@ -127,7 +117,6 @@ export const ALLOWED_IMPORTS = {
     'runtime',
     'api/task-flow/annotations.ts',
     'components/console/server/sign-in-link.ts',
-    TERRAFORM_SHARED,
     MIGRATION_SHARED,
   ],
   'local/clusternet': SIMULATOR,
@@ -240,6 +229,9 @@ function explainSharedCodeViolation(from, to) {
  * @returns {string | undefined}
  */
 export function explainForbiddenImport(from, to) {
+  const [own, other] = [from, to].map((path) => LAYERS.indexOf(path.split('/')[0]));
+  if (own >= 0 && other > own && !from.endsWith('.test.ts'))
+    return `${LAYERS[own]}/ is a lower layer than ${LAYERS[other]}/: see import-boundaries.js.`;
   if (LEAVES.includes(to) && !isIn(from, 'components/task-flow/oceanbase')) return undefined;
   // A test of shared code may use a real system as its example.
   const sharedCodeViolation = from.endsWith('.test.ts') ? undefined : explainSharedCodeViolation(from, to);

@@ -1,8 +1,8 @@
 /** Entry point of the bridge. */
 import { hostname } from 'node:os';
 import { executionFromWorkflowId } from '../api/plan/naming.js';
-import { createRuns } from '../client/runs/runs.js';
-import { createWorkflows } from '../client/runs/workflows.js';
+import { createRuns } from '../temporal/runs.js';
+import { createWorkflows } from '../temporal/workflows.js';
 import { authorizePaths } from '../kube/caller.js';
 import { ownNamespace } from '../kube/own-namespace.js';
 import { publishBridgeInfo } from '../kube/published-version.js';

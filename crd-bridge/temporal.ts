@@ -1,8 +1,8 @@
 import { Client } from '@temporalio/client';
 import type { DataConverter } from '@temporalio/common';
 import type { NativeConnection } from '@temporalio/worker';
-import { readTemporalIdentity } from '../client/runs/temporal-identity.js';
-import type { TemporalIdentity } from '../client/runs/temporal-identity.js';
+import { readTemporalIdentity } from '../temporal/temporal-identity.js';
+import type { TemporalIdentity } from '../temporal/temporal-identity.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
 import { traceWorkflowStarts } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';

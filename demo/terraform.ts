@@ -16,7 +16,7 @@ import { NAMESPACE, readRun, readWorkspace, setVariables, tf } from './terraform
 import { startDemoServices, type DemoService } from './terraform-services.js';
 import { applyExample, buildCheck, waitUntil, type DemoTools } from './tools.js';
 import { chooseEngine, LATEST_RELEASE, type FoundEngine } from '../api/terraform/engine.js';
-import { findEngines } from '../components/terraform/shared/engines.js';
+import { findEngines } from '../runtime/terraform/engines.js';
 import { adoptRepository } from './terraform-adoption.js';
 
 /** How many seconds an apply pauses, so that a fault can be injected. */

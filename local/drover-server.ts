@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { newSealKey } from '../api/core/seal.js';
 import { createDirectoryKeySource } from '../runtime/encryption/key-folder.js';
 import { openKeyring, type Keyring } from '../runtime/encryption/keyring.js';
-import { mintServerToken, verifyServerToken } from '../components/terraform/shared/server-tokens.js';
+import { mintServerToken, verifyServerToken } from '../runtime/terraform/server-tokens.js';
 import { respondsOk } from './responds-ok.js';
 import type { ChildCommand } from './options.js';
 import type { DataPaths } from './paths.js';

@@ -1,5 +1,5 @@
 import { delimiter, dirname } from 'node:path';
-import { fileDigest, findEngines, type InstalledEngine } from '../components/terraform/shared/engines.js';
+import { fileDigest, findEngines, type InstalledEngine } from '../runtime/terraform/engines.js';
 import { findPrograms } from './binaries.js';
 import { cachedCopies } from './binaries-lookup.js';
 import type { DoctorFinding } from './finding.js';

@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { encryptForHub } from '../../api/migration/hub-key.js';
 import { verifyMigrationToken, MigrationRejectedError } from '../../api/migration/signed-token.js';
 import type { KubeClient } from '../../kube/client.js';
-import { createStepErrorClassifier } from '../../components/migration/shared/step-errors.js';
-import { readMigrationTokenKeys } from '../../components/migration/shared/token-keys.js';
-import { createStepActivity } from '../../components/migration/shared/step-activity.js';
+import { createStepErrorClassifier } from './shared/step-errors.js';
+import { readMigrationTokenKeys } from './shared/token-keys.js';
+import { createStepActivity } from './shared/step-activity.js';
 import {
   READ_ONLY_STEPS,
   type GlobalSteps,

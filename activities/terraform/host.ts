@@ -17,15 +17,15 @@ import {
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { PreparedOperation } from '../../api/terraform/operation.js';
 import type { EngineDownloads, RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
-import { exists, createPrivateFolder, writeOnce } from '../../components/terraform/shared/durable-files.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
+import { exists, createPrivateFolder, writeOnce } from '../../runtime/terraform/durable-files.js';
+import { findEngines } from '../../runtime/terraform/engines.js';
 import { withLock } from '../../runtime/file-lock.js';
-import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
-import { folderPaths, readRunnerOrder } from '../../components/terraform/runner/folder.js';
-import { inspectRunner, type RunnerLiveness } from '../../components/terraform/runner/inspect-runner.js';
-import { salvage } from '../../components/terraform/runner/salvage.js';
-import { createServerClient } from '../../components/terraform/runner/server-client.js';
-import { startRunner, writeRunnerOrder } from '../../components/terraform/runner/start.js';
+import type { ServerAddress } from '../../runtime/terraform/server-requests.js';
+import { folderPaths, readRunnerOrder } from './runner/folder.js';
+import { inspectRunner, type RunnerLiveness } from './runner/inspect-runner.js';
+import { salvage } from './runner/salvage.js';
+import { createServerClient } from './runner/server-client.js';
+import { startRunner, writeRunnerOrder } from './runner/start.js';
 import { createCapacityQueue, type CapacityWaitOptions } from './capacity-queue.js';
 
 export interface HostSettings {

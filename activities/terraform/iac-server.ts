@@ -18,14 +18,14 @@ import {
   type SnapshotRequest,
   type StoredPlan,
 } from '../../api/terraform/run-pin.js';
-import { fileDigest } from '../../components/terraform/shared/engines.js';
+import { fileDigest } from '../../runtime/terraform/engines.js';
 import {
   ServerRefused,
   openServerRequests,
   type ServerAddress,
   type ServerRequests,
   type ServerToken,
-} from '../../components/terraform/shared/server-requests.js';
+} from '../../runtime/terraform/server-requests.js';
 import type { EarlierRuns } from '../../api/terraform/source-notes.js';
 
 /** Every method may throw `ServerRefused` or `ServerUnavailable`. */

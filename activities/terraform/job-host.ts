@@ -6,8 +6,8 @@ import { jobName } from '../../api/terraform/operation-terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import { OperationRefused } from '../../components/terraform/runner/refused.js';
+import { ServerRefused } from '../../runtime/terraform/server-requests.js';
+import { OperationRefused } from './runner/refused.js';
 import type {
   OperationUpdate,
   StartAnswer,

@@ -9,8 +9,8 @@ import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
 import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/runner-order.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../kube/object.js';
-import { OperationRefused } from '../../components/terraform/runner/refused.js';
-import type { ServerAddress } from '../../components/terraform/shared/server-requests.js';
+import { OperationRefused } from './runner/refused.js';
+import type { ServerAddress } from '../../runtime/terraform/server-requests.js';
 
 /** The paths of node and the runner in the Drover image, which is the base of all engine images. */
 const RUNNER_COMMAND = ['/nodejs/bin/node', '--max-semi-space-size=1', '/app/dist/programs/runner.js'];

@@ -10,7 +10,7 @@ import {
 } from '../../api/terraform/verdict.js';
 import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
-import { readStateInstances } from '../../components/terraform/runner/state-file.js';
+import { readStateInstances } from './runner/state-file.js';
 import { withStateFile, readPublicOutputs } from './outputs.js';
 
 /** Whether an operation has reached a final state. */

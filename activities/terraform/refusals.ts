@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
+import { ServerRefused } from '../../runtime/terraform/server-requests.js';
 import type { TfRefusedAnswer } from '../../workflows/terraform/contract-activities.js';
 
 /** Rejections that a retry cannot fix: the run is unknown or finished, or the request is invalid. */

@@ -3,7 +3,7 @@
  * T3.4), and to watch or revoke operations.
  */
 import type { SlotView } from '../../api/terraform/run-pin.js';
-import { ServerRefused } from '../../components/terraform/shared/server-requests.js';
+import { ServerRefused } from '../../runtime/terraform/server-requests.js';
 import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
 import type { IacServer } from './iac-server.js';
 import { awaitServerResponse } from './refusals.js';

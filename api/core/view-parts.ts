@@ -110,13 +110,11 @@ export const countOf = (count: number, word: string): string => `${count} ${word
 
 /** The form in which the bridge stores waits that follow from other fields of a status. */
 export const toWaitRecords = (waits: readonly ViewWait[]): WaitRecord[] =>
-  waits
-    .slice(0, MAX_WAITS)
-    .map(({ kind, message: _, subjects, ...wait }) => ({
-      reason: kind,
-      ...wait,
-      subjects: subjects?.slice(0, MAX_WAITS),
-    }));
+  waits.slice(0, MAX_WAITS).map(({ kind, message: _, subjects, ...wait }) => ({
+    reason: kind,
+    ...wait,
+    subjects: subjects?.slice(0, MAX_WAITS),
+  }));
 
 /** A table of plain cells. Without columns, each row is a line of text. */
 export const toPlainTables = (

@@ -11,11 +11,8 @@ import type { TaskCall, TaskRequestFacts } from '../../api/terraform/run-task.js
 import { createDirectoryKeySource } from '../../runtime/encryption/key-folder.js';
 import { openKeyring } from '../../runtime/encryption/keyring.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import {
-  openServerRequests,
-  type ServerRequests,
-} from '../../components/terraform/shared/server-requests.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { openServerRequests, type ServerRequests } from '../../runtime/terraform/server-requests.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import type { Bench } from '../lib/bench.js';
 import { latencyFigures, type Figure } from '../lib/figures.js';
 import { readProcessUsage } from '../lib/processes.js';

@@ -5,7 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chooseEngine, LATEST_RELEASE } from '../../api/terraform/engine.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
+import { findEngines } from '../../runtime/terraform/engines.js';
 import type { Figure } from '../lib/figures.js';
 import { withProgressStep } from '../lib/progress.js';
 import type { TerraformBench } from './terraform-bench.js';

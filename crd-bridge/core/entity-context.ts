@@ -1,5 +1,5 @@
 import type { Sealer } from '../../api/core/seal.js';
-import type { Workflows } from '../../client/runs/workflows.js';
+import type { Workflows } from '../../temporal/workflows.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import { refOf } from './object-ref.js';
 import type { EntityKind } from './entity.js';

@@ -1,5 +1,5 @@
 /** Tracks an object that has an epoch: signals its workflow, and handles the workflow's end. */
-import type { WorkflowDescription } from '../../client/runs/workflows.js';
+import type { WorkflowDescription } from '../../temporal/workflows.js';
 import type { Cacheable } from '../../kube/informer.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import type { EntityEnd } from '../../workflows/core/contract-entity.js';

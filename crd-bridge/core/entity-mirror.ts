@@ -3,7 +3,7 @@ import { ANNOTATIONS } from '../../api/core/group.js';
 import { isObject } from '../../api/core/json.js';
 import type { Sealer } from '../../api/core/seal.js';
 import type { WaitRecord } from '../../api/core/wait.js';
-import type { Workflows } from '../../client/runs/workflows.js';
+import type { Workflows } from '../../temporal/workflows.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 import type { EntityMessage, RecordUpdate } from '../../workflows/core/contract-entity.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { WorkflowDescription, Workflows } from '../../client/runs/workflows.js';
+import type { WorkflowDescription, Workflows } from '../../temporal/workflows.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { EntityInput } from '../../workflows/core/contract-entity.js';

@@ -2,8 +2,8 @@
  * A run kind is one whose objects each become a run. The bridge defines the steps (prepare, start, record, follow,
  * cancel, delete) and their order. The kind defines what each step means for its objects.
  */
-import type { SignalResult, StartResult } from '../../client/runs/calls.js';
-import type { RunDescription } from '../../client/runs/runs.js';
+import type { SignalResult, StartResult } from '../../temporal/calls.js';
+import type { RunDescription } from '../../temporal/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { CancelRequest } from '../../workflows/core/contract.js';
 import type { TemporalIdentity } from './temporal-identity.js';

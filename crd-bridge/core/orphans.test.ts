@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, vi } from 'vitest';
-import type { RunMemo } from '../../client/runs/runs.js';
+import type { RunMemo } from '../../temporal/runs.js';
 import { createOrphanSweep } from './orphans.js';
 import type { OrphanSweepOptions } from './orphans.js';
 

@@ -1,5 +1,5 @@
-import type { SignalResult } from '../../client/runs/calls.js';
-import type { RunMemo, Runs } from '../../client/runs/runs.js';
+import type { SignalResult } from '../../temporal/calls.js';
+import type { RunMemo, Runs } from '../../temporal/runs.js';
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { CancelRequest } from '../../workflows/core/contract.js';

@@ -7,7 +7,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import type { Refusal } from '../../api/core/refusal.js';
 import { parseRequestRecords, UNVERIFIED_USER, type RequestRecord } from '../../api/core/request-records.js';
 import type { Sealer } from '../../api/core/seal.js';
-import type { Workflows } from '../../client/runs/workflows.js';
+import type { Workflows } from '../../temporal/workflows.js';
 import { subjectOf } from './access.js';
 import type { Subject } from './access.js';
 import type { Delivery } from './kind.js';

@@ -1,4 +1,4 @@
-import type { RunDescription } from '../../client/runs/runs.js';
+import type { RunDescription } from '../../temporal/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { RunReconcilerOptions } from './run-reconciler-options.js';
 import { isInOtherTemporal } from './temporal-identity.js';

@@ -1,4 +1,4 @@
-import type { Runs } from '../../client/runs/runs.js';
+import type { Runs } from '../../temporal/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { Tracing } from '../../runtime/tracing/tracing.js';
 import type { RunKind } from './kind.js';

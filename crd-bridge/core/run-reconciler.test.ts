@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { RunDescription, Runs } from '../../client/runs/runs.js';
+import type { RunDescription, Runs } from '../../temporal/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { Delivery, RunKind, RunView, StartDecision } from './kind.js';
 import { createRunReconciler } from './run-reconciler.js';

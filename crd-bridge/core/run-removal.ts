@@ -1,5 +1,5 @@
 import { errorMessage } from '../../api/core/errors.js';
-import type { RunDescription } from '../../client/runs/runs.js';
+import type { RunDescription } from '../../temporal/runs.js';
 import type { Cacheable } from '../../kube/informer.js';
 import type { ReleaseCause, RunView } from './kind.js';
 import {

@@ -1,8 +1,8 @@
 import { LABELS } from '../../api/core/group.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { Sealer } from '../../api/core/seal.js';
-import type { Runs } from '../../client/runs/runs.js';
-import type { Workflows } from '../../client/runs/workflows.js';
+import type { Runs } from '../../temporal/runs.js';
+import type { Workflows } from '../../temporal/workflows.js';
 import type { KubeClient } from '../../kube/client.js';
 import { ownNamespace } from '../../kube/own-namespace.js';
 import type { Tracing } from '../../runtime/tracing/tracing.js';

@@ -1,6 +1,6 @@
-import type { TemporalIdentity } from '../../client/runs/temporal-identity.js';
+import type { TemporalIdentity } from '../../temporal/temporal-identity.js';
 
-export type { TemporalIdentity } from '../../client/runs/temporal-identity.js';
+export type { TemporalIdentity } from '../../temporal/temporal-identity.js';
 
 /**
  * Whether a run recorded with these IDs is in a different Temporal from the connected one. If so, its absence from the

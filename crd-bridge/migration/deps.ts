@@ -1,6 +1,6 @@
 import type { Migration } from '../../api/migration/schema.js';
 import type { Informer } from '../../kube/informer.js';
-import type { MigrationTokenKeys } from '../../components/migration/shared/token-keys.js';
+import type { MigrationTokenKeys } from '../../activities/migration/shared/token-keys.js';
 import type { Services } from '../core/services.js';
 import type { MigrationLocks } from './locks.js';
 

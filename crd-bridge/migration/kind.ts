@@ -5,7 +5,7 @@ import { MIGRATION_FINALIZERS } from '../../api/migration/names.js';
 import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
-import type { RunDescription } from '../../client/runs/runs.js';
+import type { RunDescription } from '../../temporal/runs.js';
 import {
   gatewayQueue,
   hubQueues,

@@ -9,7 +9,7 @@ import { RECORD_ANNOTATIONS } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import { formatFirstFive, hasPendingWork, clusterNamesWhere } from '../../api/migration/stages.js';
 import { validateMigration } from '../../api/migration/validate.js';
-import { findHubKafkaUser } from '../../components/migration/shared/kafka-users.js';
+import { findHubKafkaUser } from '../../activities/migration/shared/kafka-users.js';
 import {
   allowedResponse,
   annotationPatch,

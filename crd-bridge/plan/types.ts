@@ -1,7 +1,7 @@
 import type { Sealer } from '../../api/core/seal.js';
 import type { DRPolicy } from '../../api/plan/schema/policy.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../api/plan/types.js';
-import type { Runs } from '../../client/runs/runs.js';
+import type { Runs } from '../../temporal/runs.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { Informer } from '../../kube/informer.js';
 import type { Tracing } from '../../runtime/tracing/tracing.js';

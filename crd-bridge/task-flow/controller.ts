@@ -7,7 +7,7 @@ import { isTerminating } from '../../api/task-flow/context.js';
 import type { FlowObject } from '../../api/task-flow/kind.js';
 import { isAbandoned, getFlowAnnotation } from '../../api/task-flow/annotations.js';
 import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
-import type { SignalResult } from '../../client/runs/calls.js';
+import type { SignalResult } from '../../temporal/calls.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
 import { createEntityReconciler } from '../core/entity-reconciler.js';

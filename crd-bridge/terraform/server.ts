@@ -20,8 +20,8 @@ import type {
 } from '../../api/terraform/run-pin.js';
 import { TASKS_PATH } from '../../api/terraform/run-task.js';
 import type { TaskFacts, TaskOverride, TaskStageName } from '../../api/terraform/run-task.js';
-import { openServerRequests, ServerRefused } from '../../components/terraform/shared/server-requests.js';
-import type { ServerRequests } from '../../components/terraform/shared/server-requests.js';
+import { openServerRequests, ServerRefused } from '../../runtime/terraform/server-requests.js';
+import type { ServerRequests } from '../../runtime/terraform/server-requests.js';
 import type { BridgeConfig } from '../config.js';
 
 /**

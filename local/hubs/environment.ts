@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { GROUP } from '../../api/core/group.js';
 import type { KubeClient } from '../../kube/client.js';
 import { readClusterUid } from '../../kube/cluster-id.js';
-import { readMigrationTokenKeys } from '../../components/migration/shared/token-keys.js';
+import { readMigrationTokenKeys } from '../../activities/migration/shared/token-keys.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
 import type { ControlPlaneOptions } from '../control-plane-options.js';

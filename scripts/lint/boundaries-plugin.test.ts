@@ -56,12 +56,20 @@ it('rejects every form of import that the boundary tables do not allow', () => {
 it.each([
   ['api/core/a.ts', '../plan/b.js'],
   ['activities/core/a.ts', '../../api/plan/b.js'],
-  ['activities/core/a.ts', '../../components/terraform/shared/b.js'],
+  ['activities/core/a.ts', '../../runtime/terraform/b.js'],
   ['client/cli/core/work/a.ts', '../../../../api/migration/b.js'],
   ['crd-bridge/core/a.ts', '../../workflows/plan/contract.js'],
   ['crd-bridge/webhook/a.ts', '../../api/placement/b.js'],
 ])('forbids shared code in %s to import the system file %s', (file, source) => {
   expect(lint('folders', file, source)).toEqual([expect.stringContaining('shared by all systems')]);
+});
+
+it.each([
+  ['activities/terraform/a.ts', '../../components/terraform/runner/b.js'],
+  ['scripts/a.ts', '../demo/b.js'],
+  ['api/core/a.ts', '../../runtime/poll.js'],
+])('forbids %s to import the higher layer of %s', (file, source) => {
+  expect(lint('folders', file, source)).toEqual([expect.stringContaining('lower layer')]);
 });
 
 it('allows a test of shared code to import a system', () => {
@@ -92,7 +100,7 @@ it("keeps command implementations out of the CLI's static imports", () => {
 it('keeps the console from Temporal, and its pages from its server and from schemas [O10.4]', () => {
   const [server, page] = ['components/console/server/main.ts', 'components/console/web/app.tsx'];
   expect(lint('specifiers', server, '@temporalio/client')).toHaveLength(1);
-  expect(lint('folders', server, '../../../client/runs/runs.js')).toHaveLength(1);
+  expect(lint('folders', server, '../../../temporal/runs.js')).toHaveLength(1);
   expect(lint('folders', page, '../server/http.js')).toHaveLength(1);
   expect(lint('folders', page, '../../../api/plan/schema/plan.js')).toHaveLength(1);
   expect(lint('folders', page, '../protocol.js')).toEqual([]);

@@ -5,9 +5,9 @@ import { parseSealKeys, SEAL_PURPOSES, verifySeal } from '../../api/core/seal.js
 import { isSignedBy } from '../../api/core/signature.js';
 import { deriveHubIdentity } from '../../api/migration/hub-key.js';
 import type { KubeClient } from '../../kube/client.js';
-import { readMigrationTokenKeys } from '../../components/migration/shared/token-keys.js';
+import { readMigrationTokenKeys } from '../../activities/migration/shared/token-keys.js';
 import { readEntriesFile } from '../../runtime/entries-file.js';
-import { verifyServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { verifyServerToken } from '../../runtime/terraform/server-tokens.js';
 import { readJson, releasesWith } from './releases.js';
 import { openKeyFolder, openPayloadCodec, type KeyringContents } from './samples/keyrings.js';
 

@@ -1,7 +1,7 @@
 /** A Terraform run in the console, with a real engine and the real state server. */
 import { expect, it, onTestFinished } from 'vitest';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
+import { findEngines } from '../../runtime/terraform/engines.js';
 import { withCachedEngines } from '../../local/engines.js';
 import { servers } from '../support/servers.js';
 import { openStack } from '../support/stack.js';

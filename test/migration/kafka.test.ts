@@ -11,7 +11,7 @@ import {
   kafkaConfigSchema,
   openKafkaChannel,
 } from '../../components/migration/shared/events/kafka-channel.js';
-import { KAFKA_USER } from '../../components/migration/shared/kafka-users.js';
+import { KAFKA_USER } from '../../activities/migration/shared/kafka-users.js';
 import { applyMissingCrds, applyObject } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
 import { startDetached, stopProcess } from '../../local/processes.js';

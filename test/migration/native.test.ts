@@ -14,7 +14,7 @@ import { findMigrationCondition } from '../../api/migration/run-record.js';
 import { applyCrds } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
 import { hubQueues, type MigrationInput } from '../../workflows/migration/contract.js';
-import { createWorkflows } from '../../client/runs/workflows.js';
+import { createWorkflows } from '../../temporal/workflows.js';
 import { droverIn } from '../support/drover-in.js';
 import {
   fetchMigrationHistories,

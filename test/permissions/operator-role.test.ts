@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { API_VERSION, GROUP } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
+import { findEngines } from '../../runtime/terraform/engines.js';
 import { loadKubeConfig } from '../../kube/config.js';
 import { readEndpoints } from '../../local/endpoints.js';
 import { withCachedEngines } from '../../local/engines.js';

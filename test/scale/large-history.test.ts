@@ -1,8 +1,8 @@
 /** A stage history close to Temporal's size limit must be read in constant memory. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { canMeasureUsage, resetPeak, readProcessUsage } from '../../bench/lib/processes.js';
-import { readHistoryPages } from '../../client/runs/history-pages.js';
-import { readStageHistory } from '../../client/runs/stage-history.js';
+import { readHistoryPages } from '../../temporal/history-pages.js';
+import { readStageHistory } from '../../temporal/stage-history.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import { readEndpoints } from '../../local/endpoints.js';
 import { dataPaths } from '../../local/paths.js';

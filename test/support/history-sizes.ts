@@ -1,7 +1,7 @@
 /** Measures a run's histories against Temporal's limits. */
 import type { Client } from '@temporalio/client';
-import { readHistoryPages } from '../../client/runs/history-pages.js';
-import type { HistoryEvent } from '../../client/runs/history-pages.js';
+import { readHistoryPages } from '../../temporal/history-pages.js';
+import type { HistoryEvent } from '../../temporal/history-pages.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../workflows/plan/contract.js';
 
 export interface HistorySize {

@@ -14,7 +14,7 @@ import { bundleWorkflowCode, DefaultLogger, NativeConnection, Runtime, Worker } 
 import { ACTION_ACTIVITIES } from '../../api/plan/actions/activities.js';
 import type { ActionInput, StageInput, WorkflowInput } from '../../api/plan/snapshot/run.js';
 import type { StageStatus } from '../../api/plan/types.js';
-import { createRuns } from '../../client/runs/runs.js';
+import { createRuns } from '../../temporal/runs.js';
 import { deploymentOptions } from '../../worker/build.js';
 import type { WorkerBuild } from '../../worker/build.js';
 import { taskQueues } from '../../workflows/core/contract.js';

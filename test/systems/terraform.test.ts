@@ -11,7 +11,7 @@ import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { writtenBy } from '../../api/testing/view-checks.js';
 import { buildView } from '../../api/view-models.js';
 import { withCachedEngines } from '../../local/engines.js';
-import { findEngines } from '../../components/terraform/shared/engines.js';
+import { findEngines } from '../../runtime/terraform/engines.js';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { openStack, poll, type Stack } from '../support/stack.js';
 import { iacObjects, type IacObjects } from '../terraform/support/iac-objects.js';

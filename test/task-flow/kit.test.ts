@@ -10,7 +10,7 @@ import { describe, test } from 'vitest';
 import { createAttemptContext, createLiveReader } from '../../activities/task-flow/contexts.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import cache, { Cache } from '../../examples/cache-operator/operator.js';
-import { createWorkflows } from '../../client/runs/workflows.js';
+import { createWorkflows } from '../../temporal/workflows.js';
 import { createActivityGuard } from '../../components/task-flow/kit/guard.js';
 import { compressingConverter } from '../../runtime/compression.js';
 import { recordHistory } from '../compat/record/output.js';

@@ -14,7 +14,7 @@ import { openIacServer, type IacServer } from '../../activities/terraform/iac-se
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { createAccount } from '../support/accounts.js';
 import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
 import { servers } from '../support/servers.js';

@@ -21,7 +21,7 @@ import type { RunPin, RunSnapshot } from '../../api/terraform/run-pin.js';
 import type { TerraformRunSpec } from '../../api/terraform/schema/run.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createEndpointClient } from '../../kube/client.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { createGitRepository } from '../../demo/git-server.js';
 import { GIT_HOST, startGitServer, type GitServer } from './support/git-server.js';
 import { digestOf, expectOk, startTestStateServer, type TestStateServer } from './support/state-server.js';

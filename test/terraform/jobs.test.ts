@@ -19,7 +19,7 @@ import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
 import { reviewPodToken } from '../../kube/caller.js';
 import type { KubeObject } from '../../kube/object.js';
 import { createLog } from '../../runtime/log.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { cachePodReviews } from '../../components/terraform/server/auth/pods.js';
 import type { OperationUpdate } from '../../workflows/terraform/contract-activities.js';
 import { createAccount } from '../support/accounts.js';

@@ -24,11 +24,8 @@ import { LABELS } from '../../api/core/group.js';
 import { untraced } from '../../api/core/trace-context.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { PinnedRunTask, PinnedTarget, RunPin } from '../../api/terraform/run-pin.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
-import {
-  openServerRequests,
-  type ServerRequests,
-} from '../../components/terraform/shared/server-requests.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
+import { openServerRequests, type ServerRequests } from '../../runtime/terraform/server-requests.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { RunTask, RunTaskSpec } from '../../api/terraform/schema/run-task.js';
 import { taskQueues, type ObjectRef } from '../../workflows/core/contract.js';

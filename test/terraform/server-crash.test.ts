@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
 import { DIGEST_HEADER } from '../../api/terraform/operation.js';
 import type { Keyring } from '../../runtime/encryption/keyring.js';
-import { mintServerToken, type TokenBearer } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken, type TokenBearer } from '../../runtime/terraform/server-tokens.js';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import type { TaskRequestFacts } from '../../api/terraform/run-task.js';
 import { startPostgres, type TestPostgres } from './support/postgres-server.js';

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';
 import { taskDigest } from '../../api/terraform/task-digest.js';
 import type { TaskRequestFacts, TaskResultView } from '../../api/terraform/run-task.js';
-import { mintServerToken } from '../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { taskResultId, taskTokenSubject } from '../../components/terraform/server/tasks/pinned-tasks.js';
 import {
   expectOk,

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { findEngines } from '../../components/terraform/shared/engines.js';
+import { findEngines } from '../../runtime/terraform/engines.js';
 import { createGitRepository } from '../../demo/git-server.js';
 import { withCachedEngines } from '../../local/engines.js';
 import { createGitProject, openGitSite, type GitProject, type GitSite } from './support/git-projects.js';

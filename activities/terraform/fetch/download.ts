@@ -8,8 +8,8 @@ import { createGunzip } from 'node:zlib';
 import { Client } from 'undici';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_DOWNLOAD_BYTES } from '../../../api/terraform/bounds.js';
-import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
-import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
+import { OperationRefused } from '../runner/refused.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { NotFetched } from './not-fetched.js';
 

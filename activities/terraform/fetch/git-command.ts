@@ -14,9 +14,9 @@ import {
   writeHttpsLogin,
   writeSshCommand,
   type GitSetting,
-} from '../../../components/terraform/runner/git-access.js';
-import { OperationRefused } from '../../../components/terraform/runner/refused.js';
-import { createPrivateFolder } from '../../../components/terraform/shared/durable-files.js';
+} from '../runner/git-access.js';
+import { OperationRefused } from '../runner/refused.js';
+import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import { EgressRefused, type EgressPolicy } from '../../core/egress.js';
 import { explainGitError, knownHostName } from './git-errors.js';
 import { NotFetched } from './not-fetched.js';

@@ -2,7 +2,7 @@
 import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
 import { parseGitUrl } from '../../../api/terraform/git-url.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
-import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../runner/refused.js';
 import type { AccountReader } from './account.js';
 
 /**

@@ -4,8 +4,8 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import { checkArchive } from '../../../api/terraform/archive.js';
-import { PRIVATE_FILE } from '../../../components/terraform/shared/durable-files.js';
-import { throwIfRefusal } from '../../../components/terraform/runner/refused.js';
+import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
+import { throwIfRefusal } from '../runner/refused.js';
 import { queueTarEntry } from '../../../runtime/tar-entry.js';
 import type { SourceEntry } from './source.js';
 

@@ -4,7 +4,7 @@ import { isEngineGenerated, mapSymlinks, resolveSymlink } from '../../../api/ter
 import { validateConfigFiles, type ConfigFile } from '../../../api/terraform/config-scan.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import { IGNORE_FILE } from '../../../api/terraform/terraformignore.js';
-import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../runner/refused.js';
 import { createModuleReader, isWithin } from './references.js';
 import type { SourceEntry } from './source.js';
 

@@ -2,7 +2,7 @@
 import { cutText } from '../../../api/core/text.js';
 import { mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
 import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/terraformignore.js';
-import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../runner/refused.js';
 import { findNamedPaths, isWithin, listAncestors, parentOf, type RootModule } from './references.js';
 import { createUnreadableEntry, type SourceEntry } from './source.js';
 

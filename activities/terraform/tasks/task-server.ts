@@ -14,7 +14,7 @@ import type {
   TaskSent,
   TaskStageName,
 } from '../../../api/terraform/run-task.js';
-import { ServerRefused, type ServerRequests } from '../../../components/terraform/shared/server-requests.js';
+import { ServerRefused, type ServerRequests } from '../../../runtime/terraform/server-requests.js';
 import type { DeliveryAttempt } from '../../../api/terraform/deliveries.js';
 import type { PlanExcerpt } from '../../../api/terraform/review.js';
 

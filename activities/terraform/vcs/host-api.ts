@@ -1,7 +1,7 @@
 /** Calls the API of GitHub, GitLab or Gitea with a workspace's token (T24.7). */
 import { createSecretRedactor } from '../../../api/core/redact.js';
 import { parseGitUrl, repositoryPath, webOrigin, type GitUrl } from '../../../api/terraform/git-url.js';
-import { OperationRefused } from '../../../components/terraform/runner/refused.js';
+import { OperationRefused } from '../runner/refused.js';
 import type { CommitStatusTask } from '../../../workflows/terraform/contract-vcs.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';
 import type { AccountReader } from '../fetch/account.js';

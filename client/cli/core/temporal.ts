@@ -4,7 +4,7 @@ import { CliError } from './cli-error.js';
 import type { ClusterConnection } from './cluster.js';
 import type { CommandContext } from './context.js';
 import { clientDataConverter } from './encryption.js';
-import type { Runs } from '../../runs/runs.js';
+import type { Runs } from '../../../temporal/runs.js';
 
 /** A command's connection to Temporal. */
 export interface TemporalAccess {
@@ -88,7 +88,7 @@ export async function openClusterTemporal(
     import('../../../runtime/temporal/config.js'),
     import('../../../runtime/temporal/unreachable.js'),
     import('../../../runtime/temporal/namespace.js'),
-    import('../../runs/runs.js'),
+    import('../../../temporal/runs.js'),
     import('../../../runtime/temporal/address.js'),
   ]);
   const dataConverter = await clientDataConverter(context, () => Promise.resolve(cluster.kube));

@@ -1,6 +1,6 @@
 /** Decides whether an installation has a bridge, a worker and a Temporal server, from the evidence that `doctor` got. */
 import type { DoctorFinding } from '../../../local/finding.js';
-import type { Pollers } from '../../runs/runs.js';
+import type { Pollers } from '../../../temporal/runs.js';
 
 /** A result, or the reason why it could not be read. */
 export type Evidence<T> = { kind: 'read'; value: T } | { kind: 'unknown'; why: string };

@@ -2,7 +2,7 @@
  * Finds open runs of other clusters in this cluster's Temporal namespace. This installation neither sweeps nor executes
  * them.
  */
-import type { Runs } from '../../runs/runs.js';
+import type { Runs } from '../../../temporal/runs.js';
 import { WORKFLOW_TYPES } from '../../../workflows/plan/contract.js';
 
 /** The open runs of one other cluster. */

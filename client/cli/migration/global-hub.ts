@@ -9,7 +9,7 @@ import { isKindNotFound } from '../../../kube/error.js';
 import {
   readMigrationTokenKeys,
   type MigrationTokenKeys,
-} from '../../../components/migration/shared/token-keys.js';
+} from '../../../activities/migration/shared/token-keys.js';
 import { systemNamespace } from '../../../local/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';

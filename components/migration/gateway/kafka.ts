@@ -14,7 +14,7 @@ import {
   type KafkaConfig,
 } from '../shared/events/kafka-channel.js';
 import { readTransportConfig } from '../shared/events/settings.js';
-import { findHubKafkaUser, findMissingGrant } from '../shared/kafka-users.js';
+import { findHubKafkaUser, findMissingGrant } from '../../../activities/migration/shared/kafka-users.js';
 import type { RemoteComponent } from '../shared/remote-component.js';
 import type { GatewayConfig } from './config.js';
 

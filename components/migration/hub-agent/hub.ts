@@ -10,7 +10,7 @@ import type { MigrationRun } from '../../../api/migration/signed-token.js';
 import type { KubeClient, ListOptions } from '../../../kube/client.js';
 import { listPages } from '../../../kube/pages.js';
 import { isKindNotFound } from '../../../kube/error.js';
-import type { StepErrorClassifier } from '../shared/step-errors.js';
+import type { StepErrorClassifier } from '../../../activities/migration/shared/step-errors.js';
 
 /** The part of a Kubernetes client that steps use. */
 export type HubClient = Pick<KubeClient, 'get' | 'list' | 'create' | 'replace' | 'delete' | 'now' | 'raw'>;

@@ -7,7 +7,7 @@ import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { ownNamespace } from '../../../kube/own-namespace.js';
-import { createStepErrorClassifier } from '../shared/step-errors.js';
+import { createStepErrorClassifier } from '../../../activities/migration/shared/step-errors.js';
 import { readPublicKeys } from '../shared/options.js';
 import { watchHubChanges } from './changes.js';
 import type { HubAgentConfig } from './config.js';

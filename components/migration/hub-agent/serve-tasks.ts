@@ -1,7 +1,7 @@
 import type { ComponentContext } from '../../../runtime/run-program.js';
 import type { RemoteComponent } from '../shared/remote-component.js';
 import { connectRemoteComponent, serveActivities } from '../shared/remote-worker.js';
-import { createStepActivity } from '../shared/step-activity.js';
+import { createStepActivity } from '../../../activities/migration/shared/step-activity.js';
 import type { MigrationTask } from '../../../workflows/migration/contract-steps.js';
 import { hubQueues } from '../../../workflows/migration/contract.js';
 import type { HubAgentConfig } from './config.js';

@@ -1,5 +1,5 @@
 import { verifyMigrationToken, MigrationRejectedError } from '../../../api/migration/signed-token.js';
-import type { HubStepAttempt } from '../shared/step-activity.js';
+import type { HubStepAttempt } from '../../../activities/migration/shared/step-activity.js';
 import {
   HUB_PROTOCOL_VERSION,
   READ_ONLY_STEPS,

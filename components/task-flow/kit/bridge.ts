@@ -4,7 +4,7 @@ import { Worker } from '@temporalio/worker';
 import { createLiveReader } from '../../../activities/task-flow/contexts.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import type { RescueObject } from '../../../api/task-flow/rescue.js';
-import { readTemporalIdentity } from '../../../client/runs/temporal-identity.js';
+import { readTemporalIdentity } from '../../../temporal/temporal-identity.js';
 import { createAccessChecker } from '../../../crd-bridge/core/access.js';
 import { createCaches } from '../../../crd-bridge/core/caches.js';
 import type { CacheFactory } from '../../../crd-bridge/core/caches.js';

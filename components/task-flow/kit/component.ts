@@ -3,7 +3,7 @@ import type { Logger } from 'pino';
 import type { Registry } from 'prom-client';
 import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { Operator } from '../../../api/task-flow/operator.js';
-import type { Workflows } from '../../../client/runs/workflows.js';
+import type { Workflows } from '../../../temporal/workflows.js';
 import type { TemporalLink } from '../../../crd-bridge/temporal.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { Tracing } from '../../../runtime/tracing/tracing.js';

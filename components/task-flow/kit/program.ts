@@ -1,6 +1,6 @@
 import { clusterId } from '../../../api/core/cluster-id.js';
 import type { Operator } from '../../../api/task-flow/operator.js';
-import { createWorkflows } from '../../../client/runs/workflows.js';
+import { createWorkflows } from '../../../temporal/workflows.js';
 import { connectTemporal, monitorTemporal } from '../../../crd-bridge/temporal.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import { loadKubeConfig } from '../../../kube/config.js';

@@ -2,14 +2,18 @@
 import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
 import { needsVariablesAtApply } from '../../../api/terraform/engine.js';
 import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
-import { endSession } from './process-session.js';
+import { endSession } from '../../../activities/terraform/runner/process-session.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
-import { statePaths } from './local-backend.js';
-import { writeDurably } from '../shared/durable-files.js';
-import { lastCompleteState, readStateInstances, type StateFile } from './state-file.js';
-import { mirrorState } from './state-mirror.js';
+import { statePaths } from '../../../activities/terraform/runner/local-backend.js';
+import { writeDurably } from '../../../runtime/terraform/durable-files.js';
+import {
+  lastCompleteState,
+  readStateInstances,
+  type StateFile,
+} from '../../../activities/terraform/runner/state-file.js';
+import { mirrorState } from '../../../activities/terraform/runner/state-mirror.js';
 
 /** The state before an operation. */
 export interface StateBefore {

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runEngine, type EngineRun } from './engine-process.js';
-import { createInterruption, interruptOnSignals, type Interruption } from './interruption.js';
+import {
+  createInterruption,
+  interruptOnSignals,
+  type Interruption,
+} from '../../../activities/terraform/runner/interruption.js';
 
 let folder: string;
 let interruption: Interruption;

@@ -7,8 +7,8 @@ import type { ChildProcess } from 'node:child_process';
 import { open, type FileHandle } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineEnd } from '../../../api/terraform/operation-result.js';
-import { PRIVATE_FILE } from '../shared/durable-files.js';
-import type { Interruption } from './interruption.js';
+import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
+import type { Interruption } from '../../../activities/terraform/runner/interruption.js';
 
 /** One invocation of the engine. */
 export interface EngineRun {

@@ -4,8 +4,8 @@ import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/
 import { formatFirstDiagnosticError } from '../../../api/terraform/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
-import { writeDurably } from '../shared/durable-files.js';
-import { OperationRefused } from './refused.js';
+import { writeDurably } from '../../../runtime/terraform/durable-files.js';
+import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import type { Operation } from '../../../api/terraform/operation.js';
 
 /** The first version of each engine whose `init` supports `-json`. */

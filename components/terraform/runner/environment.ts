@@ -3,8 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import type { EngineOptions } from '../../../api/terraform/engine-options.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
-import { type FolderPaths } from './folder.js';
-import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
+import { type FolderPaths } from '../../../activities/terraform/runner/folder.js';
+import { PRIVATE_FILE, createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 
 /** The runner's environment variables that the engine inherits if they are set. */
 const INHERITED_VARIABLES = ['LANG', 'SSL_CERT_FILE', 'SSL_CERT_DIR'] as const;

@@ -4,11 +4,11 @@ import { errorMessage } from '../../../api/core/errors.js';
 import type { EngineIdentity } from '../../../api/terraform/engine.js';
 import { ENGINE_OPTION_NAMES } from '../../../api/terraform/engine-options.js';
 import type { OperationContext } from './context.js';
-import { readTextIfExists } from './folder.js';
-import { writeOnce } from '../shared/durable-files.js';
-import { OperationRefused } from './refused.js';
+import { readTextIfExists } from '../../../activities/terraform/runner/folder.js';
+import { writeOnce } from '../../../runtime/terraform/durable-files.js';
+import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import { retryUntilAnswered } from './retry.js';
-import { ServerRefused } from '../shared/server-requests.js';
+import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 
 const NONCE_BYTES = 32;
 

@@ -4,9 +4,9 @@ import { errorMessage } from '../../../api/core/errors.js';
 import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
 import type { ArtifactName, Variable } from '../../../api/terraform/operation-terms.js';
 import type { OperationContext } from './context.js';
-import { OperationRefused } from './refused.js';
+import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import { retryUntilAnswered } from './retry.js';
-import { ServerRefused } from '../shared/server-requests.js';
+import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 
 /**
  * Downloads an artifact to a file. No file is created if the operation has no such artifact.

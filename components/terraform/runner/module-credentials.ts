@@ -4,9 +4,14 @@ import { join } from 'node:path';
 import { findRepositoryAccess, type GitCredentials } from '../../../api/terraform/git-credentials.js';
 import { parseGitUrl, webOrigin, type GitUrl } from '../../../api/terraform/git-url.js';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
-import { createPrivateFolder } from '../shared/durable-files.js';
+import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext, ReadyEngine } from './context.js';
-import { toGitConfigEnvironment, writeHttpsLogin, writeSshCommand, type GitSetting } from './git-access.js';
+import {
+  toGitConfigEnvironment,
+  writeHttpsLogin,
+  writeSshCommand,
+  type GitSetting,
+} from '../../../activities/terraform/runner/git-access.js';
 
 /** A workspace that sets one of these has its own way to reach SSH hosts. */
 const OWN_SSH_VARIABLES = ['GIT_SSH', 'GIT_SSH_COMMAND', 'SSH_AUTH_SOCK'];

@@ -12,7 +12,7 @@ import { pack } from 'tar-stream';
 import { checkArchive, PLAN_DIRECTORY_RULES, type ArchiveEntry } from '../../../api/terraform/archive.js';
 import type { Digest } from '../../../api/terraform/operation-terms.js';
 import { queueTarEntry } from '../../../runtime/tar-entry.js';
-import { PRIVATE_FILE } from '../shared/durable-files.js';
+import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 
 export interface PlanDirectory {
   /** The root of the configuration. */

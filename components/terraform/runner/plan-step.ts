@@ -11,13 +11,13 @@ import type { ArtifactName, Digest } from '../../../api/terraform/operation-term
 import { isDriftCheck, type PlanOptions } from '../../../api/terraform/operation.js';
 import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
 import { createPlanReader } from '../../../api/terraform/plan-json.js';
-import { fileDigest } from '../shared/engines.js';
+import { fileDigest } from '../../../runtime/terraform/engines.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { createCommandRunner, parallelismArguments } from './engine-setup.js';
 import { packPlanDirectory } from './plan-directory.js';
 import { storePlanText } from './plan-text.js';
-import { exists, PRIVATE_FILE } from '../shared/durable-files.js';
-import { OperationRefused, throwIfRefusal } from './refused.js';
+import { exists, PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
+import { OperationRefused, throwIfRefusal } from '../../../activities/terraform/runner/refused.js';
 import { retryUntilAnswered } from './retry.js';
 import { LOCK_FILE } from './work-folder.js';
 

@@ -2,8 +2,8 @@
 import { appendFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
-import { PRIVATE_FILE } from '../shared/durable-files.js';
-import { fileDigest } from '../shared/engines.js';
+import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
+import { fileDigest } from '../../../runtime/terraform/engines.js';
 import type { OperationContext, RunEngineCommand } from './context.js';
 import { retryUntilAnswered } from './retry.js';
 

@@ -11,10 +11,10 @@ import {
   type RunnerOrder,
   type RunnerTimes,
 } from '../../../api/terraform/runner-order.js';
-import { writeDurably } from '../shared/durable-files.js';
-import { openServerRequests } from '../shared/server-requests.js';
+import { writeDurably } from '../../../runtime/terraform/durable-files.js';
+import { openServerRequests } from '../../../runtime/terraform/server-requests.js';
 import { retryUntilAnswered } from './retry.js';
-import { writeRunnerOrder } from './start.js';
+import { writeRunnerOrder } from '../../../activities/terraform/runner/start.js';
 
 /**
  * Creates the operation folder in a pod, if the environment names an operation.

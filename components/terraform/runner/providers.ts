@@ -1,11 +1,11 @@
 /** Selects the provider versions for an operation (T5.1, T8.1). */
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { exists } from '../shared/durable-files.js';
+import { exists } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { initializeEngine } from './engine-setup.js';
 import { fetchArtefact } from './inputs.js';
-import { OperationRefused } from './refused.js';
+import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import { LOCK_FILE } from './work-folder.js';
 
 /** The error that both engines print when the configuration requires a different version than the lock file has. */

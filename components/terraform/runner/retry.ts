@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ServerRefused } from '../shared/server-requests.js';
+import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 
 const FIRST_PAUSE_MS = 250;
 const MAX_PAUSE_MS = 5000;

@@ -4,13 +4,13 @@ import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
 import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
 import { resolveRunnerTimes } from '../../../api/terraform/runner-order.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
-import { StateServerUnavailable } from './deliver.js';
-import { folderPaths, readRunnerOrder } from './folder.js';
-import { writeOnce } from '../shared/durable-files.js';
-import { createInterruption, interruptOnSignals } from './interruption.js';
-import { startRunnerHeartbeat } from './heartbeat.js';
+import { StateServerUnavailable } from '../../../activities/terraform/runner/deliver.js';
+import { folderPaths, readRunnerOrder } from '../../../activities/terraform/runner/folder.js';
+import { writeOnce } from '../../../runtime/terraform/durable-files.js';
+import { createInterruption, interruptOnSignals } from '../../../activities/terraform/runner/interruption.js';
+import { startRunnerHeartbeat } from '../../../activities/terraform/runner/heartbeat.js';
 import { runOperation } from './run-operation.js';
-import { createServerClient } from './server-client.js';
+import { createServerClient } from '../../../activities/terraform/runner/server-client.js';
 
 export interface RunnerProcessOptions {
   folder: string;

@@ -11,13 +11,13 @@ import { dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDriftCheck } from '../../../api/terraform/operation.js';
 import { withLock } from '../../../runtime/file-lock.js';
-import { createPrivateFolder, PRIVATE_FILE } from '../shared/durable-files.js';
+import { createPrivateFolder, PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import { usesAbsolutePath } from './absolute-path-scan.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { throwIfInterrupted } from './fence.js';
-import { folderPaths } from './folder.js';
-import { inspectRunner } from './inspect-runner.js';
-import { OperationRefused } from './refused.js';
+import { folderPaths } from '../../../activities/terraform/runner/folder.js';
+import { inspectRunner } from '../../../activities/terraform/runner/inspect-runner.js';
+import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 
 const POLL_MS = 250;
 const LOCK_TIMEOUT_MS = 20_000;

@@ -3,9 +3,9 @@ import { realpath, stat, writeFile } from 'node:fs/promises';
 import { join, posix, relative } from 'node:path';
 import type { Variable } from '../../../api/terraform/operation-terms.js';
 import { passUndeclaredAsText, renderVariableFiles } from '../../../api/terraform/variables.js';
-import { PRIVATE_FILE } from '../shared/durable-files.js';
+import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext } from './context.js';
-import { OperationRefused } from './refused.js';
+import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import { readConfigFiles } from './work-folder.js';
 
 /**

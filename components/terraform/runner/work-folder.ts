@@ -7,14 +7,18 @@ import { createGunzip } from 'node:zlib';
 import { CONFIGURATION_RULES, PLAN_DIRECTORY_RULES } from '../../../api/terraform/archive.js';
 import { validateConfigFiles, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
 import { canonicalJson } from '../../../api/core/json.js';
-import { CHECKOUT_FOLDER, unpackArchive } from './archive-files.js';
+import { CHECKOUT_FOLDER, unpackArchive } from '../../../activities/terraform/runner/archive-files.js';
 import type { OperationContext } from './context.js';
-import { folderPaths, readTextIfExists, resolveWorkdir } from './folder.js';
-import { PRIVATE_FILE, createPrivateFolder } from '../shared/durable-files.js';
+import {
+  folderPaths,
+  readTextIfExists,
+  resolveWorkdir,
+} from '../../../activities/terraform/runner/folder.js';
+import { PRIVATE_FILE, createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import { fetchArtefact } from './inputs.js';
-import { writeBackendOverride } from './local-backend.js';
+import { writeBackendOverride } from '../../../activities/terraform/runner/local-backend.js';
 import { digestPlanDirectory } from './plan-directory.js';
-import { OperationRefused, throwIfRefusal } from './refused.js';
+import { OperationRefused, throwIfRefusal } from '../../../activities/terraform/runner/refused.js';
 
 /** The dependency lock file, which records the selected providers. */
 export const LOCK_FILE = '.terraform.lock.hcl';

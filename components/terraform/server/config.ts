@@ -1,6 +1,6 @@
 /** The options of drover-server. */
 import { editDistance } from '../../../api/core/similar-names.js';
-import { TOKEN_PURPOSES, type TokenBearer } from '../shared/server-tokens.js';
+import { TOKEN_PURPOSES, type TokenBearer } from '../../../runtime/terraform/server-tokens.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
 import type { OptionValues, ComponentDefinition } from '../../../runtime/options/option.js';
 import { INSTALLATION, probeOptions } from '../../../runtime/options/shared.js';

@@ -15,7 +15,7 @@ import { listen as listenOn, closeServer } from '../../../runtime/http-server.js
 import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
 import { createComponentMetrics } from '../../../runtime/program-metrics.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
-import { mintServerToken } from '../shared/server-tokens.js';
+import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import { traceRequests } from '../../../runtime/tracing/requests.js';
 import { createExemplarProvider } from '../../../runtime/tracing/trace-fields.js';
 import { createUserReviewer } from './auth/callers.js';

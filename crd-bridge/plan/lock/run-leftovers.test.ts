@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunDescription, Runs } from '../../../client/runs/runs.js';
+import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import type { RunInput } from '../../../workflows/plan/contract.js';
 import { inspectRunLeftovers } from './run-leftovers.js';
 import type { RunLeftoversDeps } from './run-leftovers.js';

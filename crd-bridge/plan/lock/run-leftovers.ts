@@ -2,7 +2,7 @@
  * No controller tracks a run whose execution was deleted, so the reconciler of the plan that it locks cleans up after
  * it.
  */
-import type { RunDescription, Runs } from '../../../client/runs/runs.js';
+import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import { planRunLogFields } from '../log-fields.js';
 import { endOrphanedStages } from '../status/end-stages.js';
 import type { DrDeps } from '../types.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../../api/core/group.js';
-import type { Runs } from '../../../client/runs/runs.js';
+import type { Runs } from '../../../temporal/runs.js';
 import type { Change } from '../../../kube/informer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { createParentRefreshHandler } from './refresh-parent.js';

@@ -4,7 +4,7 @@
  */
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import type { Workflows } from '../../../client/runs/workflows.js';
+import type { Workflows } from '../../../temporal/workflows.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
 import {

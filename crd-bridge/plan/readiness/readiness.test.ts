@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRPlan, DRPlanExecutionSpec, DRPlanSpec, DRPlanStatus } from '../../../api/plan/types.js';
-import type { WorkflowDescription } from '../../../client/runs/workflows.js';
+import type { WorkflowDescription } from '../../../temporal/workflows.js';
 import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
 import { sealedReadinessResult } from '../../../workflows/plan/contract-readiness.js';
 import { createInMemoryReplica } from '../testing/replicas.js';

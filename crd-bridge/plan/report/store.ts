@@ -8,7 +8,7 @@ import type { SignedReportFiles } from '../../../api/plan/report/stored.js';
 import { verifyReportFiles } from '../../../api/plan/report/verify.js';
 import type { DRReport } from '../../../api/plan/schema/report.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { renderReportFiles } from '../../../components/report/files.js';
+import { renderReportFiles } from '../../../api/plan/report/page/files.js';
 import { isAlreadyExists, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { DrDeps } from '../types.js';

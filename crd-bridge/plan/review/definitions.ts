@@ -9,7 +9,7 @@ import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
 import type { Shape } from '../../../api/core/shape.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan, validateWorkflow } from '../../../api/plan/validate/index.js';
-import { validateAgainstClusterSchemas } from '../../../client/runs/cluster-schemas.js';
+import { validateAgainstClusterSchemas } from '../../../temporal/cluster-schemas.js';
 import type { OpenApi } from '../../../kube/openapi.js';
 import { checkRunFitsPayloadLimit, isSnapshotSmall } from '../start/fits.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';

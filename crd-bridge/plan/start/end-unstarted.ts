@@ -3,7 +3,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import type { SignalResult } from '../../../client/runs/calls.js';
+import type { SignalResult } from '../../../temporal/calls.js';
 import type { PlanLock } from '../lock/plan-lock.js';
 import { releaseFinishedExecution } from '../status/finalizer.js';
 import { refusedStatus } from '../status/projection.js';

@@ -2,7 +2,7 @@
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
-import type { RunDescription, RunMemo } from '../../../client/runs/runs.js';
+import type { RunDescription, RunMemo } from '../../../temporal/runs.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
 import type { PreparedRun } from '../../core/kind.js';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { RunDescription } from '../../../client/runs/runs.js';
+import type { RunDescription } from '../../../temporal/runs.js';
 import { createInMemoryReplica } from '../testing/replicas.js';
 import { createPlanTestWorld } from '../testing/world.js';
 import { buildSealedMemo, readVerifiedMemo } from './run-memo.js';

@@ -1,5 +1,5 @@
 import type { Sealer } from '../../../api/core/seal.js';
-import type { RunDescription, RunMemo } from '../../../client/runs/runs.js';
+import type { RunDescription, RunMemo } from '../../../temporal/runs.js';
 import { packageVersion } from '../../../runtime/package-version.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 

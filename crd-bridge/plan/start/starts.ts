@@ -8,7 +8,7 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import { validateExecutionSpec } from '../../../api/plan/validate/index.js';
-import type { RunMemo } from '../../../client/runs/runs.js';
+import type { RunMemo } from '../../../temporal/runs.js';
 import type { StartDecision } from '../../core/kind.js';
 import { createPlanLock } from '../lock/plan-lock.js';
 import type { PlanLock } from '../lock/plan-lock.js';

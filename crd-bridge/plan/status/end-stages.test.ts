@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { StageStatus } from '../../../api/plan/types.js';
-import type { RunDescription } from '../../../client/runs/runs.js';
-import type { SettlementState } from '../../../client/runs/settlements.js';
+import type { RunDescription } from '../../../temporal/runs.js';
+import type { SettlementState } from '../../../temporal/settlements.js';
 import type { SettlementInput } from '../../../workflows/plan/contract.js';
 import type { UnfinishedWork } from '../../../workflows/plan/contract-bridge.js';
 import type { ActionOutcome } from '../../../workflows/plan/contract-tasks.js';

@@ -4,7 +4,7 @@
  */
 import type { StageStatus } from '../../../api/plan/types.js';
 import type { Sealer } from '../../../api/core/seal.js';
-import type { RunDescription, Runs } from '../../../client/runs/runs.js';
+import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import type { PlanOperation, RunBounds, SettlementInput } from '../../../workflows/plan/contract.js';
 import { sealedSettlement } from '../../../workflows/plan/sealed.js';
 import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract-updates.js';

@@ -1,7 +1,7 @@
 /** Records the end of a run that could not report it, because it was closed externally or its Temporal was lost. */
 import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
-import type { RunDescription } from '../../../client/runs/runs.js';
+import type { RunDescription } from '../../../temporal/runs.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
 import { findCancelRequester } from '../steering/cancel.js';

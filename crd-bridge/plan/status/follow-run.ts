@@ -1,5 +1,5 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import type { RunDescription } from '../../../client/runs/runs.js';
+import type { RunDescription } from '../../../temporal/runs.js';
 import { findCondition } from '../../core/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { StageStatus } from '../../../api/plan/types.js';
-import type { RunDescription, Runs } from '../../../client/runs/runs.js';
+import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import { inspectStageRuns } from './stage-runs.js';
 
 const stage = (phase: string): StageStatus => ({

@@ -2,7 +2,7 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus } from '../../../api/plan/types.js';
 import { listUndonePositions } from '../../../api/plan/undo/undo.js';
-import type { RunDescription, Runs } from '../../../client/runs/runs.js';
+import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { PlanOperation } from '../../../workflows/plan/contract.js';
 import type { StageUpdate } from '../../../workflows/plan/contract-updates.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { RunDescription } from '../../../client/runs/runs.js';
+import type { RunDescription } from '../../../temporal/runs.js';
 import { diagnoseOpenRun } from './stall.js';
 
 const NOW = Date.parse('2030-01-01T00:10:00Z');

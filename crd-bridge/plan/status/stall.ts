@@ -1,5 +1,5 @@
 /** Diagnoses why an open run is not progressing, from Temporal's description of it. */
-import type { RunDescription } from '../../../client/runs/runs.js';
+import type { RunDescription } from '../../../temporal/runs.js';
 import { TRANSIENT_PROBLEM_REASONS } from '../../core/reconcile-problem.js';
 
 /** Added to the threshold before the next poll, because task timestamps have a resolution of one second. */

@@ -5,7 +5,7 @@ import { resolveParamChanges } from '../../../api/plan/steering/params.js';
 import { parsePosition, STEER_VERBS, steerAnnotation } from '../../../api/plan/steering/request.js';
 import type { SteerArguments, SteerRequest } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, ParamOverride } from '../../../api/plan/types.js';
-import type { SignalResult } from '../../../client/runs/calls.js';
+import type { SignalResult } from '../../../temporal/calls.js';
 import { sealedOverride, sealedSteerRequest } from '../../../workflows/plan/sealed.js';
 import type { Delivery } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';

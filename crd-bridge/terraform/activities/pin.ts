@@ -15,7 +15,7 @@ import { workspaceProblems } from '../../../api/terraform/validate/spec-problems
 import { normalizeWorkdir } from '../../../api/terraform/workdir.js';
 import type { TfRefusedAnswer } from '../../../workflows/terraform/contract-activities.js';
 import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
-import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
+import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import { resolveWorkspaceAccount, checkWorkspaceAccount } from '../kinds/account.js';
 import { checkStoredState, fetchWorkspaceSlot } from '../kinds/workspace-sync.js';
 import { durationMsOrDefault } from '../kinds/workspace.js';

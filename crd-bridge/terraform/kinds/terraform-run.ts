@@ -1,6 +1,6 @@
 /** The TerraformRun-specific part of the run controller. */
 import { IAC_ANNOTATIONS, IAC_FINALIZERS } from '../../../api/terraform/annotations.js';
-import type { RunDescription } from '../../../client/runs/runs.js';
+import type { RunDescription } from '../../../temporal/runs.js';
 import { REQUEST_UPDATE, runIdPrefix, TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
 import type { ClosedRun } from '../../../workflows/terraform/contract.js';
 import type { RunKind, RunState, RunView } from '../../core/kind.js';

@@ -2,7 +2,7 @@
 import type { OperationRecord } from '../../../api/terraform/operation.js';
 import { operationId } from '../../../api/terraform/operation-terms.js';
 import { evaluateApplyRecord } from '../../../api/terraform/verdict.js';
-import { ServerRefused } from '../../../components/terraform/shared/server-requests.js';
+import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ClosedRun } from '../../../workflows/terraform/contract.js';
 import { refOf } from '../../core/object-ref.js';
 import type { IacServer } from '../server.js';

@@ -16,7 +16,7 @@ import {
   mintServerToken,
   TOKEN_PURPOSES,
   type TokenBearer,
-} from '../../../components/terraform/shared/server-tokens.js';
+} from '../../../runtime/terraform/server-tokens.js';
 import { writeJson } from '../record/output.js';
 
 /** What `keyrings/contents.json` holds. */

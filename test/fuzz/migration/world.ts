@@ -4,7 +4,7 @@ import { HUB_ANNOTATIONS } from '../../../api/migration/names.js';
 import { MigrationRejectedError } from '../../../api/migration/signed-token.js';
 import type { AgentHub } from '../../../components/migration/hub-agent/hub.js';
 import { createSigner } from '../../../api/core/signature.js';
-import { createStepErrorClassifier } from '../../../components/migration/shared/step-errors.js';
+import { createStepErrorClassifier } from '../../../activities/migration/shared/step-errors.js';
 import {
   AGENT_NAMESPACE,
   buildManagedClusterObjects,

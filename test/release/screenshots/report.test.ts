@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { buildRunReport } from '../../../api/plan/report/build.js';
 import { hostileRun, recoveredRun } from '../../../api/plan/testing/sample-runs.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { renderReportFiles } from '../../../components/report/files.js';
+import { renderReportFiles } from '../../../api/plan/report/page/files.js';
 import { openChromium } from '../../support/chromium.js';
 
 let folder: string;

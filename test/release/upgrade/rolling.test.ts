@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { forEachConcurrently } from '../../../bench/lib/load.js';
-import { createRuns } from '../../../client/runs/runs.js';
+import { createRuns } from '../../../temporal/runs.js';
 import { startRecorder } from '../../support/recorder.js';
 import type { Recorder } from '../../support/recorder.js';
 import { kill, repairStack } from '../../support/stack-processes.js';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { findEngines } from '../../../components/terraform/shared/engines.js';
+import { findEngines } from '../../../runtime/terraform/engines.js';
 import { ensureEngine } from '../../../local/engines.js';
 import { cacheDir } from '../../../local/paths.js';
 import { packageVersion } from '../../../runtime/package-version.js';

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { clusterId } from '../../../api/core/cluster-id.js';
-import { mintServerToken } from '../../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
 import { dataPaths } from '../../../local/paths.js';

@@ -10,11 +10,11 @@ import { createServerActivities } from '../../../activities/terraform/server-act
 import { openHost, type EngineHost, type HostSettings } from '../../../activities/terraform/host.js';
 import { openIacServer, type IacServer } from '../../../activities/terraform/iac-server.js';
 import { createLog } from '../../../runtime/log.js';
-import { mintServerToken } from '../../../components/terraform/shared/server-tokens.js';
+import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { listSessionProcesses } from '../../../components/terraform/runner/process-session.js';
+import { listSessionProcesses } from '../../../activities/terraform/runner/process-session.js';
 import type { OperationUpdate, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
-import { folderPaths } from '../../../components/terraform/runner/folder.js';
+import { folderPaths } from '../../../activities/terraform/runner/folder.js';
 import { startTestStateServer, type TestStateServer } from './state-server.js';
 import { signalIfAlive } from './runner-env.js';
 import { seedRun, type RunInputs } from './runs.js';

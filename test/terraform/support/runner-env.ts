@@ -25,14 +25,14 @@ import type { OperationResult } from '../../../api/terraform/operation-result.js
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
 import { createLog } from '../../../runtime/log.js';
-import { findEngines } from '../../../components/terraform/shared/engines.js';
+import { findEngines } from '../../../runtime/terraform/engines.js';
 import { processStart } from '../../../runtime/process-identity.js';
-import { listSessionProcesses } from '../../../components/terraform/runner/process-session.js';
-import { folderPaths, type FolderPaths } from '../../../components/terraform/runner/folder.js';
-import { exists } from '../../../components/terraform/shared/durable-files.js';
-import { salvage, type SalvageResult } from '../../../components/terraform/runner/salvage.js';
-import { createServerClient } from '../../../components/terraform/runner/server-client.js';
-import { startRunner, writeRunnerOrder } from '../../../components/terraform/runner/start.js';
+import { listSessionProcesses } from '../../../activities/terraform/runner/process-session.js';
+import { folderPaths, type FolderPaths } from '../../../activities/terraform/runner/folder.js';
+import { exists } from '../../../runtime/terraform/durable-files.js';
+import { salvage, type SalvageResult } from '../../../activities/terraform/runner/salvage.js';
+import { createServerClient } from '../../../activities/terraform/runner/server-client.js';
+import { startRunner, writeRunnerOrder } from '../../../activities/terraform/runner/start.js';
 import { storeCompleteState } from '../../../components/terraform/server/state-reading.js';
 import {
   startRunnerFaultProxy,

@@ -11,7 +11,7 @@ import { DIGEST_HEADER } from '../../../api/terraform/operation.js';
 import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
 import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.js';
 import { createLog } from '../../../runtime/log.js';
-import { mintServerToken, type TokenBearer } from '../../../components/terraform/shared/server-tokens.js';
+import { mintServerToken, type TokenBearer } from '../../../runtime/terraform/server-tokens.js';
 import type { ReviewUser } from '../../../components/terraform/server/auth/callers.js';
 import type { ReviewPod } from '../../../components/terraform/server/auth/pods.js';
 import type { ServerContext } from '../../../components/terraform/server/context.js';

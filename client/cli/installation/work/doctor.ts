@@ -19,7 +19,7 @@ import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 import { probeWebhooks } from '../../core/serving-bridge.js';
 import { GLOBAL_HUB_NAMESPACE } from '../../../../api/migration/names.js';
-import { findGlobalHubManager } from '../../../../components/migration/shared/global-hub-manager.js';
+import { findGlobalHubManager } from '../../../../activities/migration/shared/global-hub-manager.js';
 import { formatTerminateRunsCommand, findOtherClusterRuns } from '../other-runs.js';
 import { openClusterTemporal, resolveTemporalTarget } from '../../core/temporal.js';
 import { findDroverWebhooks } from '../uninstall.js';

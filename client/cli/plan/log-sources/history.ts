@@ -2,7 +2,7 @@ import type { Client } from '@temporalio/client';
 import { isGrpcServiceError, WorkflowNotFoundError } from '@temporalio/client';
 import { defaultPayloadConverter, type Payload } from '@temporalio/common';
 import { isObject } from '../../../../api/core/json.js';
-import { readHistoryPages, type HistoryEvent } from '../../../runs/history-pages.js';
+import { readHistoryPages, type HistoryEvent } from '../../../../temporal/history-pages.js';
 import type { LogEntry } from './entry.js';
 import { decryptHistory } from './decrypt-history.js';
 

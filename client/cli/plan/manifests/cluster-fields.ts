@@ -7,7 +7,7 @@ import type { DRWorkflow } from '../../../../api/plan/types.js';
 import { validateWorkflow } from '../../../../api/plan/validate/index.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { createOpenApi } from '../../../../kube/openapi.js';
-import { validateAgainstClusterSchemas } from '../../../runs/cluster-schemas.js';
+import { validateAgainstClusterSchemas } from '../../../../temporal/cluster-schemas.js';
 import { checkServiceAccountExists } from '../missing-account.js';
 import type { FileObject } from './objects.js';
 

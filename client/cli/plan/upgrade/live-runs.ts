@@ -1,7 +1,7 @@
 /** Collects the facts about active runs that the upgrade check needs. */
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import type { RunBuild, Runs } from '../../../runs/runs.js';
+import type { RunBuild, Runs } from '../../../../temporal/runs.js';
 
 /** An execution that has not finished. */
 export interface LiveRun {

@@ -16,7 +16,7 @@ import {
 import { listReportFiles, reportNameOf, unpackReport } from '../../../../api/plan/report/stored.js';
 import type { DRReport } from '../../../../api/plan/schema/report.js';
 import type { DRPlanExecution } from '../../../../api/plan/types.js';
-import { renderReportFiles } from '../../../../components/report/files.js';
+import { renderReportFiles } from '../../../../api/plan/report/page/files.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import { CliError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';

@@ -1,5 +1,5 @@
 import { buildOpenTofu, describeEngine, withCachedEngines } from '../../../../local/index.js';
-import { fileDigest, findEngines } from '../../../../components/terraform/shared/engines.js';
+import { fileDigest, findEngines } from '../../../../runtime/terraform/engines.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { printProgress } from '../../core/local-progress.js';

@@ -11,7 +11,7 @@ import {
   openServerRequests,
   ServerRefused,
   ServerUnavailable,
-} from '../../../terraform/shared/server-requests.js';
+} from '../../../../runtime/terraform/server-requests.js';
 import type { LogLine, LogState, PlanTextState, TopicMessage } from '../../protocol.js';
 import { followObject } from '../cluster/follow.js';
 import { HttpError, notFound } from '../http.js';

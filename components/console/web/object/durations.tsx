@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import { parseDuration } from '../../../../api/core/duration.js';
-import { formatGoDuration } from '../../../report/format.js';
+import { formatGoDuration } from '../../../../api/plan/report/page/format.js';
 import { useText } from '../i18n/language.js';
 import { Card } from '../ui/layout.js';
 import { StatusIcon } from '../ui/status.js';

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react';
 import { parseDuration } from '../../../../api/core/duration.js';
 import type { Tone, ViewClock } from '../../../../api/core/view-model.js';
-import { formatGoDuration, toMs } from '../../../report/format.js';
+import { formatGoDuration, toMs } from '../../../../api/plan/report/page/format.js';
 import { useText } from '../i18n/language.js';
 import { useNow } from '../state/clock.js';
 import { Card, Facts } from '../ui/layout.js';

@@ -1,6 +1,6 @@
 import { useEffect, useRef, type ReactNode } from 'react';
 import type { ViewStep } from '../../../../api/core/view-model.js';
-import { formatSpan, toMs } from '../../../report/format.js';
+import { formatSpan, toMs } from '../../../../api/plan/report/page/format.js';
 import {
   computeLayers,
   describeEdge,
@@ -8,7 +8,7 @@ import {
   measureGraph,
   placeAcross,
   type Point,
-} from '../../../report/graph-layout.js';
+} from '../../../../api/plan/report/page/graph-layout.js';
 import { useText } from '../i18n/language.js';
 import { describeState, StatusIcon } from '../ui/status.js';
 import { needsAttention } from './tree.js';

@@ -1,5 +1,5 @@
 import type { ViewStep } from '../../../../api/core/view-model.js';
-import { toMs } from '../../../report/format.js';
+import { toMs } from '../../../../api/plan/report/page/format.js';
 
 /** Times are Unix milliseconds. */
 export interface Scale {

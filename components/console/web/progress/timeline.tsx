@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, type ReactNode } from 'react';
-import { formatSpan, toMs } from '../../../report/format.js';
-import { chooseTicks } from '../../../report/ticks.js';
+import { formatSpan, toMs } from '../../../../api/plan/report/page/format.js';
+import { chooseTicks } from '../../../../api/plan/report/page/ticks.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
 import { useNow } from '../state/clock.js';

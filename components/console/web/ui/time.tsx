@@ -1,5 +1,5 @@
 import type { ReactNode } from 'react';
-import { formatSpan, toMs } from '../../../report/format.js';
+import { formatSpan, toMs } from '../../../../api/plan/report/page/format.js';
 import { useLanguage, useText } from '../i18n/language.js';
 import { useNow } from '../state/clock.js';
 

@@ -20,8 +20,8 @@ import {
 import { withLock } from '../../../../runtime/file-lock.js';
 import { goTarget } from '../../../../runtime/go-target.js';
 import { unzipEntry } from '../../../../runtime/zip.js';
-import { createPrivateFolder, exists, writeDurably } from '../../shared/durable-files.js';
-import { OperationRefused } from '../refused.js';
+import { createPrivateFolder, exists, writeDurably } from '../../../../runtime/terraform/durable-files.js';
+import { OperationRefused } from '../../../../activities/terraform/runner/refused.js';
 import { findReleaseChannel, type ReleaseChannel } from './releases.js';
 import { listSigners } from './signature.js';
 

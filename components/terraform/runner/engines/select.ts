@@ -11,11 +11,11 @@ import {
 } from '../../../../api/terraform/engine.js';
 import type { EngineIdentity, FoundEngine, VersionRequest } from '../../../../api/terraform/engine.js';
 import { deriveVersionRequest, VERSION_FILES } from '../../../../api/terraform/version-request.js';
-import { PRIVATE_FILE } from '../../shared/durable-files.js';
-import { fileDigest, findEngines } from '../../shared/engines.js';
+import { PRIVATE_FILE } from '../../../../runtime/terraform/durable-files.js';
+import { fileDigest, findEngines } from '../../../../runtime/terraform/engines.js';
 import type { OperationContext } from '../context.js';
-import { readTextIfExists } from '../folder.js';
-import { OperationRefused, throwIfRefusal } from '../refused.js';
+import { readTextIfExists } from '../../../../activities/terraform/runner/folder.js';
+import { OperationRefused, throwIfRefusal } from '../../../../activities/terraform/runner/refused.js';
 import { readConfigFiles } from '../work-folder.js';
 
 export interface SelectedEngine {

@@ -4,7 +4,11 @@ import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../../../api/terraform/run-pin.js';
 import type { CallerPermission, CallerReview } from '../../../../kube/caller.js';
 import type { Keyring } from '../../../../runtime/encryption/keyring.js';
-import { isServerToken, verifyServerToken, type TokenBearer } from '../../shared/server-tokens.js';
+import {
+  isServerToken,
+  verifyServerToken,
+  type TokenBearer,
+} from '../../../../runtime/terraform/server-tokens.js';
 import { RequestRefused } from '../http/refusal.js';
 
 export type ServerCaller =

@@ -19,7 +19,7 @@ import {
 } from '../../../../api/terraform/operation-terms.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { OperationRow } from '../../store/rows.js';
-import { mintServerToken } from '../../shared/server-tokens.js';
+import { mintServerToken } from '../../../../runtime/terraform/server-tokens.js';
 import { parseArtefactName, readArtefact, storeArtefact } from '../artefacts.js';
 import { requirePurpose, requireOperationToken, requireWorker, type ServerCaller } from '../auth/callers.js';
 import { resolveJobPodCaller } from '../auth/pods.js';

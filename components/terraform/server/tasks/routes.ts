@@ -15,7 +15,7 @@ import {
 } from '../../../../api/terraform/run-task.js';
 import { taskDigest } from '../../../../api/terraform/task-digest.js';
 import { TASK_STAGES } from '../../../../api/terraform/schema/common.js';
-import { mintServerToken } from '../../shared/server-tokens.js';
+import { mintServerToken } from '../../../../runtime/terraform/server-tokens.js';
 import type { TaskRow } from '../../store/rows.js';
 import { requirePurpose } from '../auth/callers.js';
 import type { ServerContext } from '../context.js';

@@ -7,7 +7,7 @@ import { createReadStream } from 'node:fs';
 import { open, readFile, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
-import { PRIVATE_FILE, syncFolder, writeOnce } from '../../shared/durable-files.js';
+import { PRIVATE_FILE, syncFolder, writeOnce } from '../../../../runtime/terraform/durable-files.js';
 import { BlobMissing, StoreUnavailable, type StoreBackend, type BackendRecords } from '../backend.js';
 import { lockFolder, type FolderLock, type FolderLockTimes } from './folder-lock.js';
 import { createRecordFolder, createDurableFolder, ignoreMissingFile } from './records.js';

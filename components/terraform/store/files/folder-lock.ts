@@ -7,7 +7,7 @@ import { readFile, readdir, readlink, rm, stat, utimes } from 'node:fs/promises'
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { writeOnce } from '../../shared/durable-files.js';
+import { writeOnce } from '../../../../runtime/terraform/durable-files.js';
 import { bootId, hasStartTime, processStart } from '../../../../runtime/process-identity.js';
 
 /** Another process holds the folder's lock. */

@@ -5,7 +5,7 @@
  */
 import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PRIVATE_FILE, syncFolder, writeDurably } from '../../shared/durable-files.js';
+import { PRIVATE_FILE, syncFolder, writeDurably } from '../../../../runtime/terraform/durable-files.js';
 import type { BackendRecords } from '../backend.js';
 
 /** `null` marks a deletion. */
