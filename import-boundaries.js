@@ -11,15 +11,19 @@ const WORKFLOW_FOLDERS = readFolder('workflows')
 /** Every system has workflows, so a new system needs no entry here. */
 const SYSTEMS = WORKFLOW_FOLDERS.filter((name) => name !== 'core');
 
-/** The types and names that workflows share with other processes: `contract.ts` and `contract-*.ts`. */
+/** The types and names that workflows share with other processes: `contract.ts`, `contract-*.ts` and `contract/`. */
 const CONTRACTS = WORKFLOW_FOLDERS.flatMap((folder) =>
   readFolder(`workflows/${folder}`)
     .map(({ name }) => `workflows/${folder}/${name}`)
-    .filter((path) => /\/contract(-[a-z]+)*\.ts$/.test(path)),
+    .filter((path) => /\/contract(-[a-z]+)*(\.ts)?$/.test(path)),
 );
 
 /** These files define what a seal covers. Only processes that hold the seal keys import them. */
-const SEALS = ['workflows/core/sealed-entity.ts', 'workflows/plan/sealed.ts', 'workflows/plan/adoption.ts'];
+const SEALS = [
+  'workflows/core/sealed-entity.ts',
+  'workflows/plan/seals/sealed.ts',
+  'workflows/plan/seals/adoption.ts',
+];
 
 /** A top-level folder may import only those before it, so no two import each other. */
 const LAYERS =
@@ -53,7 +57,7 @@ export const ALLOWED_IMPORTS = {
     ...BASE,
     ...CONTRACTS,
     ...SEALS,
-    'workflows/plan/run-digest.ts',
+    'workflows/plan/seals/run-digest.ts',
     'activities/plan/actions/clusternet/override-sources.ts',
     'temporal',
     MIGRATION_SHARED,
@@ -150,7 +154,7 @@ export const SPECIFIER_RULES = [
     files: /^workflows\//,
     except: SEALS,
     imports: new RegExp(
-      `^(\\.\\.?/([a-z]+/)?[a-z0-9-]+\\.js|\\.\\./\\.\\./api/(${SANDBOX_API.join('|')})\\.js|@temporalio/(workflow|common))$`,
+      `^((\\.\\.?/)+(?!api/|runtime/)[a-z0-9/-]+\\.js|(\\.\\./)+api/(${SANDBOX_API.join('|')})\\.js|@temporalio/(workflow|common))$`,
     ),
     types: true,
     message: 'Workflow code may import only what runs in the sandbox: see import-boundaries.js.',

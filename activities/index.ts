@@ -1,5 +1,5 @@
-import type { PlacementActivities } from '../workflows/placement/contract-activities.js';
-import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
+import type { PlacementActivities } from '../workflows/placement/contract/activities.js';
+import type { WorkerActivities } from '../workflows/plan/contract/tasks.js';
 import { createActionActivities } from './plan/actions/activities.js';
 import { createNotificationActivities } from './plan/notifications/activities.js';
 import { createPreflightActivities } from './plan/preflight/activities.js';

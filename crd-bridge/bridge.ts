@@ -5,7 +5,7 @@ import { createActivityLogInterceptor } from '../runtime/activity-log.js';
 import { runWorker } from '../runtime/run-worker.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import { readTraceHeader } from '../workflows/core/contract-trace.js';
-import { activityAttributes, activityFailureReason } from '../workflows/plan/contract-attributes.js';
+import { activityAttributes, activityFailureReason } from '../workflows/plan/contract/attributes.js';
 import { createBridgeWorker } from './core/bridge-worker.js';
 import type { BridgeWorkerOptions } from './core/bridge-worker.js';
 import { createControllerQueue } from './core/controller-queue.js';

@@ -42,7 +42,7 @@ import type {
   RunResult,
   StageResult,
 } from '../workflows/plan/contract.js';
-import type { UnfinishedWork } from '../workflows/plan/contract-bridge.js';
+import type { UnfinishedWork } from '../workflows/plan/contract/bridge.js';
 import type { SteerRequest } from '../api/plan/steering/request.js';
 
 export type { Pollers } from './pollers.js';

@@ -4,7 +4,7 @@ import type { Client } from '@temporalio/client';
 import { taskQueues } from '../workflows/core/contract.js';
 import { QUERIES, settlementWorkflowId, WORKFLOW_TYPES } from '../workflows/plan/contract.js';
 import type { SettlementInput } from '../workflows/plan/contract.js';
-import type { SettledAction } from '../workflows/plan/contract-updates.js';
+import type { SettledAction } from '../workflows/plan/contract/updates.js';
 import { isTemporalServiceError, startWorkflowOnce } from './calls.js';
 import type { TemporalCall } from './calls.js';
 import { readWorkflowInput } from './run-input.js';

@@ -1,7 +1,7 @@
 /** Reads stage histories one at a time, and caches the results for closed stages. */
 import type { Client, WorkflowExecutionDescription } from '@temporalio/client';
 import { LRUCache } from 'lru-cache';
-import type { UnfinishedWork } from '../workflows/plan/contract-bridge.js';
+import type { UnfinishedWork } from '../workflows/plan/contract/bridge.js';
 import { ignoreWorkflowNotFound } from './calls.js';
 import type { TemporalCall } from './calls.js';
 import { readStageHistory } from './stage-history.js';

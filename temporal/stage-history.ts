@@ -4,9 +4,9 @@ import type { temporal } from '@temporalio/proto';
 import { decodeFromPayloadsAtIndex } from '@temporalio/common/internal/internal-non-workflow';
 import { ACTION_ACTIVITIES } from '../api/plan/actions/activities.js';
 import { expandOutputs } from '../api/plan/undo/lean-outputs.js';
-import type { ActionOutcome, ActionTask } from '../workflows/plan/contract-tasks.js';
-import type { NestedTask, UnfinishedWork } from '../workflows/plan/contract-bridge.js';
-import type { SettledAction } from '../workflows/plan/contract-updates.js';
+import type { ActionOutcome, ActionTask } from '../workflows/plan/contract/tasks.js';
+import type { NestedTask, UnfinishedWork } from '../workflows/plan/contract/bridge.js';
+import type { SettledAction } from '../workflows/plan/contract/updates.js';
 import { readHistoryPages } from './history-pages.js';
 
 type IPayload = temporal.api.common.v1.IPayload;

@@ -3,7 +3,7 @@ import { createActivityLogInterceptor } from '../runtime/activity-log.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { readTraceHeader } from '../workflows/core/contract-trace.js';
-import { activityAttributes, activityFailureReason } from '../workflows/plan/contract-attributes.js';
+import { activityAttributes, activityFailureReason } from '../workflows/plan/contract/attributes.js';
 import type { WorkerConfig } from './config.js';
 import type { WorkerConnections } from './connect.js';
 

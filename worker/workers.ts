@@ -1,7 +1,7 @@
 import { Runtime, Worker } from '@temporalio/worker';
 import type { WorkerOptions } from '@temporalio/worker';
 import { POLL_ACTIVITIES, WAIT_ACTIVITIES } from '../api/plan/actions/activities.js';
-import type { WorkerActivities } from '../workflows/plan/contract-tasks.js';
+import type { WorkerActivities } from '../workflows/plan/contract/tasks.js';
 import { siteQueues, taskQueues } from '../workflows/core/contract.js';
 import type { ActivitySlots } from './activity-slots.js';
 

@@ -5,7 +5,7 @@ import type {
   StoreAnswer,
   WriteResult,
   WriteTask,
-} from '../../workflows/placement/contract-activities.js';
+} from '../../workflows/placement/contract/activities.js';
 import { verifyPlacementResolve } from './authority.js';
 import { claimMaintenanceMode, releaseMaintenanceClaims } from './claims.js';
 import { writePlacementDecision } from './decision.js';

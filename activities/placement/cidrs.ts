@@ -1,6 +1,6 @@
 /** Validates the CIDRs that fencing blocks (P23.4). Pure. */
 import { BlockList, isIP } from 'node:net';
-import type { CidrValidation } from '../../workflows/placement/contract-cluster.js';
+import type { CidrValidation } from '../../workflows/placement/contract/cluster.js';
 
 const MAX_LISTED = 20;
 

@@ -12,8 +12,8 @@ import {
 } from '../../api/placement/names.js';
 import type { ManifestWork } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
-import type { ReplicationId } from '../../workflows/placement/contract-observation.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
+import type { ReplicationId } from '../../workflows/placement/contract/observation.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { retryHubWrite } from './retry-write.js';
 import { ensureView } from './views.js';

@@ -1,12 +1,12 @@
 /** The activities of a DRCluster's workflow (P14, P21). */
 import { DR_CLUSTER_WORK_NAME } from '../../api/placement/names.js';
-import type { RemoveResult, WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult, WriteResult } from '../../workflows/placement/contract/activities.js';
 import type {
   DrClusterMutation,
   DrClusterObservation,
   DrClusterRemoval,
   ObserveClusterTask,
-} from '../../workflows/placement/contract-cluster.js';
+} from '../../workflows/placement/contract/cluster.js';
 import { releaseMaintenanceClaims } from './claims.js';
 import { configureCluster, writeOperatorWork } from './cluster-config.js';
 import type { PlacementDeps } from './deps.js';

@@ -2,7 +2,7 @@
 import { isManagedClusterAvailable, isVrg, viewState } from '../../api/placement/managed-objects.js';
 import { compareFencingTokens } from '../../api/placement/token.js';
 import type { ManagedCluster, ManagedClusterView } from '../../api/placement/types.js';
-import type { ClusterAnswer } from '../../workflows/placement/contract-observation.js';
+import type { ClusterAnswer } from '../../workflows/placement/contract/observation.js';
 import { vrgFacts } from './vrg-facts.js';
 
 /**

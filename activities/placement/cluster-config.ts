@@ -12,8 +12,8 @@ import { DR_CLUSTER_WORK_NAME, maintenanceViewName, RAMEN_API } from '../../api/
 import type { RamenSettings } from '../../api/placement/settings.js';
 import type { DRCluster, DRPolicy, ManagedCluster } from '../../api/placement/types.js';
 import { isKindNotFound, isAlreadyExists, isConflict, KubeError } from '../../kube/error.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
-import type { ClusterProblem } from '../../workflows/placement/contract-cluster.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
+import type { ClusterProblem } from '../../workflows/placement/contract/cluster.js';
 import { listMaintenanceWorks, maintenanceModeInWork } from './claims.js';
 import { reconcileClassViews, removeClassViews } from './class-views.js';
 import { CREATED_BY_RAMEN, updateClusterWork, type Manifest } from './cluster-work.js';

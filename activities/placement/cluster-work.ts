@@ -1,7 +1,7 @@
 /** Writes the ManifestWorks that belong to a DRCluster. */
 import { canonicalJson } from '../../api/core/json.js';
 import { OCM_APIS, RAMEN_LABELS } from '../../api/placement/names.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { retryHubWrite } from './retry-write.js';
 

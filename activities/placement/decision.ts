@@ -11,8 +11,8 @@ import {
 import { compareFencingTokens } from '../../api/placement/token.js';
 import type { Placement, PlacementDecision } from '../../api/placement/types.js';
 import type { ObjectKey, TypedObject } from '../../kube/object.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
-import type { HubFacts } from '../../workflows/placement/contract-observation.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
+import type { HubFacts } from '../../workflows/placement/contract/observation.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { retryHubWrite } from './retry-write.js';
 import { ALLOW_EDIT_ANNOTATION } from '../../api/placement/decision-guard.js';

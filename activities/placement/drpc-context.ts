@@ -5,7 +5,7 @@ import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { RAMEN_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import type { DRCluster, DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
 import type { ApplicationDestination } from '../../api/placement/validate.js';
-import type { PlacementSite } from '../../workflows/placement/contract-activities.js';
+import type { PlacementSite } from '../../workflows/placement/contract/activities.js';
 import { findApplicationDestination, type ApplicationSet } from './application-sets.js';
 import { drpcObjectNames, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { recordedPlanOf } from '../../api/placement/recorded-plan.js';

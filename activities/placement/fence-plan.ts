@@ -8,7 +8,7 @@ import {
 } from '../../api/placement/cluster-classes.js';
 import { fenceWorkName, networkFenceName } from '../../api/placement/names.js';
 import type { DRCluster } from '../../api/placement/types.js';
-import type { CidrValidation } from '../../workflows/placement/contract-cluster.js';
+import type { CidrValidation } from '../../workflows/placement/contract/cluster.js';
 import { validateCidrs } from './cidrs.js';
 import type { PlacementHubClient } from './hub.js';
 

@@ -2,7 +2,7 @@
 import { fenceWorkName, OCM_APIS, RAMEN_LABELS } from '../../api/placement/names.js';
 import type { DRCluster, ManifestWork } from '../../api/placement/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import type { RemoveResult, WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult, WriteResult } from '../../workflows/placement/contract/activities.js';
 import {
   CREATED_BY_RAMEN,
   DR_CLUSTER_ANNOTATION,

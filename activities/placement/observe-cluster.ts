@@ -10,7 +10,7 @@ import type {
   ManifestWork,
   RamenCondition,
 } from '../../api/placement/types.js';
-import type { DrClusterObservation } from '../../workflows/placement/contract-cluster.js';
+import type { DrClusterObservation } from '../../workflows/placement/contract/cluster.js';
 import {
   maintenanceClaimantsOf,
   listMaintenanceWorks,

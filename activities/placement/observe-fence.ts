@@ -1,7 +1,7 @@
 /** Summarizes the NetworkFences of a DRCluster as one fence, which has succeeded once all of them have (P23.3). */
 import { isManagedClusterAvailable, viewState } from '../../api/placement/managed-objects.js';
 import type { DRCluster, ManagedClusterView } from '../../api/placement/types.js';
-import type { DrClusterObservation } from '../../workflows/placement/contract-cluster.js';
+import type { DrClusterObservation } from '../../workflows/placement/contract/cluster.js';
 import { buildFenceView, listFences, type FenceSpec, type FenceWork } from './fence.js';
 import { planFences, type FencePlan } from './fence-plan.js';
 import type { PlacementHubClient } from './hub.js';

@@ -17,7 +17,7 @@ import type {
   RamenCondition,
   VolumeReplicationGroup,
 } from '../../api/placement/types.js';
-import type { ObserveTask } from '../../workflows/placement/contract-activities.js';
+import type { ObserveTask } from '../../workflows/placement/contract/activities.js';
 import {
   awaitsProtection,
   type ClusterAnswer,
@@ -25,7 +25,7 @@ import {
   type HubClusterFacts,
   type HubFacts,
   type PlacementObservation,
-} from '../../workflows/placement/contract-observation.js';
+} from '../../workflows/placement/contract/observation.js';
 import { findClaimedModes, listMaintenanceWorks } from './claims.js';
 import { toClusterAnswer } from './cluster-answer.js';
 import { decisionFacts } from './decision.js';

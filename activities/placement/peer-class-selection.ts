@@ -3,7 +3,7 @@ import { objectsInList } from '../../api/placement/managed-objects.js';
 import { RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import { isMetro, unlabelledStorageClasses } from '../../api/placement/policy.js';
 import type { DRPolicy, PeerClass, ProtectedPvc } from '../../api/placement/types.js';
-import type { VrgWant } from '../../workflows/placement/contract-observation.js';
+import type { VrgWant } from '../../workflows/placement/contract/observation.js';
 import { peerClassesOf } from './vrg-facts.js';
 import type { VrgManifestSources } from './vrg-sources.js';
 

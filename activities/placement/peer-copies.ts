@@ -4,7 +4,7 @@ import { viewState } from '../../api/placement/managed-objects.js';
 import { OCM_APIS, RAMEN_API, RAMEN_LABELS, recipeWorkName } from '../../api/placement/names.js';
 import { recipeObjectOf } from '../../api/placement/recipe.js';
 import type { TypedObject } from '../../kube/object.js';
-import type { RemoveResult, WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult, WriteResult } from '../../workflows/placement/contract/activities.js';
 import type { DrpcContext } from './drpc-context.js';
 import { HUB_OBJECT_KEYS, type DrpcObjectNames, type PlacementHubClient } from './hub.js';
 import { readRamenSettings } from './settings.js';

@@ -1,5 +1,5 @@
 import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { drpcOwnerAnnotations } from './owner-annotations.js';
 import { retryHubWrite } from './retry-write.js';

@@ -1,6 +1,6 @@
 import { isConflict } from '../../kube/error.js';
 import type { ObjectKey } from '../../kube/object.js';
-import type { RemoveResult } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult } from '../../workflows/placement/contract/activities.js';
 import type { PlacementHubClient } from './hub.js';
 
 /** Requests the deletion of the object with this UID. */

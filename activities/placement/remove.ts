@@ -1,6 +1,6 @@
 /** `placement.remove`: requests deletion, by UID, of objects that Drover created (P12). */
 import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
-import type { RemoveResult, RemoveTask } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult, RemoveTask } from '../../workflows/placement/contract/activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { removeClusterTarget } from './cluster-activities.js';
 import { removeHubObject } from './remove-object.js';

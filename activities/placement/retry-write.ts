@@ -1,5 +1,5 @@
 import { isAlreadyExists, isConflict } from '../../kube/error.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
 
 const MAX_ATTEMPTS = 5;
 

@@ -7,7 +7,7 @@ import { PLACEMENT_RULE } from '../../api/placement/placement-rule.js';
 import type { RamenSettings } from '../../api/placement/settings.js';
 import type { DRCluster, DRPolicy } from '../../api/placement/types.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
-import type { ClusterProblem } from '../../workflows/placement/contract-cluster.js';
+import type { ClusterProblem } from '../../workflows/placement/contract/cluster.js';
 import type { PlacementHubClient } from './hub.js';
 import { operatorNamespaceOf } from './operator-manifests.js';
 import {

@@ -7,9 +7,9 @@ import type {
   ManifestWork,
   PlacementDecision,
 } from '../../api/placement/types.js';
-import type { ObserveTask } from '../../workflows/placement/contract-activities.js';
-import type { ClusterAnswer, PlacementValidation } from '../../workflows/placement/contract-observation.js';
-import { lastVrgOf } from '../../workflows/placement/contract-observation.js';
+import type { ObserveTask } from '../../workflows/placement/contract/activities.js';
+import type { ClusterAnswer, PlacementValidation } from '../../workflows/placement/contract/observation.js';
+import { lastVrgOf } from '../../workflows/placement/contract/observation.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { readApplicationDestination, type DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { DRPC, RAMEN_LABELS, volSyncSecretName } from '../../api/placement/names.js';
 import type { KubeObject, ObjectKey } from '../../kube/object.js';
-import type { RemoveResult, WriteResult } from '../../workflows/placement/contract-activities.js';
+import type { RemoveResult, WriteResult } from '../../workflows/placement/contract/activities.js';
 import type { DrpcContext } from './drpc-context.js';
 import type { PlacementHubClient } from './hub.js';
 import { removeHubObject } from './remove-object.js';

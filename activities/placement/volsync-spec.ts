@@ -10,7 +10,7 @@ import type {
   VrgSpec,
 } from '../../api/placement/types.js';
 import { claimKeyOf, volSyncClaimsOf, volSyncDestinationsOf } from '../../api/placement/volsync.js';
-import type { VrgWant } from '../../workflows/placement/contract-observation.js';
+import type { VrgWant } from '../../workflows/placement/contract/observation.js';
 import type { VrgManifestSources } from './vrg-sources.js';
 
 type VolSyncSpec = NonNullable<VrgSpec['volSync']>;

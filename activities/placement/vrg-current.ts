@@ -4,7 +4,7 @@ import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/na
 import type { VolumeReplicationGroup } from '../../api/placement/types.js';
 import { evaluateVrgProtection } from '../../api/placement/protected.js';
 import { hasVolSync } from '../../api/placement/volsync.js';
-import type { VrgWant } from '../../workflows/placement/contract-observation.js';
+import type { VrgWant } from '../../workflows/placement/contract/observation.js';
 import { EMPTY_CLASS_SELECTORS, buildVrg } from './vrg-manifest.js';
 import type { VrgManifestSources } from './vrg-sources.js';
 

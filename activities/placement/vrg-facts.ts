@@ -16,7 +16,7 @@ import type {
   ReplicationId,
   VolSyncFacts,
   VrgFacts,
-} from '../../workflows/placement/contract-observation.js';
+} from '../../workflows/placement/contract/observation.js';
 
 const MAX_MESSAGE = 300;
 const MAX_PVCS = 10;

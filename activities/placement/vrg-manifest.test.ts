@@ -6,7 +6,7 @@ import type {
   PeerClass,
   VolumeReplicationGroup,
 } from '../../api/placement/types.js';
-import type { VrgWant } from '../../workflows/placement/contract-observation.js';
+import type { VrgWant } from '../../workflows/placement/contract/observation.js';
 import { EMPTY_CLASS_SELECTORS, buildVrg } from './vrg-manifest.js';
 import type { VrgManifestSources } from './vrg-sources.js';
 

@@ -12,7 +12,7 @@ import {
 } from '../../api/placement/names.js';
 import type { VolumeReplicationGroup, VrgSpec } from '../../api/placement/types.js';
 import { findUnsupportedFeature } from '../../api/placement/unsupported.js';
-import type { VrgWant } from '../../workflows/placement/contract-observation.js';
+import type { VrgWant } from '../../workflows/placement/contract/observation.js';
 import { selectPeerClasses } from './peer-class-selection.js';
 import { buildVolSyncSpec } from './volsync-spec.js';
 import type { VrgManifestSources } from './vrg-sources.js';

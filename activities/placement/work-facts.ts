@@ -3,7 +3,7 @@ import { vrgInWork } from '../../api/placement/managed-objects.js';
 import { PLACEMENT_ANNOTATIONS, RAMEN_ANNOTATIONS } from '../../api/placement/names.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
 import { claimKeyOf, volSyncDestinationsOf } from '../../api/placement/volsync.js';
-import type { WorkFacts } from '../../workflows/placement/contract-observation.js';
+import type { WorkFacts } from '../../workflows/placement/contract/observation.js';
 import { addVolSyncEntries } from './volsync-spec.js';
 
 /**

@@ -16,8 +16,8 @@ import {
 import { compareFencingTokens } from '../../api/placement/token.js';
 import type { ManifestWork, VolumeReplicationGroup } from '../../api/placement/types.js';
 import type { KubeObject, TypedObject } from '../../kube/object.js';
-import type { WriteResult } from '../../workflows/placement/contract-activities.js';
-import type { VrgWant } from '../../workflows/placement/contract-observation.js';
+import type { WriteResult } from '../../workflows/placement/contract/activities.js';
+import type { VrgWant } from '../../workflows/placement/contract/observation.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
 import { drpcOwnerAnnotations } from './owner-annotations.js';
 import { retryHubWrite } from './retry-write.js';

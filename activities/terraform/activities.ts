@@ -3,8 +3,8 @@ import type {
   TfExecutingActivities,
   TfHostActivities,
   TfMainActivities,
-} from '../../workflows/terraform/contract-activities.js';
-import type { TfInventoryActivities } from '../../workflows/terraform/contract-inventory.js';
+} from '../../workflows/terraform/contract/activities.js';
+import type { TfInventoryActivities } from '../../workflows/terraform/contract/inventory.js';
 import { untraced } from '../../api/core/trace-context.js';
 import type { CoreActivityDeps } from '../core/deps.js';
 import { createIdentityCheck } from '../core/identity.js';

@@ -10,7 +10,7 @@ import {
   type InventoryOutbox,
 } from '../../api/terraform/inventory.js';
 import type { PinnedTarget } from '../../api/terraform/run-pin.js';
-import type { InventoryDelivery } from '../../workflows/terraform/contract-inventory.js';
+import type { InventoryDelivery } from '../../workflows/terraform/contract/inventory.js';
 import type { OutboundDeps } from '../core/http-exchange.js';
 import { readAccountSecret, type SecretAccess } from './account-secrets.js';
 import type { IacServer } from './iac-server.js';

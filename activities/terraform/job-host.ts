@@ -13,7 +13,7 @@ import type {
   StartAnswer,
   TfExecutingActivities,
   TfHostActivities,
-} from '../../workflows/terraform/contract-activities.js';
+} from '../../workflows/terraform/contract/activities.js';
 import { fromKubeError } from '../core/kube-errors.js';
 import {
   createPodReader,

@@ -8,7 +8,7 @@ import {
   type ApplyVerdict,
   type PlanVerdict,
 } from '../../api/terraform/verdict.js';
-import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract-activities.js';
+import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
 import { readStateInstances } from './runner/state-file.js';
 import { withStateFile, readPublicOutputs } from './outputs.js';

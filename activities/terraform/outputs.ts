@@ -8,7 +8,7 @@ import type { StateOutput } from '../../api/terraform/review.js';
 import { MAX_WITHHELD_OUTPUTS } from '../../api/terraform/schema/review.js';
 import { MAX_OUTPUT_BYTES } from '../../api/terraform/schema/run.js';
 import { readOutputSecrets, readStateOutputs } from '../../api/terraform/state-outputs.js';
-import type { OperationEndUpdate } from '../../workflows/terraform/contract-activities.js';
+import type { OperationEndUpdate } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
 import { createSecretRedactor, REDACTED } from '../../api/core/redact.js';
 import type { ResourceMove } from '../../api/terraform/operation-result.js';

@@ -1,6 +1,6 @@
 import { ApplicationFailure } from '@temporalio/common';
 import { ServerRefused } from '../../runtime/terraform/server-requests.js';
-import type { TfRefusedAnswer } from '../../workflows/terraform/contract-activities.js';
+import type { TfRefusedAnswer } from '../../workflows/terraform/contract/activities.js';
 
 /** Rejections that a retry cannot fix: the run is unknown or finished, or the request is invalid. */
 const PERMANENT_REASONS: ReadonlySet<string> = new Set([

@@ -4,7 +4,7 @@
  */
 import type { SlotView } from '../../api/terraform/run-pin.js';
 import { ServerRefused } from '../../runtime/terraform/server-requests.js';
-import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract-activities.js';
+import type { GrantAnswer, TfMainActivities } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
 import { awaitServerResponse } from './refusals.js';
 import { assertOperationOfRun, watchOperation, type OperationPoller } from './watch.js';

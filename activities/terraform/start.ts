@@ -1,6 +1,6 @@
 /** Starts operations in runners on this host (T2.5, T7.2, T7.4). */
 import { ServerRefused } from '../../runtime/terraform/server-requests.js';
-import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract-activities.js';
+import type { StartAnswer, TfExecutingActivities } from '../../workflows/terraform/contract/activities.js';
 import type { EngineHost, OperationStartInput } from './host.js';
 import type { IacServer } from './iac-server.js';
 import { isOperationFinished } from './operation-update.js';

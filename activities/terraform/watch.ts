@@ -3,7 +3,7 @@ import { Context } from '@temporalio/activity';
 import { parseOperationId } from '../../api/terraform/operation-terms.js';
 import type { OperationView } from '../../api/terraform/operation.js';
 import { sleepUnlessAborted } from '../../runtime/poll.js';
-import type { OperationUpdate, WatchTask } from '../../workflows/terraform/contract-activities.js';
+import type { OperationUpdate, WatchTask } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
 import { isOperationFinished, buildOperationUpdate } from './operation-update.js';
 import { awaitServerResponse } from './refusals.js';

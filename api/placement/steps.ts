@@ -1,5 +1,5 @@
 /**
- * The steps of placement plans, as far as users see them (P5 to P8). `workflows/placement/steps.ts` defines what each does.
+ * The steps of placement plans, as far as users see them (P5 to P8). `workflows/placement/moves/steps.ts` defines what each does.
  * Workflows import this file.
  */
 import { isObject, parseJson } from '../core/json.js';
@@ -68,7 +68,7 @@ export const REQUEST_GATES = { failover: 'F1', relocate: 'R1' } as const;
 
 /**
  * The steps of each kind of plan. F1 and R1 are gates that a request passes before its plan begins: see
- * `workflows/placement/requests.ts`.
+ * `workflows/placement/requests/requests.ts`.
  */
 export const PLACEMENT_SEQUENCES = {
   deploy: ['D1', 'D2', 'D3', 'D4'],

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { RunDescription, RunMemo } from '../../temporal/runs.js';
-import type { FinishUpdate } from '../../workflows/plan/contract-updates.js';
+import type { FinishUpdate } from '../../workflows/plan/contract/updates.js';
 import { createInMemoryReplica } from './testing/replicas.js';
 import { createPlanTestWorld, seedPlanAndExecution, buildTestWorkflow } from './testing/world.js';
 import type { PlanTestWorld } from './testing/world.js';

@@ -31,7 +31,7 @@ import {
   REVIEW_TIMEOUT_MS,
   MAX_BODY_BYTES as MAX_REVIEW_BYTES,
 } from '../../crd-bridge/webhook/review-handler.js';
-import { MAX_CLUSTERS_AT_ONCE } from '../../workflows/plan/cluster-part.js';
+import { MAX_CLUSTERS_AT_ONCE } from '../../workflows/plan/action/cluster-part.js';
 import { HEARTBEAT_TIMEOUT_MS } from '../../workflows/plan/options.js';
 import { WORKER } from '../../worker/config.js';
 import { POLL_REQUEST_TIMEOUT_MS } from '../../activities/plan/actions/http/http-poll.js';

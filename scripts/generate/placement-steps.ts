@@ -1,14 +1,14 @@
 /** Generates `docs/reference/placement-steps.md` from the step tables that the placement workflow executes. */
-import { ADOPTION_RULES } from '../../workflows/placement/adoption-rules.js';
-import { PLAN_CONFLICTS } from '../../workflows/placement/conflicts.js';
+import { ADOPTION_RULES } from '../../workflows/placement/adoption/rules.js';
+import { PLAN_CONFLICTS } from '../../workflows/placement/requests/conflicts.js';
 import { PLACEMENT_TIMES } from '../../workflows/placement/contract.js';
-import { gateOf } from '../../workflows/placement/gates.js';
-import { proofOf } from '../../workflows/placement/proofs.js';
+import { gateOf } from '../../workflows/placement/moves/gates.js';
+import { proofOf } from '../../workflows/placement/moves/proofs.js';
 import { DELETE_STEPS } from '../../workflows/placement/retire.js';
-import { PLACEMENT_SEQUENCES, placementStepOf } from '../../workflows/placement/steps.js';
-import type { PlacementStep, PlacementStepName, StepWrite } from '../../workflows/placement/steps.js';
+import { PLACEMENT_SEQUENCES, placementStepOf } from '../../workflows/placement/moves/steps.js';
+import type { PlacementStep, PlacementStepName, StepWrite } from '../../workflows/placement/moves/steps.js';
 import type { PlacementSequenceName } from '../../workflows/placement/terms.js';
-import { STUCK_REASONS } from '../../workflows/placement/waits.js';
+import { STUCK_REASONS } from '../../workflows/placement/status/waits.js';
 import { planStepsOf } from '../../api/placement/steps.js';
 
 export const PLACEMENT_STEPS_PAGE = 'docs/reference/placement-steps.md';

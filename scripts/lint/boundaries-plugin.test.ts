@@ -83,7 +83,7 @@ it('lets workflow code import only what runs in the sandbox, types included', ()
   expect(lint('specifiers', 'workflows/plan/a.ts', '../../api/core/canonical.js')).toEqual(message);
   expect(lint('specifiers', 'workflows/plan/a.ts', '../../api/core/json.js')).toEqual([]);
   expect(lint('specifiers', 'workflows/plan/a.ts', '@temporalio/workflow')).toEqual([]);
-  expect(lint('specifiers', 'workflows/plan/sealed.ts', 'node:crypto')).toEqual([]);
+  expect(lint('specifiers', 'workflows/plan/seals/sealed.ts', 'node:crypto')).toEqual([]);
   expect(lint('specifiers', 'workflows/plan/a.test.ts', 'vitest')).toEqual([]);
 });
 

@@ -22,7 +22,7 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
     breaks: 'an action runs before its prior state is captured',
     edits: [
       {
-        file: 'workflows/plan/action.ts',
+        file: 'workflows/plan/action/action.ts',
         from: "const captured = await recordPrior(series);\n    if ('ended' in captured) return captured.ended;\n    prior = captured.prior;",
         to: 'const outcome = await runActionActivity({ ...series, input: { ...input, capture: false } });\n    await recordPrior(series);\n    return outcome;',
       },
@@ -33,9 +33,9 @@ export const COMPATIBILITY_MUTATIONS: readonly Mutation[] = [
     name: 'order-terraform',
     breaks: 'a run fires its triggers before it releases the state',
     edits: [
-      { file: 'workflows/terraform/ending.ts', from: '  await fireTriggers(run, end);\n', to: '' },
+      { file: 'workflows/terraform/run/ending.ts', from: '  await fireTriggers(run, end);\n', to: '' },
       {
-        file: 'workflows/terraform/ending.ts',
+        file: 'workflows/terraform/run/ending.ts',
         from: '  if (state.turn !== undefined) {\n',
         to: '  await fireTriggers(run, end);\n  if (state.turn !== undefined) {\n',
       },

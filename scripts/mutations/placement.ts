@@ -42,7 +42,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'the workload is placed before its target is Ready',
     edits: [
       {
-        file: 'workflows/placement/checks.ts',
+        file: 'workflows/placement/moves/checks.ts',
         from: 'isOurs && isVrgReady(clusterAnswerOf(context.obs, target))',
         to: 'isOurs',
       },
@@ -53,8 +53,8 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     name: 'pl-flag',
     breaks: 'the decision is cleared before the primary cluster reports the final sync flag',
     edits: [
-      { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsPrepared'", to: "proof: 'nothing'" },
-      { file: 'workflows/placement/steps.ts', from: "    gate: 'bothStillThere',\n", to: '' },
+      { file: 'workflows/placement/moves/steps.ts', from: "proof: 'homeIsPrepared'", to: "proof: 'nothing'" },
+      { file: 'workflows/placement/moves/steps.ts', from: "    gate: 'bothStillThere',\n", to: '' },
     ],
     guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
   },
@@ -62,7 +62,11 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     name: 'pl-repromote',
     breaks: 'a cluster is promoted before the former primary is proven Secondary',
     edits: [
-      { file: 'workflows/placement/steps.ts', from: "proof: 'homeIsSecondary'", to: "proof: 'nothing'" },
+      {
+        file: 'workflows/placement/moves/steps.ts',
+        from: "proof: 'homeIsSecondary'",
+        to: "proof: 'nothing'",
+      },
     ],
     guards: [{ kind: 'tests', files: ['test/fuzz/placement'] }],
   },
@@ -83,7 +87,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'the retained decision is removed although the target is not currently Ready',
     edits: [
       {
-        file: 'workflows/placement/checks.ts',
+        file: 'workflows/placement/moves/checks.ts',
         from: 'isVrgReady(target, without) && isVrgPrimary(target)',
         to: 'true',
       },

@@ -119,7 +119,7 @@ export const PLAN_MUTATIONS: readonly Mutation[] = [
     breaks: 'a payload sealed for one run is accepted from any workflow',
     edits: [
       {
-        file: 'workflows/plan/sealed.ts',
+        file: 'workflows/plan/seals/sealed.ts',
         from: 'return caller !== undefined && callers.includes(caller)',
         to: 'return callers.length > 0',
       },

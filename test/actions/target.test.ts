@@ -17,7 +17,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { down, up } from '../../local/index.js';
 import type { UpOptions, UpResult } from '../../local/index.js';
 import { taskQueues } from '../../workflows/core/contract.js';
-import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract-tasks.js';
+import type { ActionOutcome, ActionTask } from '../../workflows/plan/contract/tasks.js';
 import { connect, openActionTestEnvironment } from '../support/attempts.js';
 import type { ActionTestEnvironment } from '../support/attempts.js';
 import type { oneAction } from '../support/one-action.js';

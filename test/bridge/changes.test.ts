@@ -6,8 +6,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../api/plan/types.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
-import type { MirrorUpdate } from '../../workflows/plan/contract-updates.js';
-import { trackStageChanges } from '../../workflows/plan/changes.js';
+import type { MirrorUpdate } from '../../workflows/plan/contract/updates.js';
+import { trackStageChanges } from '../../workflows/plan/stage/changes.js';
 import { applyMirror } from '../../crd-bridge/plan/status/projection.js';
 
 const now = '2026-01-01T00:00:00.000Z';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { canonicalJson } from '../../api/core/json.js';
-import { verifyTaskMatchesAction, verifyTaskSeals } from '../../workflows/plan/sealed.js';
+import { verifyTaskMatchesAction, verifyTaskSeals } from '../../workflows/plan/seals/sealed.js';
 import { createRandomKeySealer } from '../../activities/core/testing/random-key-sealer.js';
 import { buildSealedTasks, twoRuns } from './seals.js';
 import type { ScheduledTask, GeneratedRun } from './seals.js';

@@ -10,8 +10,8 @@ import { buildClusterUndoRecord, extractEffectTrace } from '../../api/plan/undo/
 import { sealRunInput } from '../../crd-bridge/plan/start/seal-input.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../workflows/plan/contract.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
-import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
-import { sealedCluster, sealedEffect } from '../../workflows/plan/sealed.js';
+import type { ActionTask } from '../../workflows/plan/contract/tasks.js';
+import { sealedCluster, sealedEffect } from '../../workflows/plan/seals/sealed.js';
 
 /** A task and the workflow that schedules it. */
 export interface ScheduledTask {

@@ -24,7 +24,7 @@ import { applyDrpcUpdate } from '../../crd-bridge/placement/control-status.js';
 import { withWaitingState } from '../../crd-bridge/plan/steering/projection.js';
 import { mergeTfRunStatus } from '../../crd-bridge/terraform/status/merge-run.js';
 import { createPlacementContext } from '../../workflows/placement/context.js';
-import { yieldToHigherFence } from '../../workflows/placement/pause.js';
+import { yieldToHigherFence } from '../../workflows/placement/adoption/pause.js';
 import { rewordMessages } from '../compat/reworded.js';
 import type { PlacementDriver } from './placement/driver.js';
 import {

@@ -13,7 +13,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import type { RunInput, StageRunInput } from '../../workflows/plan/contract.js';
-import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../workflows/plan/contract/tasks.js';
 import { createAccount } from '../support/accounts.js';
 import { openAttacker } from '../support/attacker.js';
 import type { Attacker } from '../support/attacker.js';

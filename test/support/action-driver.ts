@@ -18,7 +18,7 @@ import { createKubeClient } from '../../kube/kubeconfig-client.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
-import type { ActionTask, PriorRef } from '../../workflows/plan/contract-tasks.js';
+import type { ActionTask, PriorRef } from '../../workflows/plan/contract/tasks.js';
 
 /** Seals the data that actions store. */
 const sealer = createRandomKeySealer();

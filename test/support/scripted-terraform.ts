@@ -56,7 +56,7 @@ import type {
   TfHostActivities,
   TfMainActivities,
   WatchTask,
-} from '../../workflows/terraform/contract-activities.js';
+} from '../../workflows/terraform/contract/activities.js';
 import type {
   ConfirmedRequest,
   CreatedRun,
@@ -66,8 +66,8 @@ import type {
   TfRunBridgeActivities,
   TfWorkspaceBridgeActivities,
   ObservedWorkspace,
-} from '../../workflows/terraform/contract-bridge.js';
-import type { TfRunUpdate, TfWorkspaceUpdate } from '../../workflows/terraform/contract-updates.js';
+} from '../../workflows/terraform/contract/bridge.js';
+import type { TfRunUpdate, TfWorkspaceUpdate } from '../../workflows/terraform/contract/updates.js';
 import { quietWorkers } from './scripted.js';
 
 /** Scripts the activities of one run. Anything that is not scripted succeeds. */

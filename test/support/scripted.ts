@@ -30,9 +30,9 @@ import type {
   EvaluateOutcome,
   TargetsOutcome,
   WorkerActivities,
-} from '../../workflows/plan/contract-tasks.js';
-import type { FinishUpdate, MirrorUpdate, StageUpdate } from '../../workflows/plan/contract-updates.js';
-import type { BridgeActivities, NestedState } from '../../workflows/plan/contract-bridge.js';
+} from '../../workflows/plan/contract/tasks.js';
+import type { FinishUpdate, MirrorUpdate, StageUpdate } from '../../workflows/plan/contract/updates.js';
+import type { BridgeActivities, NestedState } from '../../workflows/plan/contract/bridge.js';
 
 /**
  * Maps an action's name to its outcome, or to a function of the attempt. Unlisted actions succeed. `decide NAME` is the

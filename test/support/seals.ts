@@ -4,8 +4,8 @@ import type { Sealer } from '../../api/core/seal.js';
 import { dataPaths } from '../../local/paths.js';
 import { readEntriesFile } from '../../runtime/entries-file.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
-import type { ActionTask } from '../../workflows/plan/contract-tasks.js';
-import { sealedBody, sealedRun, sealedStep } from '../../workflows/plan/sealed.js';
+import type { ActionTask } from '../../workflows/plan/contract/tasks.js';
+import { sealedBody, sealedRun, sealedStep } from '../../workflows/plan/seals/sealed.js';
 import { servers } from './servers.js';
 
 export { createRandomKeySealer } from '../../activities/core/testing/random-key-sealer.js';

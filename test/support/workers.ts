@@ -1,6 +1,6 @@
 /** Starts the same Temporal workers as the worker process, on the task queues of a cluster ID that the test chooses. */
 import type { NativeConnection, Worker, WorkflowBundleOption } from '@temporalio/worker';
-import type { WorkerActivities } from '../../workflows/plan/contract-tasks.js';
+import type { WorkerActivities } from '../../workflows/plan/contract/tasks.js';
 import { createActivitySlots } from '../../worker/activity-slots.js';
 import { createWorkers } from '../../worker/workers.js';
 

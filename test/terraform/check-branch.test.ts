@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { checkBranch } from '../../activities/terraform/vcs/check-branch.js';
-import type { BranchCheckTask } from '../../workflows/terraform/contract-vcs.js';
+import type { BranchCheckTask } from '../../workflows/terraform/contract/vcs.js';
 import { startGitServer, type GitServer } from './support/git-server.js';
 
 let folder: string;

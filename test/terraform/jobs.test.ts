@@ -21,7 +21,7 @@ import type { KubeObject } from '../../kube/object.js';
 import { createLog } from '../../runtime/log.js';
 import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { cachePodReviews } from '../../components/terraform/server/auth/pods.js';
-import type { OperationUpdate } from '../../workflows/terraform/contract-activities.js';
+import type { OperationUpdate } from '../../workflows/terraform/contract/activities.js';
 import { createAccount } from '../support/accounts.js';
 import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
 import { servers } from '../support/servers.js';

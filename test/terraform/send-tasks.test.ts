@@ -34,7 +34,7 @@ import {
   pingWorkflowId,
   type PingAnswer,
   type TfPingInput,
-} from '../../workflows/terraform/contract-ping.js';
+} from '../../workflows/terraform/contract/ping.js';
 import {
   TF_TIMES,
   runChildWorkflowIds,
@@ -44,7 +44,7 @@ import {
   type TfNotifyInput,
   type TfTaskStageInput,
 } from '../../workflows/terraform/contract.js';
-import type { DeliveryAnswer } from '../../workflows/terraform/contract-activities.js';
+import type { DeliveryAnswer } from '../../workflows/terraform/contract/activities.js';
 import { createAccount } from '../support/accounts.js';
 import { openActionTestEnvironment, type ActionTestEnvironment } from '../support/action-driver.js';
 import { kill, repairStack } from '../support/stack-processes.js';

@@ -12,7 +12,7 @@ import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createGitRepository } from '../../demo/git-server.js';
 import { freePort } from '../../runtime/free-port.js';
 import { taskQueues } from '../../workflows/core/contract.js';
-import { VCS_WORKFLOW } from '../../workflows/terraform/contract-vcs.js';
+import { VCS_WORKFLOW } from '../../workflows/terraform/contract/vcs.js';
 import { createAccount, grant } from '../support/accounts.js';
 import { pollFor } from '../support/poll.js';
 import { condition, openStack, unique, type Stack } from '../support/stack.js';

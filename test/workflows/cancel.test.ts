@@ -10,7 +10,7 @@ import {
   until,
 } from '../support/scripted.js';
 import { createRuns } from '../../temporal/runs.js';
-import { UNSETTLED } from '../../workflows/plan/contract-tasks.js';
+import { UNSETTLED } from '../../workflows/plan/contract/tasks.js';
 import type { RunProgress } from '../../workflows/plan/contract.js';
 import type { ScriptedRun, ScriptedWorker } from '../support/scripted.js';
 import { servers } from '../support/servers.js';

@@ -16,7 +16,7 @@ import {
 import type { Script, ScriptedRun, ScriptedWorker } from '../support/scripted.js';
 import { servers } from '../support/servers.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
-import type { NestedTask } from '../../workflows/plan/contract-bridge.js';
+import type { NestedTask } from '../../workflows/plan/contract/bridge.js';
 
 let scripted: ScriptedWorker;
 beforeAll(async () => {

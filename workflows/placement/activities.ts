@@ -9,8 +9,8 @@ import {
 import { RetryState } from '@temporalio/common';
 import { taskQueues } from '../core/contract.js';
 import { truncateSummary } from '../core/text.js';
-import type { ObserveTask, PlacementActivities, WriteResult, WriteTask } from './contract-activities.js';
-import type { PlacementObservation } from './contract-observation.js';
+import type { ObserveTask, PlacementActivities, WriteResult, WriteTask } from './contract/activities.js';
+import type { PlacementObservation } from './contract/observation.js';
 
 const RETRY = { initialInterval: '1s', backoffCoefficient: 2, maximumInterval: '10s' } as const;
 

@@ -1,7 +1,7 @@
 /** What all parts of a placement's reconcile loop share: its side effects, its in-memory context and its waits. */
 import type { WaitRecord } from '../../api/core/wait.js';
 import type { Desired, Retirement } from '../core/contract-entity.js';
-import type { PlacementObservation } from './contract-observation.js';
+import type { PlacementObservation } from './contract/observation.js';
 import type {
   PlacementDesired,
   PlacementEvent,
@@ -16,9 +16,9 @@ import type {
   RemoveTask,
   StoreAnswer,
   WriteResult,
-} from './contract-activities.js';
+} from './contract/activities.js';
 import type { PlacementState } from './state.js';
-import type { PlacementStep } from './steps.js';
+import type { PlacementStep } from './moves/steps.js';
 import type { StuckReason } from './terms.js';
 
 /** The side effects of a placement. */

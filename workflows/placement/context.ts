@@ -3,18 +3,18 @@
  * the latest request, repairs drift, runs the plan and waits. It does not depend on Temporal: all side effects go
  * through `PlacementEffects`, so tests can run it against two in-memory clusters.
  */
-import type { PlacementObservation } from './contract-observation.js';
+import type { PlacementObservation } from './contract/observation.js';
 import type { PlacementEvent, PlacementTimes, PlacementUpdate, WriteToken } from './contract.js';
-import type { PlacementMutation } from './contract-activities.js';
+import type { PlacementMutation } from './contract/activities.js';
 import { clusterAnswerOf, foundVrgOf, isSecondaryProven } from './facts.js';
 import { PLACEMENT_ANNOTATIONS, vrgWorkName } from '../../api/placement/names.js';
 import { formatRecordedSteps } from '../../api/placement/steps.js';
 import { compareFencingTokens, formatFencingToken, parseFencingToken } from '../../api/placement/token.js';
-import { knownDecision } from './plan.js';
+import { knownDecision } from './moves/plan.js';
 import type { PlacementState } from './state.js';
-import { buildPlacementUpdate } from './status.js';
+import { buildPlacementUpdate } from './status/status.js';
 import type { StuckReason } from './terms.js';
-import { isOverrulable, listWaitRecords, toWaitRecord } from './wait-records.js';
+import { isOverrulable, listWaitRecords, toWaitRecord } from './status/wait-records.js';
 import {
   STUCK_REASONS,
   stuckAdviceFor,
@@ -22,10 +22,10 @@ import {
   slowPollAfter,
   pollAfter,
   withDefaultTimes,
-} from './waits.js';
+} from './status/waits.js';
 import { noteVolSyncWrite, observeVolSync } from './volsync.js';
-import { explainWait, findFix } from './explain.js';
-import { explainConditions, progressingOf } from './conditions.js';
+import { explainWait, findFix } from './status/explain.js';
+import { explainConditions, progressingOf } from './status/conditions.js';
 import type { PlacementContext, PlacementEffects, PlacementWait } from './context-types.js';
 
 /** Ends this workflow because it cannot continue. The bridge then starts a new epoch (P13.2). */

@@ -5,7 +5,7 @@ import type {
   VrgFacts,
   VrgWant,
   WorkFacts,
-} from './contract-observation.js';
+} from './contract/observation.js';
 
 export type FoundVrg = Extract<ClusterAnswer, { kind: 'Found' }>;
 

@@ -1,12 +1,12 @@
 /** How often agents refresh the views of a placement (P3.6). Pure. */
 import { outlineOf } from '../../api/placement/steps.js';
-import { clusterForRole } from './checks.js';
-import { awaitsProtection } from './contract-observation.js';
+import { clusterForRole } from './moves/checks.js';
+import { awaitsProtection } from './contract/observation.js';
 import type { PlacementTimes } from './contract.js';
-import type { ObserveTask } from './contract-activities.js';
+import type { ObserveTask } from './contract/activities.js';
 import { placementTimesFor } from './context.js';
 import type { PlacementContext } from './context-types.js';
-import { stepNameOf } from './plan.js';
+import { stepNameOf } from './moves/plan.js';
 import { awaitsResync } from './volsync.js';
 
 /**

@@ -31,7 +31,7 @@ import type {
   PlacementResolveRequest,
   PlacementResolveOutcome,
 } from './contract.js';
-import type { PlacementSite, WriteTask } from './contract-activities.js';
+import type { PlacementSite, WriteTask } from './contract/activities.js';
 import {
   EpochOver,
   createPlacementContext,
@@ -42,12 +42,12 @@ import {
 } from './context.js';
 import type { PlacementEffects, PlacementContext } from './context-types.js';
 import { reconcilePlacement } from './reconcile.js';
-import { buildPlacementProgress } from './progress.js';
-import { startPlacementReporter, type PlacementReporter } from './reporter.js';
+import { buildPlacementProgress } from './status/progress.js';
+import { startPlacementReporter, type PlacementReporter } from './status/reporter.js';
 import { initialPlacementState } from './state.js';
 import type { PlacementState } from './state.js';
-import { upgradePlacementMessages, COMPARES_FIELDS } from './upgrade-messages.js';
-import { validatePlacementManualRequest } from './manual-requests.js';
+import { upgradePlacementMessages, COMPARES_FIELDS } from './legacy/upgrade-messages.js';
+import { validatePlacementManualRequest } from './requests/manual-requests.js';
 
 /** The state that one workflow run passes to the next. */
 export interface PlacementCarried {

@@ -1,13 +1,13 @@
 /** The reconcile loop of a placement (P4.2, P9, P11). */
 import { parseRecordedPlan } from '../../api/placement/recorded-plan.js';
 import { REQUEST_GATES } from '../../api/placement/steps.js';
-import { adoptPlacement, yieldToRamen } from './adopting.js';
-import type { PlacementObservation } from './contract-observation.js';
-import { evaluateRequest } from './evaluate-request.js';
-import { beginPlanInPlace } from './reverse-plan.js';
-import { runPlanSteps, isStepOnHold, hasNoPendingRequest, planPositionOf } from './run-plan.js';
-import type { ObserveTask } from './contract-activities.js';
-import { repairPlacementDrift, clustersMissingVrg } from './drift.js';
+import { adoptPlacement, yieldToRamen } from './adoption/adopting.js';
+import type { PlacementObservation } from './contract/observation.js';
+import { evaluateRequest } from './requests/evaluate-request.js';
+import { beginPlanInPlace } from './moves/reverse-plan.js';
+import { runPlanSteps, isStepOnHold, hasNoPendingRequest, planPositionOf } from './moves/run-plan.js';
+import type { ObserveTask } from './contract/activities.js';
+import { repairPlacementDrift, clustersMissingVrg } from './upkeep/drift.js';
 import {
   EpochOver,
   isOverwritten,
@@ -21,7 +21,7 @@ import {
 import type { PlacementContext } from './context-types.js';
 import { isSecondaryProven, clusterAnswerOf, otherClusterOf } from './facts.js';
 import { viewPaceFor, slowDownAt } from './pace.js';
-import { yieldToHigherFence, reconcilePaused } from './pause.js';
+import { yieldToHigherFence, reconcilePaused } from './adoption/pause.js';
 import {
   RECORDED_ANNOTATIONS,
   expectedTokensOf,
@@ -29,16 +29,16 @@ import {
   needsMaintenanceModes,
   stepNameOf,
   stepSummaryOf,
-} from './plan.js';
-import { showsLastWrite } from './checks.js';
-import { freshReadsForRequest } from './requests.js';
+} from './moves/plan.js';
+import { showsLastWrite } from './moves/checks.js';
+import { freshReadsForRequest } from './requests/requests.js';
 import { deletePlacement } from './retire.js';
 import type { PlacementState } from './state.js';
-import { recordIdleProblem } from './problems.js';
-import { pollAfter, slowPollAfter } from './waits.js';
-import { handlePlacementManualRequest } from './manual-requests.js';
-import { maintainVolSync, volSyncDueAt } from './volsync-upkeep.js';
-import { maintainPeerCopies } from './peer-copies.js';
+import { recordIdleProblem } from './upkeep/problems.js';
+import { pollAfter, slowPollAfter } from './status/waits.js';
+import { handlePlacementManualRequest } from './requests/manual-requests.js';
+import { maintainVolSync, volSyncDueAt } from './upkeep/volsync-upkeep.js';
+import { maintainPeerCopies } from './upkeep/peer-copies.js';
 
 /** Runs one reconcile. Returns true once the placement has been deleted. */
 export async function reconcilePlacement(placement: PlacementContext): Promise<boolean> {

@@ -1,6 +1,6 @@
 /** Deletes a placement (P12). Protection is removed; the workload and its decision remain. */
-import type { RemoveTask } from './contract-activities.js';
-import type { PlacementObservation, WorkFacts } from './contract-observation.js';
+import type { RemoveTask } from './contract/activities.js';
+import type { PlacementObservation, WorkFacts } from './contract/observation.js';
 import { clusterAnswerOf, otherClusterOf, describeClusterAnswer } from './facts.js';
 import {
   clearWait,
@@ -12,7 +12,7 @@ import {
   writePlacementObject,
 } from './context.js';
 import type { PlacementContext } from './context-types.js';
-import { handlePlacementManualRequest } from './manual-requests.js';
+import { handlePlacementManualRequest } from './requests/manual-requests.js';
 
 /** The steps of a deletion, in order. docs/reference/placement-steps.md is generated from this table. */
 export const DELETE_STEPS = {

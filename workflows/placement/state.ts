@@ -1,6 +1,6 @@
 /** The state that a placement carries across continue-as-new (P16). Property names are stored and must not change. */
 import type { WaitRecord } from '../../api/core/wait.js';
-import type { ReplicationId, VolSyncClaims, VrgWant } from './contract-observation.js';
+import type { ReplicationId, VolSyncClaims, VrgWant } from './contract/observation.js';
 import type {
   PlacementAction,
   PlacementCondition,

@@ -5,7 +5,7 @@ import {
   type PlacementObservation,
   type VolSyncClaims,
   type VrgWant,
-} from './contract-observation.js';
+} from './contract/observation.js';
 import {
   clusterAnswerOf,
   foundVrgOf,

@@ -8,13 +8,13 @@ import {
   workflowInfo,
 } from '@temporalio/workflow';
 import { bridgeActivities } from '../core/bridge-activities.js';
-import { clusterOfNotification, NOTIFICATION_TIMEOUT_MS } from './contract-notification.js';
+import { clusterOfNotification, NOTIFICATION_TIMEOUT_MS } from './contract/notification.js';
 import type {
   NotificationActivities,
   NotificationBridgeActivities,
   NotificationInput,
   NotificationResult,
-} from './contract-notification.js';
+} from './contract/notification.js';
 
 /** Delivers one notification (O8.6). It does not read its input, which only the activities can verify. */
 export async function drNotification(input: NotificationInput): Promise<NotificationResult> {

@@ -2,10 +2,10 @@ import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow'
 import { traitsOf } from '../../api/plan/actions/traits.js';
 import type { ActionInput } from '../../api/plan/snapshot/run.js';
 import { truncateSummary } from '../core/text.js';
-import type { SendTask } from './action-calls.js';
+import type { SendTask } from './action/calls.js';
 import type { RunBounds } from './contract.js';
-import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract-tasks.js';
-import { activityRoute, withFallback, withLastResort } from './site.js';
+import type { ActionOutcome, ActionTask, SettleCause, WorkerActivities } from './contract/tasks.js';
+import { activityRoute, withFallback, withLastResort } from './action/site.js';
 
 /**
  * Extra time that the server allows beyond an attempt's timeout, so that the attempt can end itself and return its

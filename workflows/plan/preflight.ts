@@ -7,8 +7,8 @@ import {
 import type { ActivityOptions } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
 import type { RunIdentity } from './contract.js';
-import { PREFLIGHT_MS } from './contract-preflight.js';
-import type { PreflightActivities, PreflightOutcome } from './contract-preflight.js';
+import { PREFLIGHT_MS } from './contract/preflight.js';
+import type { PreflightActivities, PreflightOutcome } from './contract/preflight.js';
 import { SERVER_GRACE_MS } from './options.js';
 
 /** A preflight has no effect to settle, so a cancel does not wait for it and a lost attempt is simply repeated. */

@@ -1,5 +1,5 @@
 import { proxyActivities, workflowInfo } from '@temporalio/workflow';
-import type { ReadinessActivities, ReadinessInput, ReadinessResult } from './contract-readiness.js';
+import type { ReadinessActivities, ReadinessInput, ReadinessResult } from './contract/readiness.js';
 import { preflightActivityOptions } from './preflight.js';
 
 /** Runs the preflight of a plan for the bridge (O5.5). It does not read its input, which only the activity can verify. */

@@ -2,9 +2,9 @@ import { bridgeActivities } from '../core/bridge-activities.js';
 import { startMirror } from '../core/mirror.js';
 import type { Mirror, MirrorSetup } from '../core/mirror.js';
 import type { RunIdentity, RunMirrorOptions } from './contract.js';
-import type { BridgeActivities } from './contract-bridge.js';
-import { buildRunEnvelope } from './contract-updates.js';
-import type { MirrorUpdate } from './contract-updates.js';
+import type { BridgeActivities } from './contract/bridge.js';
+import { buildRunEnvelope } from './contract/updates.js';
+import type { MirrorUpdate } from './contract/updates.js';
 
 /** The content of a status update from a run or one of its stages. */
 export type RunContent = Omit<MirrorUpdate, 'run' | 'from' | 'sequence'>;

@@ -11,7 +11,7 @@ import { isObject } from '../../api/core/json.js';
 import type { SteerRequest } from '../../api/plan/steering/request.js';
 import type { StartGate } from '../core/concurrency.js';
 import { PLAN_SIGNALS } from './contract.js';
-import type { VerifyRequestTask, WorkerActivities } from './contract-tasks.js';
+import type { VerifyRequestTask, WorkerActivities } from './contract/tasks.js';
 
 export const steerSignal = defineSignal<[SteerRequest]>(PLAN_SIGNALS.steer);
 

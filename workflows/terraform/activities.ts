@@ -4,8 +4,8 @@ import { taskQueues } from '../core/contract.js';
 import { truncateSummary } from '../core/text.js';
 import { iacQueues } from './contract.js';
 import type { ExecutionPlace } from './contract.js';
-import type { TfExecutingActivities, TfHostActivities, TfMainActivities } from './contract-activities.js';
-import type { TfInventoryActivities } from './contract-inventory.js';
+import type { TfExecutingActivities, TfHostActivities, TfMainActivities } from './contract/activities.js';
+import type { TfInventoryActivities } from './contract/inventory.js';
 
 /** Any workflow input, since all of them name their cluster. */
 interface ClusterInput {

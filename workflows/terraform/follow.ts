@@ -11,8 +11,8 @@ import { truncateSummary } from '../core/text.js';
 import { recordActivities } from './activities.js';
 import { TF_WORKFLOWS } from './contract.js';
 import type { TfOperationInput } from './contract.js';
-import type { OperationEndUpdate, OperationUpdate } from './contract-activities.js';
-import type { tfOperation } from './operation.js';
+import type { OperationEndUpdate, OperationUpdate } from './contract/activities.js';
+import type { tfOperation } from './operation/operation.js';
 import { fitChildId } from './child-id.js';
 
 /** How long one poll of a record waits for a change. */

@@ -1,7 +1,7 @@
 import { outboundCallActivities } from './activities.js';
 import type { TfNotifyInput } from './contract.js';
-import type { DeliveryAnswer } from './contract-activities.js';
-import { checkNotifyOrigin } from './origin.js';
+import type { DeliveryAnswer } from './contract/activities.js';
+import { checkNotifyOrigin } from './run/origin.js';
 
 /** The result of notifying one target. */
 export type NotificationDelivery = DeliveryAnswer & { name: string };

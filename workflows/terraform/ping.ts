@@ -1,6 +1,6 @@
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
-import type { PingAnswer, TfPingActivities, TfPingInput } from './contract-ping.js';
+import type { PingAnswer, TfPingActivities, TfPingInput } from './contract/ping.js';
 
 /** Pings a RunTask and returns its response (T10.1). A failure to send the ping is not a response, and is retried. */
 export function tfPing({ cluster, object }: TfPingInput): Promise<PingAnswer> {

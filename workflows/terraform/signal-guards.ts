@@ -5,7 +5,7 @@
 import { isObject } from '../../api/core/json.js';
 import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
 import type { TaskResult, WaitingReason } from './contract.js';
-import type { OperationReport } from './contract-activities.js';
+import type { OperationReport } from './contract/activities.js';
 
 const hasStringFields = (payload: unknown, ...fields: string[]): payload is Record<string, unknown> =>
   isObject(payload) && fields.every((field) => typeof payload[field] === 'string');

@@ -11,7 +11,7 @@ import { taskDigest } from '../../api/terraform/task-digest.js';
 import { SIGNALS } from '../core/contract.js';
 import { outboundCallActivities, serverActivities, taskActivities } from './activities.js';
 import { TF_SIGNALS } from './contract.js';
-import { checkTasksOrigin } from './origin.js';
+import { checkTasksOrigin } from './run/origin.js';
 import type { TaskResult, TaskStage, TfTaskStageInput, TfTimes } from './contract.js';
 
 const tasksSignal = defineSignal<[TaskResult[]]>(TF_SIGNALS.tasks);

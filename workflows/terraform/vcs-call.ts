@@ -1,6 +1,6 @@
 import { ActivityCancellationType, proxyActivities } from '@temporalio/workflow';
 import { taskQueues } from '../core/contract.js';
-import type { SealedVcsResult, TfVcsActivities, TfVcsInput } from './contract-vcs.js';
+import type { SealedVcsResult, TfVcsActivities, TfVcsInput } from './contract/vcs.js';
 
 /** Checks a branch or sets a commit status (T24). The bridge repeats a failed check, so only a status is retried for long. */
 export function tfVcsCall({ cluster, task, seal }: TfVcsInput): Promise<SealedVcsResult> {

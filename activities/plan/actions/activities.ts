@@ -6,7 +6,7 @@ import type {
   ActionOutcome,
   ActionTask,
   WorkerActivities,
-} from '../../../workflows/plan/contract-tasks.js';
+} from '../../../workflows/plan/contract/tasks.js';
 import { HANDLERS } from './index.js';
 import { captureAction, runAction, settleAction, findActionTargets } from '../attempt/attempt.js';
 import { cleanUpAction } from '../attempt/clean-up.js';

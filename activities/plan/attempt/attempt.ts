@@ -10,7 +10,7 @@ import type {
   CaptureOutcome,
   NotStarted,
   TargetsOutcome,
-} from '../../../workflows/plan/contract-tasks.js';
+} from '../../../workflows/plan/contract/tasks.js';
 import { StaleAttempt } from '../../core/abort.js';
 import { PODS_REMAIN } from './handler.js';
 import type { AbortReason } from '../../core/abort.js';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { describeKey } from '../../../kube/object.js';
-import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract-tasks.js';
+import type { CleanupOutcome, CleanupTask } from '../../../workflows/plan/contract/tasks.js';
 import { runHelper } from './attempt.js';
 import { PODS_REMAIN } from './handler.js';
 import type { Attempt, AttemptResult, Handler, Leftover } from './handler.js';

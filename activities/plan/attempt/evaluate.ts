@@ -7,7 +7,7 @@ import type { AttemptDeps } from './prepare.js';
 import { SnapshotError } from './snapshots.js';
 import type { SnapshotStore } from './snapshots.js';
 import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
-import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/contract-tasks.js';
+import type { EvaluateOutcome, EvaluateTask } from '../../../workflows/plan/contract/tasks.js';
 
 /**
  * Evaluates a stage's `when` against parameters, modes and the phases of the other stages (S4.7).

@@ -5,7 +5,7 @@ import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action, ActionOutputs } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject, ObjectKey } from '../../../kube/object.js';
-import type { ActionTask, CaptureOutcome, TargetsOutcome } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask, CaptureOutcome, TargetsOutcome } from '../../../workflows/plan/contract/tasks.js';
 import type { PermanentFailure, RetryableFailure } from '../../core/attempt-failure.js';
 import type { PreflightFinding } from '../../core/finding.js';
 import type { ObjectTask } from '../objects/object-task.js';

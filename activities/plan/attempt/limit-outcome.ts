@@ -2,7 +2,7 @@
 import { formatDuration } from '../../../api/core/duration.js';
 import { traitsOf } from '../../../api/plan/actions/traits.js';
 import { describeUnreachable, STOP_GRACE_MS, unnamedJobOf } from '../../../api/plan/outage.js';
-import type { ActionOutcome, ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionOutcome, ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { AbortReason } from '../../core/abort.js';
 import type { AttemptResult } from './handler.js';
 import type { LimitFindings } from './limits.js';

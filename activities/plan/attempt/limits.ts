@@ -14,7 +14,7 @@ import { setMaxListeners } from 'node:events';
 import { SILENCE_MS, STOP_GRACE_MS } from '../../../api/plan/outage.js';
 import type { Unreachable } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import type { SlotExemptions } from '../../core/slots.js';
 import { createContact } from './contact.js';

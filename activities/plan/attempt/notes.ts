@@ -1,7 +1,7 @@
 import { activityInfo } from '@temporalio/activity';
 import type { Client } from '@temporalio/client';
 import { PLAN_SIGNALS } from '../../../workflows/plan/contract.js';
-import type { AttemptNote } from '../../../workflows/plan/contract-tasks.js';
+import type { AttemptNote } from '../../../workflows/plan/contract/tasks.js';
 
 /** Sends progress messages from a running activity to its workflow. */
 export interface NoteSender {

@@ -2,7 +2,7 @@
 import { cutText } from '../../../api/core/text.js';
 import { describeTarget, describeUnreachable, SILENCE_MS } from '../../../api/plan/outage.js';
 import type { Unreachable } from '../../../api/plan/types.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import type { SlotExemptions } from '../../core/slots.js';
 import { NO_RESPONSE } from './contact.js';

@@ -13,7 +13,7 @@ import { resolveBody } from '../../../api/plan/snapshot/snapshot.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { undoneUid } from '../../../workflows/plan/contract.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import type { Attempt, AttemptResult, Handler, Memo } from './handler.js';
 import { clientForRun, runIdentityName } from './run-identity.js';
 import { withIdentityCheck } from '../../core/identity.js';

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { createRandomKeySealer } from '../../core/testing/random-key-sealer.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import {
   runSealPurpose,
   sealedOverride,
   sealedRun,
   verifyTaskSeals,
-} from '../../../workflows/plan/sealed.js';
+} from '../../../workflows/plan/seals/sealed.js';
 
 const sealer = createRandomKeySealer();
 const at = { stage: 0, workflow: 1, action: 0 };

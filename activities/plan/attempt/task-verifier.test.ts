@@ -1,7 +1,12 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { describe, expect, it } from 'vitest';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
-import { runSealPurpose, sealedBody, sealedRun, verifyRunSeal } from '../../../workflows/plan/sealed.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
+import {
+  runSealPurpose,
+  sealedBody,
+  sealedRun,
+  verifyRunSeal,
+} from '../../../workflows/plan/seals/sealed.js';
 import { createRandomKeySealer } from '../../core/testing/random-key-sealer.js';
 import { createTaskVerifier } from './task-verifier.js';
 import type { TaskVerifier } from './task-verifier.js';

@@ -9,10 +9,10 @@ import type { Sealer } from '../../../api/core/seal.js';
 import { extractEffectTrace } from '../../../api/plan/undo/trace.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { adoptionKey, verifyAdoption } from '../../../workflows/plan/adoption.js';
-import type { Adoption } from '../../../workflows/plan/adoption.js';
+import { adoptionKey, verifyAdoption } from '../../../workflows/plan/seals/adoption.js';
+import type { Adoption } from '../../../workflows/plan/seals/adoption.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { ActionOutcome, ActionTask, ClusterTarget } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionOutcome, ActionTask, ClusterTarget } from '../../../workflows/plan/contract/tasks.js';
 import {
   verifyTaskMatchesAction,
   verifyRunSeal,
@@ -24,8 +24,8 @@ import {
   sealedCluster,
   sealedEffect,
   sealedSteerRequest,
-} from '../../../workflows/plan/sealed.js';
-import type { TaskVerification } from '../../../workflows/plan/sealed.js';
+} from '../../../workflows/plan/seals/sealed.js';
+import type { TaskVerification } from '../../../workflows/plan/seals/sealed.js';
 import { createRetryFailure } from './series.js';
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 

@@ -2,7 +2,7 @@ import type {
   VerifyAnswerOutcome,
   VerifyAnswerTask,
   VerifyRequestTask,
-} from '../../../workflows/plan/contract-tasks.js';
+} from '../../../workflows/plan/contract/tasks.js';
 import { SealRejected, SealNotYetVerified, retryVerificationLater } from './task-verifier.js';
 import type { TaskVerifier } from './task-verifier.js';
 

@@ -4,13 +4,13 @@ import { consolePath } from '../../../api/core/console-path.js';
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { notify as notifyDescriptor } from '../../../api/plan/actions/notify.js';
 import { DR_KIND_NAMES } from '../../../api/plan/kind-names.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
-import { sealedNotification } from '../../../workflows/plan/contract-notification.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
+import { sealedNotification } from '../../../workflows/plan/contract/notification.js';
 import type {
   NotificationActivities,
   NotificationInput,
   NotificationResult,
-} from '../../../workflows/plan/contract-notification.js';
+} from '../../../workflows/plan/contract/notification.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
 import type { AttemptMonitor } from '../../core/attempt-monitor.js';
 import { steadyHeartbeats } from '../../core/heartbeats.js';

@@ -1,6 +1,6 @@
 /** Types for the state of objects before and after an action, and for its store. */
 import type { KubeObject, ManagedFields, ObjectKey } from '../../../kube/object.js';
-import type { PriorRef } from '../../../workflows/plan/contract-tasks.js';
+import type { PriorRef } from '../../../workflows/plan/contract/tasks.js';
 import type { PriorOwner } from './prior-secret.js';
 import type { Subresource } from '../../../api/plan/validate/manifest-parts.js';
 

@@ -1,6 +1,6 @@
-import type { PreflightActivities } from '../../../workflows/plan/contract-preflight.js';
-import { sealedReadinessInput, sealedReadinessResult } from '../../../workflows/plan/contract-readiness.js';
-import type { ReadinessActivities } from '../../../workflows/plan/contract-readiness.js';
+import type { PreflightActivities } from '../../../workflows/plan/contract/preflight.js';
+import { sealedReadinessInput, sealedReadinessResult } from '../../../workflows/plan/contract/readiness.js';
+import type { ReadinessActivities } from '../../../workflows/plan/contract/readiness.js';
 import { createIdentityCheck } from '../../core/identity.js';
 import { createPolicyCache } from '../attempt/policies.js';
 import { assertSealedInput } from '../attempt/sealed-input.js';

@@ -1,8 +1,8 @@
 /** Runs the preflight inside an activity, with the identity, policy and egress rules that a run would have. */
 import { CancelledFailure } from '@temporalio/activity';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import { PREFLIGHT_MS } from '../../../workflows/plan/contract-preflight.js';
-import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
+import { PREFLIGHT_MS } from '../../../workflows/plan/contract/preflight.js';
+import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import type { AbortReason } from '../../core/abort.js';
 import { startAttemptMonitor } from '../../core/attempt-monitor.js';
 import type { EgressPolicy } from '../../core/egress.js';

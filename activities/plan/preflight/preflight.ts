@@ -19,7 +19,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { withBoundedSignal } from '../../core/bounded-signal.js';
 import { HANDLERS } from '../actions/index.js';
 import { acceptedFinding, problemFinding, untriedFinding, warningFinding } from '../../core/finding.js';

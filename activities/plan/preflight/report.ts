@@ -9,7 +9,7 @@ import type { ActionFinding } from '../../../api/plan/schema/preflight.js';
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { SECRET_NAME } from '../../../api/plan/template/secret-names.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
+import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import type { StepVerdict } from '../../core/finding.js';
 import type { ActionPreflight, PreflightFinding } from './preflight.js';
 

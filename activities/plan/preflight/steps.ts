@@ -8,7 +8,7 @@ import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import { collectWhenReferences, listUntypedParameters } from '../../../api/plan/template/references.js';
 import type { Action } from '../../../api/plan/types.js';
 import { evaluateWhen } from '../../../api/plan/when/when.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 
 /** `open`: it depends on how earlier steps end. `broken`: it cannot be evaluated. */
 type Prediction = 'true' | 'false' | 'open' | 'broken';

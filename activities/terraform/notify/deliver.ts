@@ -12,7 +12,7 @@ import { buildServiceRequest, type MessagingService } from '../../core/messaging
 import { findServiceRejection } from '../../core/messaging/responses.js';
 import { listWebhookSecrets } from '../../core/messaging/webhook-url.js';
 import { postToService, type ServicePostResult } from '../post.js';
-import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
+import type { DeliveryAnswer, TfMainActivities } from '../../../workflows/terraform/contract/activities.js';
 import { readAccountSecret, type SecretAccess } from '../account-secrets.js';
 import type { TaskDeps } from '../tasks/send.js';
 import { buildEventFacts, buildWebhookBody, type EventFacts } from './event-facts.js';

@@ -1,8 +1,8 @@
 /** Activities for run tasks and notifications (T10, T11). */
 import { taskDigest } from '../../../api/terraform/task-digest.js';
 import type { TaskResult } from '../../../workflows/terraform/contract.js';
-import type { TfMainActivities } from '../../../workflows/terraform/contract-activities.js';
-import type { TfPingActivities } from '../../../workflows/terraform/contract-ping.js';
+import type { TfMainActivities } from '../../../workflows/terraform/contract/activities.js';
+import type { TfPingActivities } from '../../../workflows/terraform/contract/ping.js';
 import { deliverNotification } from '../notify/deliver.js';
 import { awaitServerResponse } from '../refusals.js';
 import { withHeartbeats } from '../watch.js';

@@ -7,7 +7,7 @@ import { createSecretRedactor } from '../../../api/core/redact.js';
 import { TERRAFORM_KIND_NAMES } from '../../../api/terraform/kind-names.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
-import type { PingAnswer } from '../../../workflows/terraform/contract-ping.js';
+import type { PingAnswer } from '../../../workflows/terraform/contract/ping.js';
 import { postToService } from '../post.js';
 import { buildTaskHeaders, readTaskSigningKey, type TaskDeps } from './send.js';
 

@@ -2,7 +2,7 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { Sealer } from '../../../api/core/seal.js';
 import { OperationRefused } from '../runner/refused.js';
-import type { TfVcsActivities, VcsResult, VcsTask } from '../../../workflows/terraform/contract-vcs.js';
+import type { TfVcsActivities, VcsResult, VcsTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';
 import { createAccountReader, type ClusterReader } from '../fetch/account.js';
 import { NotFetched } from '../fetch/not-fetched.js';

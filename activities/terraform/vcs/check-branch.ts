@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compileGlobs } from '../../../api/terraform/glob.js';
 import { OperationRefused } from '../runner/refused.js';
-import type { BranchCheck, BranchCheckTask } from '../../../workflows/terraform/contract-vcs.js';
+import type { BranchCheck, BranchCheckTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { AccountReader } from '../fetch/account.js';
 import type { GitOptions } from '../fetch/git-command.js';
 import { readGitCredentials } from '../fetch/git-credentials.js';

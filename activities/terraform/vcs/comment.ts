@@ -4,7 +4,7 @@ import { parseJson } from '../../../api/core/json.js';
 import { cutText } from '../../../api/core/text.js';
 import type { PlanExcerpt } from '../../../api/terraform/review.js';
 import { OperationRefused } from '../runner/refused.js';
-import type { CommitStatusTask } from '../../../workflows/terraform/contract-vcs.js';
+import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { HostAnswer, HostApi } from './host-api.js';
 
 /** GitHub accepts 65,536 characters in all. */

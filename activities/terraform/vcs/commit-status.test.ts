@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { untraced } from '../../../api/core/trace-context.js';
 import { parseGitUrl } from '../../../api/terraform/git-url.js';
-import type { CommitStatusTask } from '../../../workflows/terraform/contract-vcs.js';
+import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import { createEgressPolicy } from '../../core/egress.js';
 import { sendCommitStatus } from './commit-status.js';
 import { buildApiUrls } from './host-api.js';

@@ -3,7 +3,7 @@ import {
   STATUS_KEPT,
   type CommitStatusTask,
   type VcsResult,
-} from '../../../workflows/terraform/contract-vcs.js';
+} from '../../../workflows/terraform/contract/vcs.js';
 import { refusedAnswer } from '../refusals.js';
 import { buildConsoleLinks } from '../run-facts.js';
 import type { TaskServer } from '../tasks/task-server.js';

@@ -2,7 +2,7 @@
 import { createSecretRedactor } from '../../../api/core/redact.js';
 import { parseGitUrl, repositoryPath, webOrigin, type GitUrl } from '../../../api/terraform/git-url.js';
 import { OperationRefused } from '../runner/refused.js';
-import type { CommitStatusTask } from '../../../workflows/terraform/contract-vcs.js';
+import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';
 import type { AccountReader } from '../fetch/account.js';
 import { postToService, type ServicePostResult } from '../post.js';

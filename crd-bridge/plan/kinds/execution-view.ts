@@ -5,7 +5,7 @@ import { ANNOTATIONS, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import { runWorkflowId } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import { sealedAnswer } from '../../../workflows/plan/sealed.js';
+import { sealedAnswer } from '../../../workflows/plan/seals/sealed.js';
 import type { RunState, RunView } from '../../core/kind.js';
 import { holdsPlanLock } from '../lock/plan-state.js';
 import { isUndecidedProposal } from '../proposals/status.js';

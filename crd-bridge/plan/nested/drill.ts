@@ -3,7 +3,7 @@ import { isRollbackHook } from '../../../api/plan/order/hooks.js';
 import type { Nesting } from '../../../api/plan/order/nesting.js';
 import { findPlaceholders } from '../../../api/plan/template/placeholders.js';
 import type { Action, DRPlanExecutionSpec } from '../../../api/plan/types.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { findPlan } from '../start/find-plan.js';
 import type { DrDeps } from '../types.js';
 

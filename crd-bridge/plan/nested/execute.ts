@@ -7,7 +7,7 @@ import type { RenderScope } from '../../../api/plan/template/render.js';
 import type { Action, DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { checkName } from '../../../api/plan/validate/names.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedRef, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { isNestedExecutionOf, executionNameTaken, buildNesting, readStopOptions } from './objects.js';
 import type { NestedObjects, StopOptions } from './objects.js';
 import { nestedExecuteOutcome, nestedFailedState, nestedWaitingState } from './outcome.js';

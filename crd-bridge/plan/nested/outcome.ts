@@ -3,7 +3,7 @@ import { hasEffects } from '../../../api/plan/undo/effects.js';
 import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';

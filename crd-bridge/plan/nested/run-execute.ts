@@ -7,7 +7,7 @@ import { checkName } from '../../../api/plan/validate/names.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { NestedRun, NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedRun, NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import {
   terraformFailedState,
   terraformRunNameTaken,

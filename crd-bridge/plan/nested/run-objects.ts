@@ -9,7 +9,7 @@ import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/sche
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import { isRunForEffect } from '../../terraform/action-runs.js';
 import type { ActionOrigin } from '../../terraform/action-runs.js';
 import type { CachedExecution } from '../types.js';

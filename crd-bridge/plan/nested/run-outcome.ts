@@ -7,7 +7,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { RUN_STAGES } from '../../../api/terraform/schema/run.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { parseJson } from '../../../api/core/json.js';
-import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/conditions.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;

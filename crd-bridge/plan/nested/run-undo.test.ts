@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js';
 import { pollTerraformActionUndo } from './run-undo.js';
-import type { NestedRun, NestedTask } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedRun, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import type { Action } from '../../../api/plan/types.js';
 import type { NestedRunObjects, NestedRunRequest } from './run-objects.js';
 

@@ -3,7 +3,7 @@ import type { Action } from '../../../api/plan/types.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import { undoneUid } from '../../../workflows/plan/contract.js';
-import type { NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { followTerraformRun, handleDeletedTerraformRun } from './run-execute.js';
 import {
   failedTerraformRunEffect,

@@ -3,7 +3,7 @@ import { idempotencyKey, nestedExecutionName } from '../../../api/plan/naming.js
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { undoneUid } from '../../../workflows/plan/contract.js';
-import type { NestedState, NestedTask } from '../../../workflows/plan/contract-bridge.js';
+import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
 import { findCondition } from '../../core/conditions.js';
 import type { CachedExecution } from '../types.js';
 import { isNestedExecutionOf, executionNameTaken, readStopOptions } from './objects.js';

@@ -2,8 +2,8 @@ import { backoffMs } from '../../../api/core/backoff.js';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { Workflows } from '../../../temporal/workflows.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
-import { NOTIFICATION_WORKFLOW_TYPE } from '../../../workflows/plan/contract-notification.js';
-import type { NotificationInput } from '../../../workflows/plan/contract-notification.js';
+import { NOTIFICATION_WORKFLOW_TYPE } from '../../../workflows/plan/contract/notification.js';
+import type { NotificationInput } from '../../../workflows/plan/contract/notification.js';
 import type { DrDeps } from '../types.js';
 import { recordUndelivered } from './undelivered.js';
 

@@ -6,8 +6,8 @@ import {
   NOTIFICATION_TIMEOUT_MS,
   notificationWorkflowId,
   sealedNotification,
-} from '../../../workflows/plan/contract-notification.js';
-import type { NotificationInput } from '../../../workflows/plan/contract-notification.js';
+} from '../../../workflows/plan/contract/notification.js';
+import type { NotificationInput } from '../../../workflows/plan/contract/notification.js';
 import { isFencedDrill } from '../drill/result.js';
 import type { DrDeps } from '../types.js';
 import type { Occurrence } from './occurrences.js';

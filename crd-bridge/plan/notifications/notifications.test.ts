@@ -3,7 +3,7 @@ import { NOTIFICATION_EVENTS } from '../../../api/plan/schema/notifications.js';
 import type { PlanNotification } from '../../../api/plan/schema/notifications.js';
 import type { ActionStatus, DRPlanExecutionSpec, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import { checkNotifications } from '../../../api/plan/validate/notifications.js';
-import type { NotificationInput } from '../../../workflows/plan/contract-notification.js';
+import type { NotificationInput } from '../../../workflows/plan/contract/notification.js';
 import { refOf } from '../../core/object-ref.js';
 import { createInMemoryReplica } from '../testing/replicas.js';
 import { createPlanTestWorld, seedPlanAndExecution } from '../testing/world.js';

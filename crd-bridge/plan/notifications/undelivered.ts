@@ -1,11 +1,11 @@
 import { activityInfo } from '@temporalio/activity';
 import { API_VERSION } from '../../../api/core/group.js';
 import { printable } from '../../../api/core/text.js';
-import { sealedNotification } from '../../../workflows/plan/contract-notification.js';
+import { sealedNotification } from '../../../workflows/plan/contract/notification.js';
 import type {
   NotificationBridgeActivities,
   NotificationInput,
-} from '../../../workflows/plan/contract-notification.js';
+} from '../../../workflows/plan/contract/notification.js';
 import type { EventRecorder } from '../../core/events.js';
 import type { DrDeps } from '../types.js';
 

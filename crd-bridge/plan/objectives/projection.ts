@@ -3,7 +3,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import { measureObjectives } from '../../../api/plan/objectives/measure.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import { applyFinish } from '../status/projection.js';

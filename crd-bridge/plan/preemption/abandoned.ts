@@ -9,7 +9,7 @@ import type {
   Preemption,
 } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
-import type { MirrorUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 import type { DrDeps } from '../types.js';
 
 /** These write nothing themselves. A nested execution names its own actions. */

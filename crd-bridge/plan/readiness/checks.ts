@@ -6,7 +6,7 @@ import { isWithinTarget } from '../../../api/plan/objectives/measured.js';
 import type { DrillRecord } from '../../../api/plan/schema/plan.js';
 import type { ReadinessCheck, StepCounts } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import type { PreflightOutcome } from '../../../workflows/plan/contract-preflight.js';
+import type { PreflightOutcome } from '../../../workflows/plan/contract/preflight.js';
 import { describeReplicationLag } from '../objectives/projection.js';
 import type { NestedReadiness } from './nested.js';
 import type { RpoStatus } from '../objectives/replication-lag.js';

@@ -12,8 +12,8 @@ import {
   READINESS_WORKFLOW_TYPE,
   sealedReadinessInput,
   sealedReadinessResult,
-} from '../../../workflows/plan/contract-readiness.js';
-import type { ReadinessResult } from '../../../workflows/plan/contract-readiness.js';
+} from '../../../workflows/plan/contract/readiness.js';
+import type { ReadinessResult } from '../../../workflows/plan/contract/readiness.js';
 import { findCondition } from '../../core/conditions.js';
 import { readReplicationLag } from '../objectives/replication-lag.js';
 import type { RpoStatus } from '../objectives/replication-lag.js';

@@ -1,5 +1,5 @@
 /** Keeps a plan's `status.readiness` and `RecoveryReady` up to date (O5.3 to O5.7). */
-import { READINESS_TIMEOUT_MS } from '../../../workflows/plan/contract-readiness.js';
+import { READINESS_TIMEOUT_MS } from '../../../workflows/plan/contract/readiness.js';
 import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { ReadinessStatus } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan } from '../../../api/plan/types.js';

@@ -5,15 +5,15 @@ import type { ActionBody } from '../../../api/plan/snapshot/run.js';
 import type { RunRef } from '../../../temporal/origin.js';
 import { SETTLEMENT_SUFFIX, settlementWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { ActionTask } from '../../../workflows/plan/contract-tasks.js';
+import type { ActionTask } from '../../../workflows/plan/contract/tasks.js';
 import {
   verifyTaskMatchesAction,
   verifyRunSeal,
   verifyTaskSeals,
   describeSealFailure,
   withEffectiveMode,
-} from '../../../workflows/plan/sealed.js';
-import type { SealRefusal, TaskVerification } from '../../../workflows/plan/sealed.js';
+} from '../../../workflows/plan/seals/sealed.js';
+import type { SealRefusal, TaskVerification } from '../../../workflows/plan/seals/sealed.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 
 /** Returns the calling workflow as reported by Temporal, or undefined if there is none. */

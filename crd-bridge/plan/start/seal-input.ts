@@ -4,14 +4,14 @@ import type { Sealer } from '../../../api/core/seal.js';
 import { resolveStepViews } from '../../../api/plan/undo/shared-views.js';
 import { buildClusterUndoRecord } from '../../../api/plan/undo/trace.js';
 import type { RunIdentity, RunInput } from '../../../workflows/plan/contract.js';
-import { digestText } from '../../../workflows/plan/run-digest.js';
+import { digestText } from '../../../workflows/plan/seals/run-digest.js';
 import {
   runSealPurpose,
   sealedBody,
   sealedOverride,
   sealedRun,
   sealedStep,
-} from '../../../workflows/plan/sealed.js';
+} from '../../../workflows/plan/seals/sealed.js';
 
 /**
  * Adds the bridge's seals to a run's input (docs/operate/security.md#seals): one for the run's identity and its whole

@@ -3,7 +3,7 @@ import { parseCancelAnnotation } from '../../../api/core/cancel.js';
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { RunDescription } from '../../../temporal/runs.js';
 import type { RunProgress } from '../../../workflows/plan/contract.js';
-import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { findCancelRequester } from '../steering/cancel.js';
 import { executionLogFields } from '../log-fields.js';
 import { executionIdentityOf, formatTemporalIdentity } from '../start/identity.js';

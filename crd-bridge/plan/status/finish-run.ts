@@ -1,7 +1,7 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { recordEndOnPlan, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionEnd, ExecutionIdentity } from '../lock/plan-state.js';
 import { planRunLogFields } from '../log-fields.js';

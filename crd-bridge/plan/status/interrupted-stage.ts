@@ -2,8 +2,8 @@
 import { isTerminalItem } from '../../../api/core/phase.js';
 import { closeStage } from '../../../api/plan/progress.js';
 import type { ActionStatus, StageStatus } from '../../../api/plan/types.js';
-import type { ActionOutcome } from '../../../workflows/plan/contract-tasks.js';
-import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { ActionOutcome } from '../../../workflows/plan/contract/tasks.js';
+import type { SettledAction, StageUpdate } from '../../../workflows/plan/contract/updates.js';
 
 /**
  * Closes the details that an externally ended stage last reported. An action that started but was not reported may

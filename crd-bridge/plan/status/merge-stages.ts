@@ -1,7 +1,7 @@
 /** Merges the stages of an update into those of a status. Pure. */
 import { isTerminalItem } from '../../../api/core/phase.js';
 import type { StageStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
-import type { MirrorUpdate, StageUpdate, WorkflowChange } from '../../../workflows/plan/contract-updates.js';
+import type { MirrorUpdate, StageUpdate, WorkflowChange } from '../../../workflows/plan/contract/updates.js';
 import { closeInterruptedStage } from './interrupted-stage.js';
 
 /** @returns undefined when no stage changes */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { buildRunEnvelope } from '../../../workflows/plan/contract-updates.js';
-import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract-updates.js';
+import { buildRunEnvelope } from '../../../workflows/plan/contract/updates.js';
+import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { createPlanMirrorHandler, unwrapFinishUpdate, unwrapMirrorUpdate } from './mirror-handler.js';
 

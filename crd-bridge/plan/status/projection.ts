@@ -9,7 +9,7 @@ import { listWaitingWorkflows } from '../../../api/plan/steering/targets.js';
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 import { findCondition, setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import { closeProposal } from '../proposals/status.js';

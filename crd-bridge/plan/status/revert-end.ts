@@ -1,7 +1,7 @@
 /** The status changes that a finished revert makes to itself and to its target. */
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { FinishUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
 import { setCondition } from '../../core/conditions.js';
 import type { ConditionUpdate } from '../../core/conditions.js';
 import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';

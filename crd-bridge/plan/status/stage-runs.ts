@@ -5,7 +5,7 @@ import { listUndonePositions } from '../../../api/plan/undo/undo.js';
 import type { RunDescription, Runs } from '../../../temporal/runs.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { PlanOperation } from '../../../workflows/plan/contract.js';
-import type { StageUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { StageUpdate } from '../../../workflows/plan/contract/updates.js';
 
 /** The state of the stages of a closed run. */
 export interface StageRuns {

@@ -1,5 +1,5 @@
 import { ApplicationFailure } from '@temporalio/common';
-import type { BridgeActivities } from '../../../workflows/plan/contract-bridge.js';
+import type { BridgeActivities } from '../../../workflows/plan/contract/bridge.js';
 import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { DrDeps } from '../types.js';
 

@@ -2,7 +2,7 @@
 import { describeTarget } from '../../../api/plan/outage.js';
 import { MAX_UNREACHABLE } from '../../../api/plan/schema/outage.js';
 import type { DRPlanExecutionStatus, Unreachable } from '../../../api/plan/types.js';
-import type { MirrorUpdate } from '../../../workflows/plan/contract-updates.js';
+import type { MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
 
 const listAwaited = ({ stageStatuses = [] }: DRPlanExecutionStatus): Unreachable[] =>
   stageStatuses.flatMap(({ phase, workflowExecutions = [] }) =>

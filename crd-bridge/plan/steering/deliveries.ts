@@ -6,7 +6,7 @@ import { parsePosition, STEER_VERBS, steerAnnotation } from '../../../api/plan/s
 import type { SteerArguments, SteerRequest } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution, ParamOverride } from '../../../api/plan/types.js';
 import type { SignalResult } from '../../../temporal/calls.js';
-import { sealedOverride, sealedSteerRequest } from '../../../workflows/plan/sealed.js';
+import { sealedOverride, sealedSteerRequest } from '../../../workflows/plan/seals/sealed.js';
 import type { Delivery } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import { readRequests, withUnverifiedRequest } from '../../core/requests.js';

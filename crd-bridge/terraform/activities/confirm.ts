@@ -9,7 +9,7 @@ import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { TaskStageName } from '../../../api/terraform/run-task.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
-import type { ConfirmedRequest, RequestContext } from '../../../workflows/terraform/contract-bridge.js';
+import type { ConfirmedRequest, RequestContext } from '../../../workflows/terraform/contract/bridge.js';
 import type { RequestRecord } from '../../core/requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import { getLiveTfRun } from '../start/find-workspace.js';

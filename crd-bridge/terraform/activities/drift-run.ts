@@ -2,7 +2,7 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { SlotView } from '../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import type { CreatedRun } from '../../../workflows/terraform/contract-bridge.js';
+import type { CreatedRun } from '../../../workflows/terraform/contract/bridge.js';
 import { refOf } from '../../core/object-ref.js';
 import { listUnfinishedRuns } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';

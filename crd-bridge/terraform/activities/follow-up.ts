@@ -5,7 +5,7 @@ import type { OperationRecord } from '../../../api/terraform/operation.js';
 import type { PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
 import { evaluateApplyResult } from '../../../api/terraform/verdict.js';
 import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
-import type { CreatedRun, CreateRun } from '../../../workflows/terraform/contract-bridge.js';
+import type { CreatedRun, CreateRun } from '../../../workflows/terraform/contract/bridge.js';
 import type { IacAuthorizer } from '../review/authority.js';
 import { getLiveWorkspace } from '../start/find-workspace.js';
 import { readVerifiedRequester } from '../start/requester.js';

@@ -1,6 +1,6 @@
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import { pinnedName } from '../../../api/terraform/run-task.js';
-import type { PinSummary } from '../../../workflows/terraform/contract-bridge.js';
+import type { PinSummary } from '../../../workflows/terraform/contract/bridge.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { durationMsOrDefault } from '../kinds/workspace.js';
 

@@ -12,7 +12,7 @@ import type { EntityMessage } from '../../../workflows/core/contract-entity.js';
 import type {
   TfWorkspaceBridgeActivities,
   ObservedWorkspace,
-} from '../../../workflows/terraform/contract-bridge.js';
+} from '../../../workflows/terraform/contract/bridge.js';
 import { runWorkflowId } from '../../../workflows/terraform/contract.js';
 import type {
   ClosedRun,

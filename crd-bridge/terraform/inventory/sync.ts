@@ -10,7 +10,7 @@ import {
   INVENTORY_WORKFLOW,
   inventoryWorkflowId,
   type TfInventoryInput,
-} from '../../../workflows/terraform/contract-inventory.js';
+} from '../../../workflows/terraform/contract/inventory.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
 import type { WorkspaceSyncer } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';

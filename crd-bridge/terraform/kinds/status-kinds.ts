@@ -12,8 +12,8 @@ import type { KindReview, Controller, WatchHandler } from '../../core/controller
 import type { Services } from '../../core/services.js';
 import { createStatusController } from '../../core/status-controller.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
-import { PING_WORKFLOW, pingWorkflowId } from '../../../workflows/terraform/contract-ping.js';
-import type { PingAnswer, TfPingInput } from '../../../workflows/terraform/contract-ping.js';
+import { PING_WORKFLOW, pingWorkflowId } from '../../../workflows/terraform/contract/ping.js';
+import type { PingAnswer, TfPingInput } from '../../../workflows/terraform/contract/ping.js';
 import { findWorkspace } from '../start/find-workspace.js';
 import { formatCycleMessage, findTriggerCycles } from '../triggers/cycles.js';
 import { NO_SERVER } from '../types.js';

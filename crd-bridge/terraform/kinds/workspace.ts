@@ -17,7 +17,7 @@ import {
   workspaceIdPrefix,
 } from '../../../workflows/terraform/contract.js';
 import type { WorkspaceDesired } from '../../../workflows/terraform/contract.js';
-import type { TfWorkspaceUpdate } from '../../../workflows/terraform/contract-updates.js';
+import type { TfWorkspaceUpdate } from '../../../workflows/terraform/contract/updates.js';
 import type { EntityProjection } from '../../core/entity-mirror.js';
 import type { EntityKind } from '../../core/entity.js';
 import { refOf } from '../../core/object-ref.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 import { mergeTfRunStatus, shrinkTfRunStatus } from './merge-run.js';
 
 const at = { now: '2026-11-01T00:00:00Z', generation: 1 };

@@ -8,7 +8,7 @@ import {
   RUN_STAGES,
 } from '../../../api/terraform/schema/run.js';
 import { describeTfWaits } from '../../../api/terraform/waits.js';
-import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 import { setCondition } from '../../core/conditions.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import { toStoredWait } from './waits.js';

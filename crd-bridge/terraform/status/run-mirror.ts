@@ -6,7 +6,7 @@ import { activityInfo } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { isObject } from '../../../api/core/json.js';
 import type { MirrorEnvelope, ObjectRef } from '../../../workflows/core/contract.js';
-import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 import { createWriteBatcher } from '../../core/batches.js';
 import type { MirrorHandler } from '../../core/mirror-endpoint.js';
 import type { CachedRun, IacDeps } from '../types.js';

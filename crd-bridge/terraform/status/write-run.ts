@@ -2,7 +2,7 @@
  * Run status that the bridge writes itself: wait reasons, and the final status of a run whose workflow cannot write it.
  */
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { TfRunUpdate } from '../../../workflows/terraform/contract-updates.js';
+import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 import { refOf } from '../../core/object-ref.js';
 import type { ObjectRef } from '../../core/object-ref.js';
 import type { CachedRun, IacDeps } from '../types.js';

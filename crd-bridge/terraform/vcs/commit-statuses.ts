@@ -7,7 +7,7 @@ import { formatPlanCounts } from '../../../api/terraform/plan-facts.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { CommitStatusRecord, Revision } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import { STATUS_KEPT, type CommitStatusTask } from '../../../workflows/terraform/contract-vcs.js';
+import { STATUS_KEPT, type CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import { refOf } from '../../core/object-ref.js';
 import { getLiveTfRun } from '../start/find-workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';

@@ -3,8 +3,8 @@ import { isObject } from '../../../api/core/json.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
 import { shortenWorkflowId } from '../../../workflows/core/contract-ids.js';
-import { VCS_WORKFLOW } from '../../../workflows/terraform/contract-vcs.js';
-import type { TfVcsInput, VcsResult, VcsTask } from '../../../workflows/terraform/contract-vcs.js';
+import { VCS_WORKFLOW } from '../../../workflows/terraform/contract/vcs.js';
+import type { TfVcsInput, VcsResult, VcsTask } from '../../../workflows/terraform/contract/vcs.js';
 import { resolveWorkspaceAccount } from '../kinds/account.js';
 import type { IacDeps } from '../types.js';
 

@@ -12,7 +12,7 @@ import type { TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { VcsDelivery } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import { normalizeWorkdir } from '../../../api/terraform/workdir.js';
-import type { BranchCheck, BranchCheckTask, VcsResult } from '../../../workflows/terraform/contract-vcs.js';
+import type { BranchCheck, BranchCheckTask, VcsResult } from '../../../workflows/terraform/contract/vcs.js';
 import { refOf } from '../../core/object-ref.js';
 import {
   appendNameSuffix,

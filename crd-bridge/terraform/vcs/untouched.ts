@@ -1,7 +1,7 @@
 /** Gives a passing status to the pull requests that start no run, so that the status can be a required check (T24.14). */
 import type { Revision } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import type { BranchCheck } from '../../../workflows/terraform/contract-vcs.js';
+import type { BranchCheck } from '../../../workflows/terraform/contract/vcs.js';
 import { refOf } from '../../core/object-ref.js';
 import type { IacDeps } from '../types.js';
 import { isSameDelivery, readBranchStatus } from './branch-status.js';

@@ -6,7 +6,7 @@ import { findRamenCondition, isDrpcIdle } from '../../../api/placement/control.j
 import { recordedPlanOf } from '../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl } from '../../../api/placement/types.js';
 import { PLACEMENT_PROGRESS_QUERY, type PlacementProgress } from '../../../workflows/placement/contract.js';
-import { PLACEMENT_STEPS } from '../../../workflows/placement/steps.js';
+import { PLACEMENT_STEPS } from '../../../workflows/placement/moves/steps.js';
 import { TestApplication } from '../../placement/support/application.js';
 import type { PlacementTestEnv } from '../../placement/support/environment.js';
 import { createRandom } from '../random.js';

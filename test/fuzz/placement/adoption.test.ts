@@ -1,6 +1,6 @@
 /** Loses the workflow or the hub before each effect of each action (P13). */
 import { describe, expect, it } from 'vitest';
-import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/plan.js';
+import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/moves/plan.js';
 import { WorkflowLostError, type PlacementDriver } from './driver.js';
 import {
   driverAfter,

@@ -5,12 +5,12 @@ import type {
   PlacementUpdate,
   PlacementResolveRequest,
 } from '../../../workflows/placement/contract.js';
-import type { ObserveTask } from '../../../workflows/placement/contract-activities.js';
+import type { ObserveTask } from '../../../workflows/placement/contract/activities.js';
 import { EpochOver, createPlacementContext } from '../../../workflows/placement/context.js';
 import type { PlacementEffects, PlacementContext } from '../../../workflows/placement/context-types.js';
 import { reconcilePlacement } from '../../../workflows/placement/reconcile.js';
 import { initialPlacementState } from '../../../workflows/placement/state.js';
-import { stepNameOf } from '../../../workflows/placement/plan.js';
+import { stepNameOf } from '../../../workflows/placement/moves/plan.js';
 import { queryModelStore, observe, recordAnnotations, tick, writeHub } from './world.js';
 import type { ModelClusterName, PlacementWorld } from './world.js';
 

@@ -1,7 +1,7 @@
 /** Edits the spec while a plan runs (P9): every kind of edit before and after each step, and random edits. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { appendStatusUpdate } from '../../../workflows/placement/backlog.js';
+import { appendStatusUpdate } from '../../../workflows/placement/status/backlog.js';
 import { WorkflowLostError, type PlacementDriver } from './driver.js';
 import {
   driverAfter,

@@ -2,7 +2,7 @@
  * VolSync in the in-memory model: claims that the application has beside its replicated volume. It loses data where
  * Ramen's operator would (docs/dev/contracts/placement/4-volsync.md).
  */
-import type { VolSyncFacts } from '../../../workflows/placement/contract-observation.js';
+import type { VolSyncFacts } from '../../../workflows/placement/contract/observation.js';
 import type { ModelClusterName, PlacementWorld } from './world.js';
 
 interface Site {

@@ -11,8 +11,8 @@ import type {
   VolSyncFacts,
   VrgFacts,
   VrgWant,
-} from '../../../workflows/placement/contract-observation.js';
-import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/plan.js';
+} from '../../../workflows/placement/contract/observation.js';
+import { RECORDED_ANNOTATIONS } from '../../../workflows/placement/moves/plan.js';
 import { parseRecordedPlan } from '../../../api/placement/recorded-plan.js';
 import type { PlacementDesired, RecordedPlan, WriteToken } from '../../../workflows/placement/contract.js';
 import type {
@@ -20,7 +20,7 @@ import type {
   ObserveTask,
   StoreAnswer,
   WriteResult,
-} from '../../../workflows/placement/contract-activities.js';
+} from '../../../workflows/placement/contract/activities.js';
 import {
   findUnlistedClaims,
   reconcileVolSync,

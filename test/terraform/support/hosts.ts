@@ -13,7 +13,7 @@ import { createLog } from '../../../runtime/log.js';
 import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import { listSessionProcesses } from '../../../activities/terraform/runner/process-session.js';
-import type { OperationUpdate, StartAnswer } from '../../../workflows/terraform/contract-activities.js';
+import type { OperationUpdate, StartAnswer } from '../../../workflows/terraform/contract/activities.js';
 import { folderPaths } from '../../../activities/terraform/runner/folder.js';
 import { startTestStateServer, type TestStateServer } from './state-server.js';
 import { signalIfAlive } from './runner-env.js';

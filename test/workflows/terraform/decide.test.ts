@@ -1,6 +1,6 @@
 /** Decisions by users and run tasks about a Terraform run: approvals, gates and overrides. */
 import { afterAll, beforeAll, describe, it } from 'vitest';
-import type { ConfirmedRequest } from '../../../workflows/terraform/contract-bridge.js';
+import type { ConfirmedRequest } from '../../../workflows/terraform/contract/bridge.js';
 import {
   pinnedTask,
   planned,

@@ -10,7 +10,7 @@ import { childSubscriptionName, labelValue } from '../../../../api/plan/naming.j
 import { renderString } from '../../../../api/plan/template/render.js';
 import type { SubscriptionAction } from '../../../../api/plan/types.js';
 import { watchObjectsUntil } from '../../objects/observe.js';
-import type { ClusterTarget, TargetsOutcome } from '../../../../workflows/plan/contract-tasks.js';
+import type { ClusterTarget, TargetsOutcome } from '../../../../workflows/plan/contract/tasks.js';
 import {
   APPS,
   bindingOf,

@@ -2,7 +2,7 @@ import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { ActionOutputs } from '../../../../api/plan/types.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey } from '../../../../kube/object.js';
-import type { CaptureOutcome } from '../../../../workflows/plan/contract-tasks.js';
+import type { CaptureOutcome } from '../../../../workflows/plan/contract/tasks.js';
 import type { Attempt, AttemptResult } from '../../attempt/handler.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import { isSameKey, keyFromReference, withoutServerFields } from '../../objects/objects.js';

@@ -4,7 +4,7 @@ import { formatDuration } from '../../../../api/core/duration.js';
 import { CHECK_READINESS_ANNOTATION, findRecoveryReady } from '../../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../../api/plan/types.js';
 import { isForbidden } from '../../../../kube/error.js';
-import { READINESS_TIMEOUT_MS } from '../../../../workflows/plan/contract-readiness.js';
+import { READINESS_TIMEOUT_MS } from '../../../../workflows/plan/contract/readiness.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';
 import type { CommandContext } from '../../core/context.js';

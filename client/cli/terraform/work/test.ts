@@ -5,7 +5,7 @@ import {
   pingWorkflowId,
   type PingAnswer,
   type TfPingInput,
-} from '../../../../workflows/terraform/contract-ping.js';
+} from '../../../../workflows/terraform/contract/ping.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { nameSuffix } from '../../../shared/name-suffix.js';

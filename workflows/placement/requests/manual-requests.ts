@@ -1,0 +1,156 @@
+/** Handles manual requests to a placement: retry, skip and abandon (P11.3, P12.3). */
+import { outlineOf, REQUEST_GATES } from '../../../api/placement/steps.js';
+import type { PlacementResolveRequest } from '../contract.js';
+import { clearWait, recordPlacementAnnotations, queuePlacementEvent } from '../context.js';
+import type { PlacementContext } from '../context-types.js';
+import type { PlacementState } from '../state.js';
+import { RECORDED_ANNOTATIONS, stepNameOf } from '../moves/plan.js';
+import { archivePlan } from '../moves/planning.js';
+import { clusterForRole } from '../moves/checks.js';
+import { placementStepOf } from '../moves/steps.js';
+import { isOverrulable } from '../status/wait-records.js';
+
+const MAX_REQUEST_IDS = 50;
+const MAX_AGE_MS = 3_600_000;
+
+/** Executes a manual request, or emits an Event that explains why it was rejected. */
+export async function handlePlacementManualRequest(
+  placement: PlacementContext,
+  request: PlacementResolveRequest,
+): Promise<void> {
+  const { state, effects } = placement;
+  // Guard against replays: any user who can read the history can send the request again.
+  if (state.heard?.includes(request.id) === true) return;
+  state.heard = [...(state.heard ?? []), request.id].slice(-MAX_REQUEST_IDS);
+  const refusal =
+    effects.now() - Date.parse(request.at) > MAX_AGE_MS
+      ? `${describeRequest(request)} was requested at ${request.at}, more than an hour ago; request it again`
+      : (validatePlacementManualRequest(state, request, effects.retiring() !== undefined) ??
+        (await storeRefusal(placement, request)));
+  const who = request.requestedBy ?? 'unknown user';
+  if (refusal !== undefined) {
+    queuePlacementEvent(placement, 'Warning', 'DRPCResolveRefused', `${who}: ${refusal}`);
+    return;
+  }
+  queuePlacementEvent(placement, 'Normal', 'DRPCResolved', `${who}: ${describeRequest(request)}`);
+  if (request.verb === 'abandon') await abandon(placement, request.what);
+  else retryOrSkip(placement, request);
+}
+
+const describeRequest = (request: PlacementResolveRequest): string =>
+  request.verb === 'abandon'
+    ? `abandon ${request.what}`
+    : `${request.verb} ${request.step} of plan ${request.plan}`;
+
+/** Returns why the request cannot be executed now, or undefined if it can. */
+export function validatePlacementManualRequest(
+  state: PlacementState,
+  request: PlacementResolveRequest,
+  isDeleting: boolean,
+): string | undefined {
+  const { running, paused, clusters } = state;
+  const name = running === undefined ? undefined : stepNameOf(running);
+  if (request.verb === 'abandon') {
+    if (request.what === 'plan') {
+      if (!isDeleting) return 'a plan can be abandoned only while its DRPlacementControl is being deleted';
+      return running === undefined ? 'no plan is running' : undefined;
+    }
+    if (clusters?.includes(request.what) !== true)
+      return `"${request.what}" is not one of the placement's clusters: ${clusters?.join(', ') ?? 'none known'}`;
+    return isDeleting || isCleaningUp(state, request.what)
+      ? undefined
+      : `${request.what} can be abandoned only during its cleanup or while the placement is being deleted`;
+  }
+  const { verb, plan, step } = request;
+  if (step === 'pause') {
+    if (paused === undefined || plan !== state.plan) return `plan ${plan} is not paused`;
+    return verb === 'skip' ? 'a pause cannot be skipped: use retry' : undefined;
+  }
+  if (verb === 'skip' && isSkipAdvised(state, plan, step)) return undefined;
+  if (running === undefined || name === undefined || running.record.plan !== plan || name !== step)
+    return `plan ${plan} is not at step ${step}; ${running === undefined ? 'no plan is running' : `plan ${running.record.plan} is at ${name ?? 'its end'}`}`;
+  if (verb === 'skip' && outlineOf(name).runsFinalSync && running.record.volSync === true)
+    return 'R4 cannot be skipped, because only the final sync sends the last writes to VolSync claims; to accept their loss, request a Failover';
+  return verb === 'retry' || placementStepOf(name).skippable === true
+    ? undefined
+    : `${step} cannot be skipped`;
+}
+
+/** Whether the step waits for a reason that the user may overrule, although it cannot be skipped otherwise. */
+function isSkipAdvised(state: PlacementState, plan: number, step: string): boolean {
+  const { stuck, volSync, observed, handled } = state;
+  if (step === REQUEST_GATES.failover)
+    return plan === state.plan && volSync?.held?.generation === observed && observed > handled;
+  return isOverrulable(stuck?.reason) && stuck?.step === step && stuck.plan === plan;
+}
+
+/** D2 may be skipped only if the S3 stores hold no data for the application. */
+async function storeRefusal(
+  { effects }: PlacementContext,
+  request: PlacementResolveRequest,
+): Promise<string | undefined> {
+  if (request.verb !== 'skip' || request.step !== 'D2') return undefined;
+  const store = await effects.store('query the S3 stores');
+  return store.kind === 'None'
+    ? undefined
+    : 'D2 can be skipped only if the S3 stores hold no data for this application';
+}
+
+function isCleaningUp({ running }: PlacementState, cluster: string): boolean {
+  if (running === undefined) return false;
+  const name = stepNameOf(running);
+  return outlineOf(name).cleansOldPrimary !== undefined && clusterForRole(running, 'old') === cluster;
+}
+
+function retryOrSkip(
+  placement: PlacementContext,
+  { verb, step }: Extract<PlacementResolveRequest, { verb: 'retry' | 'skip' }>,
+): void {
+  const { state, effects } = placement;
+  const { running, paused } = state;
+  if (step === 'pause') {
+    if (paused !== undefined) state.paused = { ...paused, word: true };
+    placement.mustAdopt = true;
+    return;
+  }
+  if (step === REQUEST_GATES.failover) {
+    if (state.volSync?.held !== undefined) state.volSync.held.isSkipped = true;
+    return;
+  }
+  // R1 is the gate of a request, so there is no plan yet.
+  if (step === REQUEST_GATES.relocate) state.relocatesWithoutClaims = state.observed;
+  if (running === undefined) return;
+  const now = effects.now();
+  if (verb === 'skip') state.running = { ...running, skipped: [...running.skipped, step], since: now };
+  else {
+    const again = running.part === 'proof' ? { part: 'write' as const, write: 0 } : {};
+    state.running = { ...running, ...again, since: now };
+  }
+  clearWait(placement);
+}
+
+async function abandon(placement: PlacementContext, what: string): Promise<void> {
+  const { state, effects } = placement;
+  const { running } = state;
+  if (what === 'plan') {
+    if (running !== undefined)
+      await abandonPlan(placement, `plan ${running.record.plan} was abandoned in its current state`);
+    return;
+  }
+  if (effects.retiring() !== undefined && !state.abandoned.includes(what)) state.abandoned.push(what);
+  if (!isCleaningUp(state, what)) return;
+  state.abandonedInCleanup = { plan: state.plan, cluster: what };
+  await abandonPlan(placement, `${what} was abandoned; it will be cleaned up if it reconnects`);
+}
+
+async function abandonPlan(placement: PlacementContext, message: string): Promise<void> {
+  const { state } = placement;
+  const { running } = state;
+  if (running === undefined) return;
+  archivePlan(placement, running, 'Abandoned');
+  state.last = { ...running.record, done: 'Abandoned' };
+  delete state.running;
+  clearWait(placement);
+  queuePlacementEvent(placement, 'Warning', 'DRPCAbandoned', message);
+  await recordPlacementAnnotations(placement, { [RECORDED_ANNOTATIONS.plan]: JSON.stringify(state.last) });
+}

@@ -1,0 +1,195 @@
+/** The gates that a request passes before its plan begins: F1, R1 and P8.1. Pure. */
+import type { PlacementObservation } from '../contract/observation.js';
+import {
+  clusterAnswerOf,
+  foundVrgOf,
+  hasTrueCondition,
+  isVrgPrimary,
+  isSecondaryProven,
+  describeClusterAnswer,
+  describeDeletingWork,
+  describeNoClaims,
+  vrgWorkOf,
+} from '../facts.js';
+import { clustersWithWorkload } from '../moves/plan.js';
+import type { PlacementState, PlacementIntent } from '../state.js';
+import type { StuckReason } from '../terms.js';
+import {
+  describeMissingDestinations,
+  describeUncopiedClaims,
+  findObsoleteDestinations,
+  listClaims,
+} from '../volsync.js';
+import type { Desired } from '../../core/contract-entity.js';
+import type { PlacementDesired } from '../contract.js';
+
+export interface PlacementRequestContext {
+  state: PlacementState;
+  desired: Desired<PlacementDesired>;
+  obs: PlacementObservation;
+  retiring: boolean;
+}
+
+/** Whether a request may begin (F1, R1, P8.1). */
+export type RequestGateResult =
+  | { ok: true }
+  | {
+      ok: false;
+      reason: StuckReason;
+      cluster: string;
+      seen: string;
+      provision?: true;
+      /** The user may skip this wait (P19.9). */ isSkippable?: true;
+    };
+
+/** The gate of a request: F1, R1, and P8.1 for a test. */
+export function checkRequestGate(
+  context: PlacementRequestContext,
+  intent: PlacementIntent,
+  home: string,
+): RequestGateResult {
+  switch (intent.action) {
+    case 'Deploy':
+      return { ok: true };
+    case 'Failover': {
+      const target = failoverGate(context, intent.to);
+      if (!target.ok) return target;
+      const copies = volSyncGate(context, home, intent);
+      return copies.ok && intent.dryRun ? testGate(context, home) : copies;
+    }
+    case 'Relocate':
+      return relocateGate(context, home, intent);
+  }
+}
+
+/** F1: a fresh read shows that the target is confirmed Secondary or already primary. */
+function failoverGate({ state, obs }: PlacementRequestContext, target: string): RequestGateResult {
+  const answer = clusterAnswerOf(obs, target);
+  const refuse = (reason: StuckReason, seen = describeClusterAnswer(answer)): RequestGateResult => ({
+    ok: false,
+    reason,
+    cluster: target,
+    seen,
+  });
+  const { policy, clusters } = obs.hub;
+  if (answer.kind === 'Unknown') return refuse('ClusterUnreachable');
+  if (policy?.isMetro === true && clusters[target]?.drCluster?.fenced === true)
+    return refuse('TargetNotSecondary', `DRCluster ${target} is fenced`);
+  const work = vrgWorkOf(obs, target);
+  if (work?.deleting === true) return refuse('WorkConflict', describeDeletingWork(work));
+  if (answer.kind === 'Absent')
+    return {
+      ok: false,
+      reason: 'TargetNotSecondary',
+      cluster: target,
+      seen: describeClusterAnswer(answer),
+      ...(answer.fresh && work === undefined && { provision: true as const }),
+    };
+  if (isSecondaryProven(answer)) return { ok: true };
+  const { prepareForFinalSync, runFinalSync } = answer.vrg;
+  // A primary whose decision was removed may be losing its volumes (P4.4b), so it must go through Secondary first.
+  const hasWorkload = clustersWithWorkload({ state, obs }).includes(target);
+  const isFlagged = prepareForFinalSync || runFinalSync;
+  if (answer.fresh && isVrgPrimary(answer) && hasWorkload && !isFlagged) return { ok: true };
+  return refuse('TargetNotSecondary');
+}
+
+/** Whether the user has allowed this failover although claims may have no copy on its target. */
+export const isFailoverSkipped = ({ volSync }: PlacementState, { generation }: PlacementIntent): boolean =>
+  volSync?.held?.generation === generation && volSync.held.isSkipped === true;
+
+/** F1: the target has a copy of each VolSync claim, or has kept the claims themselves (P19.9). */
+function volSyncGate(
+  context: PlacementRequestContext,
+  home: string,
+  intent: PlacementIntent,
+): RequestGateResult {
+  const { state, obs } = context;
+  const { to: cluster, dryRun } = intent;
+  const hasClaims =
+    isVrgPrimary(clusterAnswerOf(obs, cluster)) || clustersWithWorkload(context).includes(cluster);
+  const seen = describeUncopiedClaims(context, home, cluster);
+  if (seen === undefined || hasClaims || isFailoverSkipped(state, intent)) return { ok: true };
+  return { ok: false, reason: 'TargetNotSecondary', cluster, seen, ...(!dryRun && { isSkippable: true }) };
+}
+
+/**
+ * R1: fresh reads show both clusters, a single primary, a confirmed Secondary on the target, and a protected source.
+ */
+function relocateGate(
+  { state, obs }: PlacementRequestContext,
+  home: string,
+  { to: target, generation }: PlacementIntent,
+): RequestGateResult {
+  const targetAnswer = clusterAnswerOf(obs, target);
+  const sourceAnswer = clusterAnswerOf(obs, home);
+  const refuse = (reason: StuckReason, cluster: string, seen: string): RequestGateResult => ({
+    ok: false,
+    reason,
+    cluster,
+    seen,
+  });
+  if (sourceAnswer.kind === 'Unknown' || !sourceAnswer.fresh)
+    return refuse(
+      'ClusterUnreachable',
+      home,
+      `${describeClusterAnswer(sourceAnswer)}: use Failover to leave an unreachable cluster`,
+    );
+  if (targetAnswer.kind === 'Unknown')
+    return refuse('ClusterUnreachable', target, describeClusterAnswer(targetAnswer));
+  if (isVrgPrimary(sourceAnswer) && isVrgPrimary(targetAnswer))
+    return refuse('TwoPrimaries', target, 'both VolumeReplicationGroups are primary');
+  const work = vrgWorkOf(obs, target);
+  if (work?.deleting === true) return refuse('WorkConflict', target, describeDeletingWork(work));
+  if (!isSecondaryProven(targetAnswer))
+    return refuse('TargetNotSecondary', target, describeClusterAnswer(targetAnswer));
+  if (!isVrgPrimary(sourceAnswer) || sourceAnswer.kind !== 'Found')
+    return refuse('DataNotProtected', home, describeClusterAnswer(sourceAnswer));
+  const unreceived = describeMissingDestinations({ state, obs }, home, target);
+  if (unreceived !== undefined) return refuse('TargetNotSecondary', target, unreceived);
+  // The promotion would bring these claims back.
+  const obsolete = state.running === undefined ? findObsoleteDestinations(obs, home, target) : [];
+  if (obsolete.length > 0)
+    return refuse(
+      'TargetNotSecondary',
+      target,
+      `${target} still receives the removed claims ${listClaims(obsolete)}`,
+    );
+  const missing = ['DataReady', 'ClusterDataProtected'].find(
+    (type) => !hasTrueCondition(sourceAnswer.vrg, type),
+  );
+  if (missing !== undefined)
+    return refuse(
+      'DataNotProtected',
+      home,
+      sourceAnswer.vrg.conditions[missing]?.message ?? `${missing} is not True`,
+    );
+  if (obs.hub.policy?.isMetro === true && obs.hub.clusters[target]?.drCluster?.fenced === true)
+    return refuse('TargetNotSecondary', target, `DRCluster ${target} is fenced`);
+  // R3 deletes the claims that are not protected together with their only copy (P18.2).
+  if (sourceAnswer.vrg.hasNoClaims === true && state.relocatesWithoutClaims !== generation)
+    return refuse('NoClaimsProtected', home, describeNoClaims(obs, home));
+  return { ok: true };
+}
+
+/** P8.1: the source is primary, protected and recently synced. */
+function testGate({ obs }: PlacementRequestContext, home: string): RequestGateResult {
+  const vrg = foundVrgOf(obs, home)?.vrg;
+  const answer = clusterAnswerOf(obs, home);
+  const refuse = (reason: StuckReason, seen: string): RequestGateResult => ({
+    ok: false,
+    reason,
+    cluster: home,
+    seen,
+  });
+  if (vrg === undefined || answer.kind !== 'Found' || !answer.fresh)
+    return refuse('ClusterUnreachable', describeClusterAnswer(answer));
+  if (!isVrgPrimary(answer)) return refuse('DataNotProtected', describeClusterAnswer(answer));
+  if (!vrg.protected.ok) return refuse('DataNotProtected', vrg.protected.message);
+  const interval = obs.hub.policy?.schedulingIntervalMs ?? 0;
+  const synced = Date.parse(vrg.lastGroupSyncTime ?? '');
+  // Without a schedule, the age of the last sync does not matter.
+  if (interval > 0 && !(Date.parse(obs.at) - synced <= 3 * interval))
+    return refuse('DataNotProtected', `the last sync was at ${vrg.lastGroupSyncTime ?? 'an unknown time'}`);
+  return { ok: true };
+}

@@ -1,0 +1,117 @@
+/** Writes outcomes to the status of actions and workflows, and determines their effect on dependents. */
+import { isTerminalItem } from '../../../api/core/phase.js';
+import { formatElapsed, progressOf } from '../../../api/plan/progress.js';
+import type { ActionStatus, WorkflowExecutionStatus } from '../../../api/plan/types.js';
+import type { ScheduleDecision } from '../../core/concurrency.js';
+import { now, markSkipped, writeOutcome } from '../../core/outcome.js';
+import type { Cause, ItemStatus } from '../../core/outcome.js';
+import type { ActionOutcome } from '../contract/tasks.js';
+
+/** Reasons that mean an item was interrupted and did not fail on its own. */
+const INTERRUPTIONS = new Set(['Cancelled', 'FailFast', 'StageFailed']);
+
+/** Whether an item was interrupted or prevented from starting. */
+export const isInterrupted = ({ reason }: Pick<ItemStatus, 'reason'>): boolean =>
+  INTERRUPTIONS.has(reason ?? '');
+
+/** Whether an item failed on its own, not because it was interrupted. */
+export const failedOnItsOwn = (item: ItemStatus): boolean => item.phase === 'Failed' && !isInterrupted(item);
+
+/** Reasons for intentional skips, which satisfy dependents. */
+const INTENTIONAL_SKIPS = new Set([
+  'WhenFalse',
+  'SkippedByUser',
+  'NotDelivered',
+  'OtherMode',
+  'NoDelete',
+  'NoItems',
+  'DryRun',
+  'SkippedInDrill',
+  'ToleratedInEmergency',
+]);
+
+/** Whether a skip was intentional, so that the item's dependents still run (S4.10). */
+export const isIntentionalSkip = (reason: string | undefined): boolean =>
+  reason !== undefined && INTENTIONAL_SKIPS.has(reason);
+
+/**
+ * Returns `wait` or a cause to skip if an item's dependencies block it, and undefined if it can start.
+ *
+ * @param needs the indexes of its dependencies
+ * @param options.graph false for list order, where an earlier failure does not block the item under the Continue policy
+ * @param options.what the noun for the items in messages
+ */
+export function checkDependencies(
+  needs: readonly number[],
+  items: readonly (ItemStatus & { name: string })[],
+  { graph, what }: { graph: boolean; what: string },
+): Exclude<ScheduleDecision, 'start'> | undefined {
+  for (const need of needs) {
+    const dependency = items[need];
+    if (dependency === undefined || !isTerminalItem(dependency.phase)) return 'wait';
+    if (!graph) continue;
+    const isMissing =
+      dependency.phase === 'Failed' ||
+      (dependency.phase === 'Skipped' && !isIntentionalSkip(dependency.reason));
+    if (isMissing) {
+      return { reason: 'DependencyFailed', message: `${what} "${dependency.name}" did not succeed` };
+    }
+  }
+  return undefined;
+}
+
+export function applyOutcome(status: ActionStatus, outcome: ActionOutcome): void {
+  writeOutcome(status, outcome);
+  // A cancel ends an action before it can report its target again.
+  const isCancelled = outcome.phase === 'Failed' && outcome.reason === 'Cancelled';
+  if (outcome.phase === 'Failed' && outcome.unreachable !== undefined)
+    status.unreachable = outcome.unreachable;
+  else if (!isCancelled) delete status.unreachable;
+  if (outcome.phase !== 'Skipped' && outcome.outputs !== undefined) status.outputs = outcome.outputs;
+}
+
+/** Turns an action's own failure into a skip. The action keeps its effect and outputs, so that a revert undoes it. */
+export function tolerateFailure(status: ActionStatus): void {
+  if (!failedOnItsOwn(status)) return;
+  const message = `the failure is tolerated in an emergency: ${status.reason ?? ''}: ${status.message ?? ''}`;
+  markSkipped(status, { reason: 'ToleratedInEmergency', message });
+}
+
+/** Skips a workflow and all its pending actions. */
+export function skipWorkflow(status: WorkflowExecutionStatus, cause: Cause): void {
+  for (const action of status.actionStatuses ?? [])
+    if (action.phase === 'Pending') markSkipped(action, cause);
+  status.progress = progressOf(status.actionStatuses ?? []);
+  markSkipped(status, cause);
+}
+
+/** Sets a workflow's terminal phase after all its actions have ended. */
+export function closeWorkflow(status: WorkflowExecutionStatus): void {
+  const actions = status.actionStatuses ?? [];
+  const failed = actions.find(failedOnItsOwn);
+  const interrupted = actions.find(
+    (action) =>
+      action.phase === 'Failed' || (action.phase === 'Skipped' && !isIntentionalSkip(action.reason)),
+  );
+  delete status.currentAction;
+  delete status.reason;
+  delete status.message;
+  status.completionTime = now();
+  status.duration = formatElapsed(status.startTime ?? status.completionTime, status.completionTime);
+  status.progress = progressOf(actions);
+  if (failed !== undefined) {
+    status.phase = 'Failed';
+    status.reason = 'ActionFailed';
+    status.message = `action "${failed.name}" failed: ${failed.message ?? failed.reason ?? 'no reason given'}`;
+  } else if (interrupted !== undefined) {
+    status.phase = 'Failed';
+    status.reason = interrupted.reason;
+    status.message = `action "${interrupted.name}" was stopped: ${interrupted.message ?? interrupted.reason ?? ''}`;
+  } else if (actions.length > 0 && actions.every((action) => action.phase === 'Skipped')) {
+    status.phase = 'Skipped';
+    status.reason = actions[0]?.reason;
+    status.message = 'every action was skipped';
+  } else {
+    status.phase = 'Succeeded';
+  }
+}

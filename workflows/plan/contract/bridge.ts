@@ -1,0 +1,61 @@
+/** The bridge's activities for plan runs. Part of the plan contract. */
+import type { ActionOutputs, Unreachable } from '../../../api/plan/types.js';
+import type { MirrorEnvelope, SharedBridgeActivities } from '../../core/contract.js';
+import type { RunIdentity } from '../contract.js';
+import type { ActionOutcome, ActionTask } from './tasks.js';
+import type { FinishUpdate, MirrorUpdate, RunMessage } from './updates.js';
+
+/** The last observed state of a nested plan's execution. */
+export type NestedRef = NonNullable<ActionOutputs['planExecutionRef']>;
+
+/** The last observed state of a workspace's run. */
+export type NestedRun = NonNullable<ActionOutputs['run']>;
+
+/** The input for one reconcile of a nested plan or a workspace run. */
+export interface NestedTask {
+  task: ActionTask;
+  /** The execution that an earlier reconcile observed. If it is gone, it is not recreated. */
+  known?: NestedRef;
+  /** Like `known`, for a workspace run. */
+  knownRun?: NestedRun;
+  /** Stop the existing execution and do not create one. */
+  stop?: true;
+  /** With `stop`: also abort a rollback in progress. */
+  force?: true;
+  /** With `force`: the run goes on without the execution, which must therefore start and undo nothing more. */
+  abandon?: true;
+}
+
+/** The result of one reconcile. */
+export type NestedState =
+  | { kind: 'waiting'; ref: NestedRef; message: string; unreachable?: Unreachable }
+  | { kind: 'waiting'; run: NestedRun; message: string }
+  | { kind: 'ended'; outcome: NestedOutcome };
+
+export type NestedOutcome = WithoutCounts<ActionOutcome>;
+type WithoutCounts<T> = T extends unknown ? Omit<T, 'round' | 'retryCount'> : never;
+
+/** The work that an externally terminated stage started and did not finish. */
+export interface UnfinishedWork {
+  /** Tasks of activities that have no outcome. */
+  actions: ActionTask[];
+  /** Tasks of nested plans, whether or not they have ended. */
+  plans: ActionTask[];
+}
+
+/** Activities that the bridge offers to runs of plans. */
+export interface BridgeActivities extends SharedBridgeActivities<
+  MirrorEnvelope<RunMessage<MirrorUpdate>> | MirrorUpdate,
+  MirrorEnvelope<RunMessage<FinishUpdate>> | FinishUpdate
+> {
+  /**
+   * Reads the unfinished work from the history of a stage or its rollback. It uses `runId` if given, and otherwise the
+   * latest Temporal run that the calling run started.
+   */
+  unfinished: (ended: { workflowId: string; runId?: string; run?: RunIdentity }) => Promise<UnfinishedWork>;
+  /**
+   * Reconciles a nested plan's execution or a workspace's run, depending on the action type, and returns its progress.
+   * It is level-triggered and idempotent.
+   */
+  nestedPlan: (request: NestedTask) => Promise<NestedState>;
+}

@@ -1,0 +1,26 @@
+/** The input and result of the activity that checks a plan without running it (O4.9). Part of the plan contract. */
+import type { PreflightReport, StepCounts } from '../../../api/plan/types.js';
+import type { RunIdentity } from '../contract.js';
+
+/** The activity reports the actions that it has not reached by then as problems. */
+export const PREFLIGHT_MS = 600_000;
+
+export interface PreflightTask {
+  run: RunIdentity;
+}
+
+export type PreflightOutcome =
+  | {
+      kind: 'checked';
+      report: PreflightReport;
+      /** The positions of all actions with a problem, including those that the report does not list. */
+      problemsAt: string[];
+      /** Readiness only. */
+      steps?: StepCounts;
+    }
+  /** No action could be checked. A run would fail with the same reason. */
+  | { kind: 'failed'; reason: string; message: string };
+
+export interface PreflightActivities {
+  preflight: (task: PreflightTask) => Promise<PreflightOutcome>;
+}

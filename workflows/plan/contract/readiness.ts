@@ -1,0 +1,42 @@
+/** The workflow that evaluates a plan's readiness, and its activity (O5.5). Part of the plan contract. */
+import type { RunIdentity } from '../contract.js';
+import type { PreflightOutcome } from './preflight.js';
+
+export const READINESS_WORKFLOW_TYPE = 'drReadiness';
+
+/** An evaluation that has no result after this time is abandoned and repeated. */
+export const READINESS_TIMEOUT_MS = 15 * 60_000;
+
+/** Input of `drReadiness` and of its activity. */
+export interface ReadinessInput {
+  /** The only workflow that may use this input. */
+  workflowId: string;
+  /** Names the plan, its ServiceAccount and its snapshot. It has no seal of its own, so no action accepts it. */
+  run: RunIdentity;
+  /** RFC 3339. After this time, the bridge no longer waits for the result. */
+  notAfter: string;
+  /** The bridge's seal over the other fields. */
+  seal?: string;
+}
+
+/** Result of `drReadiness` and of its activity. */
+export interface ReadinessResult {
+  outcome: PreflightOutcome;
+  /** The worker's seal over the outcome and the workflow ID. */
+  seal: string;
+}
+
+export interface ReadinessActivities {
+  checkReadiness: (input: ReadinessInput) => Promise<ReadinessResult>;
+}
+
+/** The value that the seal of an input covers. It never equals that of a result, which has the same purpose. */
+export const sealedReadinessInput = ({ seal: _, ...input }: ReadinessInput): unknown => ({ input });
+
+export const sealedReadinessResult = (
+  workflowId: string,
+  outcome: PreflightOutcome | undefined,
+): unknown => ({
+  workflowId,
+  outcome,
+});

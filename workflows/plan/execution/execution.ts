@@ -1,0 +1,107 @@
+import { CancellationScope, upsertSearchAttributes, workflowInfo } from '@temporalio/workflow';
+import { defineSearchAttributeKey } from '@temporalio/common';
+import { buildRevertReport } from '../../../api/plan/undo/undo.js';
+import { bridgeActivities } from '../../core/bridge-activities.js';
+import { now } from '../../core/outcome.js';
+import { rollbackWorkflowId, stageWorkflowId } from '../contract.js';
+import type { RunInput, RunResult } from '../contract.js';
+import type { BridgeActivities } from '../contract/bridge.js';
+import { buildRunEnvelope } from '../contract/updates.js';
+import type { FinishUpdate } from '../contract/updates.js';
+import { cancelPreResetStages } from './pre-reset-stages.js';
+import { openRun } from './open-run.js';
+import type { OpenRun } from './open-run.js';
+import { checkRunOrigin } from './origin.js';
+import type { RunContext, RunConclusion } from './run-context.js';
+import { concludeStages, runStages, stopsPlan } from './stage-scheduler.js';
+import { revert, rollBack } from '../rollback/undoing.js';
+import { runDrill } from './drill.js';
+import { runPreview } from './preview.js';
+
+/**
+ * Executes or reverts a plan. It starts each stage as a child workflow when its dependencies allow, and ends with one
+ * activity that releases the plan and writes the terminal status. The Temporal workflow never fails: the run's outcome
+ * is its result.
+ */
+export async function drPlanExecution(input: RunInput): Promise<RunResult> {
+  checkRunOrigin(input);
+  const startTime = now();
+  const root = CancellationScope.current();
+  return CancellationScope.nonCancellable(async () => {
+    const run = openRun(input, startTime, root);
+    const conclusion = await executeRun(run.context, startTime);
+    await endUnreachedStages(run);
+    return finishRun(run, conclusion);
+  });
+}
+
+/** Does the run's work and returns its terminal phase. */
+async function executeRun(context: RunContext, startTime: string): Promise<RunConclusion> {
+  const { input, stages } = context;
+  if (Date.now() > Date.parse(input.startDeadline)) {
+    stages.forEach((_, index) => {
+      context.skip(index, { reason: 'StartDeadlineExceeded', message: 'the run started too late' });
+    });
+    return {
+      phase: 'Failed',
+      reason: 'StartDeadlineExceeded',
+      message: `the run would have started at ${startTime}, after its deadline ${input.startDeadline}, so nothing was done; create a new execution to run the plan now`,
+    };
+  }
+  if (input.run.operation === 'Revert') return revert(context);
+  if (input.run.runMode === 'Preview') return runPreview(context);
+  if (input.drill !== undefined) return runDrill(context, input.drill);
+  await runStages(context);
+  const conclusion = concludeStages(context);
+  if (conclusion.phase === 'Failed' && input.onFailure === 'Rollback' && stopsPlan(input, stages)) {
+    const { gate } = context.steering;
+    while (gate.isClosed()) await gate.opened();
+    return { ...conclusion, ...(await rollBack(context)) };
+  }
+  return conclusion;
+}
+
+/** After a reset, cancels the stages that started before it and that this run never reached. */
+function endUnreachedStages({ context, begun }: OpenRun): Promise<void> {
+  const idOf = context.input.run.operation === 'Revert' ? rollbackWorkflowId : stageWorkflowId;
+  const ids = context.stages.map((_, index) => idOf(workflowInfo().workflowId, index));
+  return cancelPreResetStages(ids.filter((id) => !begun.has(id)));
+}
+
+/** Sends the remaining status updates and the run's result, which releases the plan. */
+async function finishRun(
+  { context, mirror, outbox, trail, shown: runStatus }: OpenRun,
+  conclusion: RunConclusion,
+): Promise<RunResult> {
+  const { input, stages } = context;
+  const { run } = input;
+  const { startTime } = runStatus;
+  const { phase, reason, message, ...undoResults } = conclusion;
+  mirror.close();
+  runStatus.phase = phase;
+  const completionTime = now();
+  if (input.searchAttributes) {
+    upsertSearchAttributes([{ key: defineSearchAttributeKey('DrPhase', 'KEYWORD'), value: phase }]);
+  }
+  while (outbox.hasUnsent() && outbox.isTooLarge()) await mirror.flush({ stages: outbox.take() });
+  const end: Omit<FinishUpdate, 'run' | 'sequence'> = {
+    runId: workflowInfo().runId,
+    phase,
+    reason,
+    message,
+    startTime,
+    completionTime,
+    stages: outbox.rest(),
+    ...(runStatus.cancelRequest !== undefined && { cancelRequest: runStatus.cancelRequest }),
+    ...(run.operation === 'Revert' && buildRevertReport(stages)),
+    ...trail.all(),
+    ...(runStatus.preflight !== undefined && { preflight: runStatus.preflight }),
+    ...undoResults,
+  };
+  const { finish: sendFinish } = bridgeActivities<BridgeActivities>(run, 'finish');
+  const sequence = mirror.nextSequence();
+  await sendFinish(
+    input.mirror.envelope === true ? buildRunEnvelope(run, 'run', sequence, end) : { run, sequence, ...end },
+  );
+  return { phase, reason, message, startTime, completionTime };
+}

@@ -1,0 +1,39 @@
+/** Runs a Preview, which checks every action by dry run and changes nothing (O4.9). */
+import { isCancellation } from '@temporalio/workflow';
+import type { PreflightOutcome } from '../contract/preflight.js';
+import { runPreflight } from '../preflight.js';
+import type { RunConclusion, RunContext } from './run-context.js';
+
+/** Runs the preflight and shows its report in status. A cancel ends it with reason `Cancelled`. */
+export async function checkActions(context: RunContext): Promise<PreflightOutcome> {
+  try {
+    const outcome = await context.forward.run(() => runPreflight(context.input.run));
+    if (outcome.kind === 'checked') context.show({ preflight: outcome.report });
+    return outcome;
+  } catch (error) {
+    if (!isCancellation(error)) throw error;
+    return { kind: 'failed', reason: 'Cancelled', message: 'cancelled before the actions were checked' };
+  }
+}
+
+export async function runPreview(context: RunContext): Promise<RunConclusion> {
+  const outcome = await checkActions(context);
+  const cause =
+    outcome.kind === 'checked'
+      ? { reason: 'DryRun', message: 'a preview only checks this by dry run' }
+      : { reason: outcome.reason, message: 'not checked' };
+  context.stages.forEach((_, index) => context.skip(index, cause));
+  if (outcome.kind === 'failed') {
+    const { reason, message } = outcome;
+    return { phase: reason === 'Cancelled' ? 'Cancelled' : 'Failed', reason, message };
+  }
+  const { problems, warnings, untried, outage } = outcome.report;
+  if (outage !== undefined && outage.verdict !== 'Recovers')
+    return { phase: 'Failed', reason: 'PreviewProblems', message: outage.message };
+  const counts = `${countActions(problems)} would fail, ${warnings} with warnings, ${untried} not tried; nothing was changed`;
+  return problems === 0
+    ? { phase: 'Succeeded', reason: 'Completed', message: counts }
+    : { phase: 'Failed', reason: 'PreviewProblems', message: `${counts}; status.preflight has the details` };
+}
+
+const countActions = (count: number): string => `${count} ${count === 1 ? 'action' : 'actions'}`;

@@ -1,0 +1,58 @@
+import type { StageStatus } from '../../../api/plan/types.js';
+import { isIntentionalSkip } from '../action/outcome.js';
+import type { RunConclusion } from './run-context.js';
+
+/**
+ * Determines a run's terminal phase after all its stages have ended (S4.8, S4.11, S5.22).
+ *
+ * @param stops whether a failure of the given stage stops the plan
+ */
+export function concludeRun(
+  stages: readonly StageStatus[],
+  cancelRequested: boolean,
+  stops: (index: number) => boolean,
+): RunConclusion {
+  if (cancelRequested && stages.some(wasCancelled)) {
+    return {
+      phase: 'Cancelled',
+      reason: 'Cancelled',
+      message: 'cancelled; completed actions can be reverted',
+    };
+  }
+  // Prefer reporting the stage that stopped the plan over one that was allowed to fail.
+  const failed =
+    stages.find((stage, index) => stage.phase === 'Failed' && stops(index)) ??
+    stages.find((stage) => stage.phase === 'Failed');
+  if (failed !== undefined) {
+    return {
+      phase: 'Failed',
+      reason: 'StageFailed',
+      message: `stage "${failed.name}" failed: ${failed.message ?? failed.reason ?? ''}`,
+    };
+  }
+  const actions = stages.flatMap((stage) =>
+    (stage.workflowExecutions ?? []).flatMap((workflow) => workflow.actionStatuses ?? []),
+  );
+  const hasIntentionalSkip = [...stages, ...actions].some((item) => isIntentionalSkip(item.reason));
+  if (!hasIntentionalSkip && !actions.some((action) => action.phase === 'Succeeded')) {
+    return {
+      phase: 'Failed',
+      reason: 'NothingExecuted',
+      message: 'no action was executed, and none was skipped intentionally',
+    };
+  }
+  return {
+    phase: 'Succeeded',
+    reason: 'Completed',
+    message: `${stages.length} ${stages.length === 1 ? 'stage' : 'stages'} completed`,
+  };
+}
+
+/** Whether a cancel interrupted the stage. A cancel that arrives after the last action has no effect. */
+const wasCancelled = (stage: StageStatus): boolean =>
+  stage.reason === 'Cancelled' ||
+  (stage.workflowExecutions ?? []).some(
+    (workflow) =>
+      workflow.reason === 'Cancelled' ||
+      (workflow.actionStatuses ?? []).some((action) => action.reason === 'Cancelled'),
+  );

@@ -1,0 +1,142 @@
+import { isDefaultRetry } from '../../../api/plan/actions/default-retry.js';
+import type { ActionAddress, UndoStep } from '../../../api/plan/snapshot/run.js';
+import type { ActionStatus } from '../../../api/plan/types.js';
+import { executeAction, actionTaskFields } from '../action/action.js';
+import { runClusterBatch } from '../action/cluster-batch.js';
+import { undoInClusters } from './cluster-undo.js';
+import type { StageRollbackInput } from '../contract.js';
+import type { ActionOutcome, ActionTask, TaskSeals } from '../contract/tasks.js';
+import type { SeriesSetup } from '../action/series.js';
+import { createSealStore } from '../seals/seal-store.js';
+import type { SealStore } from '../seals/seal-store.js';
+
+/** How an undo step reports progress and receives refresh signals. */
+export interface UndoStepContext extends Pick<SeriesSetup, 'controls' | 'refreshes' | 'report'> {
+  status: ActionStatus;
+  changed: () => void;
+  vouchers: SealStore;
+}
+
+/** Undoes one action with its custom rollback or the automatic inverse, or runs a rollback hook. */
+export function undoStep(
+  input: StageRollbackInput,
+  step: UndoStep,
+  context: UndoStepContext,
+): Promise<ActionOutcome> {
+  if (step.hook === true) return runHook(input, step, context);
+  const { status, changed, vouchers, ...hooks } = context;
+  // A custom rollback has its own timeouts and retries.
+  const { rollback } = step.input;
+  const rule =
+    rollback === undefined
+      ? step.input
+      : {
+          ...step.input,
+          totalTimeoutMs: undefined,
+          step: undefined,
+          optional: undefined,
+          perCluster: undefined,
+          poll: undefined,
+          ...rollback,
+        };
+  const { bounds } = input;
+  const { forward } = step;
+  const sealsOf = (at: ActionAddress): TaskSeals => collectStepSeals(step, vouchers, at);
+  const task: ActionTask = {
+    run: input.run,
+    at: step.at,
+    direction: 'undo',
+    round: 0,
+    name: step.input.name,
+    type: rule.type,
+    timeoutMs: rule.timeoutMs,
+    ...(rule.site !== undefined && { site: rule.site }),
+    ...(rule.poll !== undefined && { poll: rule.poll }),
+    ...(rule.totalTimeoutMs !== undefined && { totalTimeoutMs: rule.totalTimeoutMs }),
+    ...(isDefaultRetry(rule.retry) ? {} : { retry: rule.retry }),
+    ...(step.input.body !== undefined && { body: step.input.body }),
+    ...overridesOf(input, step),
+    seals: sealsOf(step.at),
+    outputs: step.outputs,
+    phases: {},
+    forward,
+    ...(forward.outputs?.priorRef !== undefined && { prior: forward.outputs.priorRef }),
+  };
+  const totalMs = bounds.undoStepMs;
+  return rule.perCluster !== undefined && forward.clusterStatuses !== undefined
+    ? undoInClusters({
+        input: rule,
+        status,
+        task,
+        forward,
+        bounds,
+        totalMs,
+        changed,
+        sealsOf,
+        controls: hooks.controls,
+      })
+    : executeAction({ input: rule, task, bounds, totalMs, ...hooks });
+}
+
+/** An undo uses the parameters that its action ran with. A rollback hook uses the last ones. */
+function overridesOf(
+  { undo }: StageRollbackInput,
+  { at, forward, hook }: UndoStep,
+): Pick<ActionTask, 'overrides'> {
+  const all = undo.status.workflowExecutions?.[at.workflow]?.paramOverrides ?? [];
+  const overrides = hook === true ? all : all.slice(0, forward.overrides ?? 0);
+  return overrides.length === 0 ? {} : { overrides };
+}
+
+/**
+ * In a revert, the bridge seals each step. In a rollback within a run, the seals come from the workers that produced
+ * the effects.
+ */
+function collectStepSeals(step: UndoStep, vouchers: SealStore, at: ActionAddress): TaskSeals {
+  const { bodySeal } = step.input;
+  const seal = at.cluster === undefined ? step.seal : step.partSeals?.[at.cluster];
+  return {
+    ...(bodySeal !== undefined && { body: bodySeal }),
+    ...(seal !== undefined && { step: seal }),
+    ...vouchers.undoSeals(at),
+  };
+}
+
+/** Runs a rollback hook in the forward direction, on behalf of the undoing run. */
+async function runHook(
+  input: StageRollbackInput,
+  step: UndoStep,
+  { status, changed, vouchers: _, ...hooks }: UndoStepContext,
+): Promise<ActionOutcome> {
+  const { input: action, at, outputs, phases, packedPhases } = step;
+  const { bounds } = input;
+  const part = actionTaskFields(action);
+  const task: ActionTask = {
+    // For a sealed run, activities infer mode Rollback from the calling workflow's ID.
+    run: input.run.seal === undefined ? { ...input.run, mode: 'Rollback' } : input.run,
+    at,
+    direction: 'forward',
+    round: 0,
+    ...part,
+    ...overridesOf(input, step),
+    ...(step.seal !== undefined && { seals: { ...part.seals, step: step.seal } }),
+    outputs,
+    phases: phases ?? Object.fromEntries(Object.entries(outputs).map(([name, view]) => [name, view.phase])),
+    ...(packedPhases !== undefined && { packedPhases }),
+  };
+  if (action.perCluster === undefined) {
+    return executeAction({ input: action, task, bounds, totalMs: bounds.undoStepMs, ...hooks });
+  }
+  let outcome: ActionOutcome | undefined;
+  await runClusterBatch({
+    actions: [{ input: action, status, task, changed, ended: (how) => (outcome = how) }],
+    bounds,
+    controls: hooks.controls,
+    vouchers: createSealStore(),
+    clustersLeft: () => Number.POSITIVE_INFINITY,
+    failFast: true,
+    interruption: () => ({ reason: 'Cancelled', message: 'the run was cancelled before it began' }),
+  });
+  if (outcome === undefined) throw new Error(`hook "${action.name}" did not end`);
+  return outcome;
+}

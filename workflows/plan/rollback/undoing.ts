@@ -1,0 +1,205 @@
+import { workflowInfo } from '@temporalio/workflow';
+import type { CancellationScope } from '@temporalio/workflow';
+import { isTerminalItem } from '../../../api/core/phase.js';
+import type { UndoStageInput } from '../../../api/plan/snapshot/run.js';
+import type { StageStatus } from '../../../api/plan/types.js';
+import {
+  listIrreversiblePositions,
+  listUnrevertedPositions,
+  planUndo,
+  positionOf,
+  listUndonePositions,
+  reportUnfinishedHooks,
+} from '../../../api/plan/undo/undo.js';
+import { now } from '../../core/outcome.js';
+import type { Cause } from '../../core/outcome.js';
+import { rollbackWorkflowId, WORKFLOW_TYPES } from '../contract.js';
+import type { SettledAction } from '../contract/updates.js';
+import type { RunContext, RunConclusion } from '../execution/run-context.js';
+
+/** Undoes stages one at a time, and stops at the first that fails. */
+async function undoStages(
+  context: RunContext,
+  plan: readonly UndoStageInput[],
+  scope: CancellationScope,
+  done: (
+    undo: UndoStageInput,
+    status: StageStatus,
+    detail?: 'interrupted' | 'told',
+    settled?: SettledAction[],
+  ) => void,
+): Promise<{ failed?: StageStatus; left: readonly UndoStageInput[] }> {
+  const { run, bounds } = context.input;
+  const { gate, inputFor } = context.steering;
+  for (const [position, undo] of plan.entries()) {
+    if (undo.steps.length === 0) continue;
+    // Only a Revert can be paused.
+    while (run.operation === 'Revert' && gate.isClosed()) await gate.opened();
+    if (scope.consideredCancelled) return { left: plan.slice(position) };
+    const vouchers = context.vouchers.get(undo.index);
+    const outcome = await scope.run(() =>
+      context.runChild({
+        type: WORKFLOW_TYPES.stageRollback,
+        workflowId: rollbackWorkflowId(workflowInfo().workflowId, undo.index),
+        index: undo.index,
+        input: {
+          run,
+          undo,
+          ...inputFor(undo.index),
+          mirror: context.mirrorOptions(),
+          bounds,
+          ...(vouchers !== undefined && { vouchers }),
+        },
+      }),
+    );
+    const status: StageStatus =
+      'interrupted' in outcome
+        ? {
+            ...undo.status,
+            phase: 'Failed',
+            reason: scope.consideredCancelled ? 'Cancelled' : 'StageTerminated',
+            message: outcome.interrupted,
+            completionTime: now(),
+          }
+        : outcome.status;
+    if ('interrupted' in outcome) done(undo, status, 'interrupted', outcome.settled);
+    else done(undo, status, outcome.told === true ? 'told' : undefined);
+    if (status.phase === 'Failed') return { failed: status, left: plan.slice(position + 1) };
+  }
+  return { left: [] };
+}
+
+/** Runs a Revert, which undoes its target execution (docs/dev/contracts/plans/5-executions.md#revert). */
+export async function revert(context: RunContext): Promise<RunConclusion> {
+  const { input, stages } = context;
+  const { failed, left } = await undoStages(
+    context,
+    input.undo,
+    context.forward,
+    (undo, status, detail, settled) => {
+      context.settle(undo.index, { ...status, order: context.nextOrder() }, detail, settled);
+    },
+  );
+  const cause: Cause =
+    failed === undefined || failed.reason === 'Cancelled'
+      ? { reason: 'Cancelled', message: 'not undone: the run was cancelled' }
+      : { reason: 'UndoStopped', message: `not undone: undoing stage "${failed.name}" failed before it` };
+  for (const undo of left) context.skip(undo.index, cause);
+  stages.forEach((status, index) => {
+    if (isTerminalItem(status.phase)) return;
+    context.skip(index, { reason: 'NothingToUndo', message: 'nothing to undo' });
+  });
+  if (context.isCancelled() && (failed?.reason === 'Cancelled' || left.length > 0)) {
+    return {
+      phase: 'Cancelled',
+      reason: 'Cancelled',
+      message: 'cancelled; create another Revert to undo the remaining actions',
+    };
+  }
+  if (failed !== undefined) {
+    return {
+      phase: 'Failed',
+      reason: 'UndoFailed',
+      message: `${failed.message ?? `stage "${failed.name}" was not undone`}; fix the cause and create another Revert, which resumes where this one stopped`,
+    };
+  }
+  const except = stages.some(hasSkippedUndo) ? ', except for the actions that were skipped' : '';
+  return {
+    phase: 'Succeeded',
+    reason: 'Reverted',
+    message: `execution "${input.run.target?.name ?? ''}" was reverted${except}`,
+  };
+}
+
+const hasSkippedUndo = ({ workflowExecutions = [] }: StageStatus): boolean =>
+  workflowExecutions.some(({ actionStatuses = [] }) =>
+    actionStatuses.some(
+      ({ reason }) => reason === 'SkippedByUser' || reason === 'ConflictSkipped' || reason === 'MayHaveRun',
+    ),
+  );
+
+/** What an undo within a run has achieved. */
+export interface OwnUndo {
+  /** The positions that were undone. */
+  undone: string[];
+  /** The positions and stages whose effects remain. */
+  missing: string[];
+  /** The positions of actions that have neither an inverse nor a rollback. */
+  irreversible: string[];
+  unfinishedHooks?: string[];
+  /** The stage whose undo failed. */
+  failed: StageStatus | undefined;
+  /** Where removed workloads may still be running. */
+  unconfirmed: string[];
+}
+
+/** Undoes what the run has done. Only a forced cancel stops it. */
+export async function undoOwnEffects(context: RunContext, announcement: string): Promise<OwnUndo> {
+  context.beginUndo();
+  context.announce(announcement);
+  const plan = planUndo({
+    stages: context.input.stages,
+    statuses: context.stages,
+    undone: [],
+    skip: context.inUse(),
+  });
+  // A terminated stage's effects are recorded in its own history and in status, not here, so only a Revert can undo
+  // them.
+  const unknown = context.stages.filter((stage) => stage.reason === 'StageTerminated');
+  const ended: { index: number; status: StageStatus }[] = [];
+  const { failed, left } = await undoStages(context, plan, context.rollback, ({ index }, status) =>
+    ended.push({ index, status }),
+  );
+  context.announce(undefined);
+  const missing = [
+    ...plan.flatMap((undo) =>
+      undo.steps.length === 0 ? listUnrevertedPositions(undo.index, undo.status) : [],
+    ),
+    ...left.flatMap((undo) => undo.steps.map((step) => positionOf(step.at))),
+    ...ended.flatMap(({ index, status }) => listUnrevertedPositions(index, status)),
+    ...unknown.map((stage) => `stage "${stage.name}" (terminated externally; revert this execution)`),
+  ];
+  const unconfirmed = ended.flatMap(({ status }) =>
+    (status.workflowExecutions ?? []).flatMap((workflow) =>
+      (workflow.actionStatuses ?? []).flatMap((action) => action.outputs?.stopUnconfirmed ?? []),
+    ),
+  );
+  return {
+    undone: ended.flatMap(({ index, status }) => listUndonePositions(index, status)),
+    missing,
+    // Only its undo shows that a nested plan has such actions.
+    irreversible: [
+      ...new Set(
+        [...plan, ...ended].flatMap(({ index, status }) => listIrreversiblePositions(index, status)),
+      ),
+    ],
+    ...reportUnfinishedHooks([...ended, ...left]),
+    failed,
+    unconfirmed,
+  };
+}
+
+/** Rolls back a failed run (`onFailure: Rollback`). */
+export async function rollBack(
+  context: RunContext,
+): Promise<Pick<RunConclusion, 'rolledBack' | 'undone' | 'unfinishedHooks'>> {
+  const { undone, unfinishedHooks, missing, failed, unconfirmed } = await undoOwnEffects(
+    context,
+    'rolling back',
+  );
+  const list = `not undone: ${missing.join(', ')}`;
+  return {
+    undone,
+    unfinishedHooks,
+    rolledBack: {
+      complete: failed === undefined && missing.length === 0,
+      message:
+        failed !== undefined
+          ? `rollback stopped: ${failed.message ?? failed.name}; ${list}`
+          : missing.length > 0
+            ? list
+            : 'everything that the run did was undone',
+      ...(unconfirmed.length > 0 && { stopUnconfirmed: unconfirmed }),
+    },
+  };
+}
