@@ -1,10 +1,10 @@
 /** Builds the view of any object (O10.7). */
-import { buildConditionsView, type ViewedObject } from './core/conditions-view.js';
+import { buildConditionsView, type ViewedObject } from './core/view/conditions.js';
 import { errorMessage } from './core/errors.js';
 import { isObject } from './core/json.js';
 import type { KindName } from './core/kind-descriptor.js';
-import type { ViewModel } from './core/view-model.js';
-import type { ViewerOptions } from './core/view-parts.js';
+import type { ViewModel } from './core/view/model.js';
+import type { ViewerOptions } from './core/view/parts.js';
 import { MIGRATION_NAME } from './migration/names.js';
 import { buildMigrationView, type MigrationViewOptions } from './migration/view-model.js';
 import { PLACEMENT_KIND_NAMES } from './placement/kind-names.js';
@@ -17,7 +17,7 @@ import { buildFlowView, buildRescueView, type FlowViewOptions } from './task-flo
 import { TERRAFORM_KIND_NAMES } from './terraform/kind-names.js';
 import { buildTerraformRunView, buildWorkspaceView } from './terraform/view-model.js';
 
-export type { ViewedObject } from './core/conditions-view.js';
+export type { ViewedObject } from './core/view/conditions.js';
 export { isRescueKind, type DiscoveredFlowKind } from './task-flow/view-model.js';
 
 export interface ViewOptions extends ViewerOptions, MigrationViewOptions, FlowViewOptions {

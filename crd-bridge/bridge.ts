@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events';
 import type { KindDescriptor } from '../api/core/kind-descriptor.js';
 import { KINDS, kindsOfSystem } from '../api/kinds.js';
-import { createActivityLogInterceptor } from '../runtime/activity-log.js';
-import { runWorker } from '../runtime/run-worker.js';
+import { createActivityLogInterceptor } from '../runtime/temporal/activity-log.js';
+import { runWorker } from '../runtime/temporal/run-worker.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import { readTraceHeader } from '../workflows/core/contract-trace.js';
 import { activityAttributes, activityFailureReason } from '../workflows/plan/contract/attributes.js';
 import { createBridgeWorker } from './core/bridge-worker.js';
 import type { BridgeWorkerOptions } from './core/bridge-worker.js';
-import { createControllerQueue } from './core/controller-queue.js';
+import { createControllerQueue } from './core/queue/controller-queue.js';
 import type { Controller } from './core/controller.js';
 import { createServices } from './core/services.js';
 import type { ServiceParts, Services } from './core/services.js';

@@ -1,6 +1,6 @@
 import { serveHealth } from '../runtime/health-server.js';
 import type { HealthServer } from '../runtime/health-server.js';
-import type { ComponentMetrics } from '../runtime/program-metrics.js';
+import type { ComponentMetrics } from '../runtime/metrics/program-metrics.js';
 import type { Bridge } from './bridge.js';
 import type { BridgeConfig } from './config.js';
 

@@ -1,6 +1,6 @@
 /** Runs are started with search attributes only if all of them are registered. Without them, runs are found by ID. */
 import type { NativeConnection } from '@temporalio/worker';
-import { isRefusedByTemporal } from '../runtime/refused-by-temporal.js';
+import { isRefusedByTemporal } from '../runtime/temporal/refused-by-temporal.js';
 import { SEARCH_ATTRIBUTES } from '../workflows/plan/contract.js';
 import type { Log } from './core/log.js';
 

@@ -1,6 +1,6 @@
 /** Checks at start that the Temporal server has the features that Drover uses. */
 import type { Client } from '@temporalio/client';
-import { createClaimNote } from '../runtime/claim-note.js';
+import { createClaimNote } from '../runtime/claim/note.js';
 import type { Log } from './core/log.js';
 
 /**

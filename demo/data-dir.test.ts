@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createTestCli } from '../client/cli/testing/command-line.js';
-import { dataPaths, type DataPaths } from '../local/paths.js';
-import { writePrivateFileAtomically } from '../local/state.js';
+import { dataPaths, type DataPaths } from '../local/data/paths.js';
+import { writePrivateFileAtomically } from '../local/data/state.js';
 import { assertDemoDataDir, resetDataDir } from './data-dir.js';
 
 let dir: string;

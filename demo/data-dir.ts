@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { DEMO_DATA_DIR, type DataPaths } from '../local/paths.js';
-import { readState } from '../local/state.js';
+import { DEMO_DATA_DIR, type DataPaths } from '../local/data/paths.js';
+import { readState } from '../local/data/state.js';
 
 /** The file that marks a data directory as a demo's. */
 const MARKER = 'created-by-demo';

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { requestUrl } from '../runtime/http-server.js';
-import { createCertificateAuthority, issueCertificate, validFor } from '../runtime/x509.js';
+import { createCertificateAuthority, issueCertificate, validFor } from '../runtime/keys/x509.js';
 
 type CertificateAuthority = Awaited<ReturnType<typeof createCertificateAuthority>>;
 

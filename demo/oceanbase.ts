@@ -7,7 +7,7 @@ import { API_VERSION } from '../api/core/group.js';
 import { Pod } from '../api/task-flow/built-in.js';
 import { resourceType } from '../api/task-flow/kind.js';
 import { readObjects } from '../local/apply.js';
-import { buildNodeCommand } from '../local/node-program.js';
+import { buildNodeCommand } from '../local/processes/node-program.js';
 import { oceanbaseOperator } from '../local/operator.js';
 import type { ChildCommand } from '../local/options.js';
 import { OBTenantBackupPolicy } from '../components/task-flow/oceanbase/kinds/backup.js';

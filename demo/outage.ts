@@ -5,9 +5,9 @@ import type { DRPlanExecution, DRPlanExecutionStatus } from '../api/plan/types.j
 import { EXECUTION_TYPE } from '../client/shared/executions.js';
 import { keyOf, type KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
-import { startBareCluster } from '../local/bare-cluster.js';
+import { startBareCluster } from '../local/control-plane/bare-cluster.js';
 import { parseKubeconfig } from '../local/kubeconfig.js';
-import { startRelay, type Relay } from '../local/relay.js';
+import { startRelay, type Relay } from '../local/network/relay.js';
 import { applyExample, checkEqual, executionAddress, waitUntil, type DemoTools } from './tools.js';
 
 const [NAMESPACE, PLAN, RUN] = ['default', 'ledger-failover', 'ledger-emergency'];

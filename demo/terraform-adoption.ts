@@ -1,8 +1,8 @@
 /** Moves an existing repository and its state to Drover without editing it, and follows a push to the inventory. */
 import { spawnSync } from 'node:child_process';
 import { TERRAFORM_API } from '../api/terraform/annotations.js';
-import type { FoundEngine } from '../api/terraform/engine.js';
-import type { InventoryEvent } from '../api/terraform/inventory.js';
+import type { FoundEngine } from '../api/terraform/engine/engine.js';
+import type { InventoryEvent } from '../api/terraform/state/inventory.js';
 import type { TerraformRun } from '../api/terraform/schema/run.js';
 import { displayPath } from '../runtime/shipped-path.js';
 import { PRODUCTION_VARIABLES, renderVariables, serveMonorepo, type Monorepo } from './terraform-monorepo.js';

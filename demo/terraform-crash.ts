@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readEndpoints } from '../local/endpoints.js';
-import type { DataPaths } from '../local/paths.js';
+import type { DataPaths } from '../local/data/paths.js';
 import { listSessionProcesses } from '../activities/terraform/runner/process-session.js';
 
 /** Kills the worker of a data directory and returns its PID. */

@@ -5,7 +5,7 @@ import { appendFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { promisify } from 'node:util';
-import type { DataPaths } from '../local/paths.js';
+import type { DataPaths } from '../local/data/paths.js';
 import { createGitRepository, startGitHttpsServer, type LocalRepository } from './git-server.js';
 
 export interface Monorepo {

@@ -10,12 +10,12 @@ import { TERRAFORM_KIND_NAMES } from '../api/terraform/kind-names.js';
 import { printProgress } from '../client/cli/core/local-progress.js';
 import type { Terminal } from '../client/cli/core/terminal.js';
 import type { KubeObject } from '../kube/object.js';
-import { ensureEngine, withCachedEngines } from '../local/engines.js';
+import { ensureEngine, withCachedEngines } from '../local/binaries/engines.js';
 import { waitForApplyDir, killApply, killWorker } from './terraform-crash.js';
 import { NAMESPACE, readRun, readWorkspace, setVariables, tf } from './terraform-objects.js';
 import { startDemoServices, type DemoService } from './terraform-services.js';
 import { applyExample, buildCheck, waitUntil, type DemoTools } from './tools.js';
-import { chooseEngine, LATEST_RELEASE, type FoundEngine } from '../api/terraform/engine.js';
+import { chooseEngine, LATEST_RELEASE, type FoundEngine } from '../api/terraform/engine/engine.js';
 import { findEngines } from '../runtime/terraform/engines.js';
 import { adoptRepository } from './terraform-adoption.js';
 

@@ -7,7 +7,7 @@ import type { ObjectAddress } from '../api/core/console-path.js';
 import { DR_KIND_NAMES } from '../api/plan/kind-names.js';
 import { keyOf, type KubeClient } from '../kube/client.js';
 import type { KubeObject } from '../kube/object.js';
-import type { DataPaths } from '../local/paths.js';
+import type { DataPaths } from '../local/data/paths.js';
 import { packageRoot } from '../runtime/package-root.js';
 import { pollUntil } from '../runtime/poll.js';
 import { shippedPath } from '../runtime/shipped-path.js';

@@ -4,7 +4,7 @@ import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { packageRoot } from '../runtime/package-root.js';
-import { choosePorts } from '../local/ports.js';
+import { choosePorts } from '../local/network/ports.js';
 import { hasIdentity, processIdentity } from '../runtime/process-identity.js';
 
 export interface TrafficProcess {

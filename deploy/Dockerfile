@@ -51,7 +51,7 @@ COPY --from=init /init/usr/bin/tini-static /usr/bin/tini
 WORKDIR /app
 COPY --from=build /image/app ./
 ENV NODE_ENV=production
-# The same setting as in local/node-program.ts. The heap size is derived from the container's memory limit.
+# The same setting as in local/processes/node-program.ts. The heap size is derived from the container's memory limit.
 ENV MALLOC_ARENA_MAX=2
 # A numeric user, so that Kubernetes can verify runAsNonRoot.
 USER 1000:1000

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { listBlockedEndpoints } from './blocked-endpoints.js';
+import { listBlockedEndpoints } from './network/blocked-endpoints.js';
 import { buildConsoleFlags, updateConsoleState } from './console.js';
 import type { LocalOperator } from './options.js';
-import { dataPaths } from './paths.js';
-import type { LocalState, ProcessRecord } from './state.js';
+import { dataPaths } from './data/paths.js';
+import type { LocalState, ProcessRecord } from './data/state.js';
 
 const paths = dataPaths('/data');
 const COMMAND = { command: 'node', args: [] };

@@ -4,20 +4,20 @@ import { chmod, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createSignInLink } from '../components/console/server/sign-in-link.js';
 import type { ChildCommand, UpOptions } from './options.js';
-import type { DataPaths } from './paths.js';
-import { stopProcess } from './processes.js';
-import { LOCAL_USER_ACCOUNT } from './rbac.js';
-import { respondsOk } from './responds-ok.js';
-import type { ProcessRunner } from './runner.js';
-import { consoleUrl, serverUrl } from './server-url.js';
+import type { DataPaths } from './data/paths.js';
+import { stopProcess } from './processes/processes.js';
+import { LOCAL_USER_ACCOUNT } from './control-plane/rbac.js';
+import { respondsOk } from './network/responds-ok.js';
+import type { ProcessRunner } from './processes/runner.js';
+import { consoleUrl, serverUrl } from './network/server-url.js';
 import {
   isRecordedProcessAlive,
   readState,
   writePrivateFileAtomically,
   type LocalState,
   type PortName,
-} from './state.js';
-import { systemNamespace } from './system-namespace.js';
+} from './data/state.js';
+import { systemNamespace } from './control-plane/system-namespace.js';
 
 const STOP_GRACE_MS = 5000;
 

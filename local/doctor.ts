@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
-import { findCondaClient } from './binaries-conda.js';
+import { findCondaClient } from './binaries/conda.js';
 import {
   lookupPrograms,
   meetsMinimum,
@@ -13,17 +13,17 @@ import {
   programNames,
   type ProgramName,
   releaseVersion,
-} from './binaries-lookup.js';
+} from './binaries/lookup.js';
 import { goTarget } from '../runtime/go-target.js';
-import { DATA_DIR_ADVICE, dataDirProblem } from './data-dir.js';
-import { readDataVersions } from './data-versions.js';
-import { engineFindings } from './engines.js';
+import { DATA_DIR_ADVICE, dataDirProblem } from './data/directory.js';
+import { readDataVersions } from './data/versions.js';
+import { engineFindings } from './binaries/engines.js';
 import type { DoctorFinding } from './finding.js';
 import { kafkaFinding } from './hubs/kafka.js';
-import { cacheDir, dataPaths } from './paths.js';
-import { formatVersion, parseVersion } from './program-version.js';
-import { isPortFree } from './ports.js';
-import { isRecordedProcessAlive, processNames, readState } from './state.js';
+import { cacheDir, dataPaths } from './data/paths.js';
+import { formatVersion, parseVersion } from './binaries/program-version.js';
+import { isPortFree } from './network/ports.js';
+import { isRecordedProcessAlive, processNames, readState } from './data/state.js';
 import { status } from './status.js';
 
 export interface DoctorOptions {

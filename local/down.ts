@@ -1,11 +1,11 @@
 import { rm } from 'node:fs/promises';
 import { withLock } from '../runtime/file-lock.js';
 import { removeOwnKubeconfig } from './own-kubeconfig.js';
-import { dataPaths } from './paths.js';
+import { dataPaths } from './data/paths.js';
 import { removeEphemeralClusters, stopSimClusters } from './placement/records.js';
-import { stopProcess, type StopOutcome } from './processes.js';
+import { stopProcess, type StopOutcome } from './processes/processes.js';
 import type { LocalProgress } from './progress.js';
-import { readState, writeJson, type ProcessName, type LocalState } from './state.js';
+import { readState, writeJson, type ProcessName, type LocalState } from './data/state.js';
 
 export interface DownOptions {
   dataDir: string;

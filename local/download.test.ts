@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { programFromWheel } from './binaries-wheel.js';
+import { programFromWheel } from './binaries/wheel.js';
 import { checkDigest, createDownloader, type Downloader } from '../runtime/download.js';
 import { goTarget } from '../runtime/go-target.js';
 

@@ -4,12 +4,12 @@ import { newSealKey } from '../api/core/seal.js';
 import { createDirectoryKeySource } from '../runtime/encryption/key-folder.js';
 import { openKeyring, type Keyring } from '../runtime/encryption/keyring.js';
 import { mintServerToken, verifyServerToken } from '../runtime/terraform/server-tokens.js';
-import { respondsOk } from './responds-ok.js';
+import { respondsOk } from './network/responds-ok.js';
 import type { ChildCommand } from './options.js';
-import type { DataPaths } from './paths.js';
-import type { ProcessSpec } from './processes.js';
-import { serverUrl } from './server-url.js';
-import { writePrivateFileAtomically, type PortName } from './state.js';
+import type { DataPaths } from './data/paths.js';
+import type { ProcessSpec } from './processes/processes.js';
+import { serverUrl } from './network/server-url.js';
+import { writePrivateFileAtomically, type PortName } from './data/state.js';
 
 /** The components that get a token for the server. */
 const TOKEN_HOLDERS = ['bridge', 'worker'] as const;

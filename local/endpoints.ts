@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '../api/core/errors.js';
-import { consoleUrl, serverUrl } from './server-url.js';
-import type { LocalState } from './state.js';
+import { consoleUrl, serverUrl } from './network/server-url.js';
+import type { LocalState } from './data/state.js';
 
 /** The content of `endpoints.json`. Null means that this data directory does not run the component. */
 export interface Endpoints {

@@ -3,7 +3,7 @@ import { KubeError } from '../kube/error.js';
 import type { ObjectKey } from '../kube/object.js';
 import { readObjects } from './apply.js';
 import { openCluster } from './open-cluster.js';
-import { webhookConfigurations } from './system-namespace.js';
+import { webhookConfigurations } from './control-plane/system-namespace.js';
 
 /** The status of something that `up` or the bridge installs in the cluster. `problem` is undefined if it exists. */
 export interface InstalledStatus {

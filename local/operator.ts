@@ -9,15 +9,15 @@ import { loadKubeConfig } from '../kube/config.js';
 import { createKubeClient } from '../kube/kubeconfig-client.js';
 import type { TypedObject } from '../kube/object.js';
 import { packageRoot } from '../runtime/package-root.js';
-import { respondsOk } from './responds-ok.js';
+import { respondsOk } from './network/responds-ok.js';
 import { applyCrds, readObjects } from './apply.js';
-import type { ChildContext } from './children.js';
+import type { ChildContext } from './processes/children.js';
 import type { ChildCommand, LocalOperator } from './options.js';
 import { awaitAllOrThrow } from './progress.js';
-import type { ProcessRunner } from './runner.js';
-import { writeJson } from './state.js';
-import type { LocalState } from './state.js';
-import { systemNamespace } from './system-namespace.js';
+import type { ProcessRunner } from './processes/runner.js';
+import { writeJson } from './data/state.js';
+import type { LocalState } from './data/state.js';
+import { systemNamespace } from './control-plane/system-namespace.js';
 
 const TOKEN_SECONDS = 365 * 86_400;
 

@@ -3,7 +3,7 @@ import type { TypedObject } from '../kube/object.js';
 import type { SimClusterAddress } from './placement/records.js';
 import type { PlacementSimOptions } from './placement/environment.js';
 import type { LocalProgress } from './progress.js';
-import type { HubsOptions } from './state.js';
+import type { HubsOptions } from './data/state.js';
 
 /** A Drover component that `up` starts once Kubernetes and Temporal are ready. */
 export interface ChildCommand {

@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import { sha256 } from '../api/core/sha256.js';
-import type { DataPaths } from './paths.js';
+import type { DataPaths } from './data/paths.js';
 import type { LocalProgress } from './progress.js';
-import { writePrivateFileAtomically, type LocalState } from './state.js';
+import { writePrivateFileAtomically, type LocalState } from './data/state.js';
 
 export async function writeOwnKubeconfig(paths: DataPaths, content: string): Promise<void> {
   await writePrivateFileAtomically(paths.kubeconfigDigest, sha256(content));

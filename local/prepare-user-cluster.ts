@@ -3,7 +3,7 @@ import type { TypedObject } from '../kube/object.js';
 import { applyCrds, readObjects, wouldApplyChange } from './apply.js';
 import type { UpOptions } from './options.js';
 import { backUpForeignKubeconfig, writeOwnKubeconfig } from './own-kubeconfig.js';
-import type { DataPaths } from './paths.js';
+import type { DataPaths } from './data/paths.js';
 import type { UserCluster } from './user-cluster.js';
 
 /**

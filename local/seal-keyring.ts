@@ -1,6 +1,6 @@
 import { chmod } from 'node:fs/promises';
 import { newSealKey } from '../api/core/seal.js';
-import { writeJson } from './state.js';
+import { writeJson } from './data/state.js';
 
 /**
  * Creates the seal keyring if it does not exist, readable only by its owner. Existing keys are kept, because runs in

@@ -1,7 +1,7 @@
-import type { DataPaths } from './paths.js';
+import type { DataPaths } from './data/paths.js';
 import type { LocalProgress } from './progress.js';
-import type { ProcessRunner } from './runner.js';
-import type { PortName } from './state.js';
+import type { ProcessRunner } from './processes/runner.js';
+import type { PortName } from './data/state.js';
 import { checkTemporal, prepareNamespace, temporalSpec } from './temporal-server.js';
 
 export async function startTemporal(

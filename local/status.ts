@@ -1,7 +1,7 @@
 import { fetch } from 'undici';
 import { readEndpoints, type Endpoints } from './endpoints.js';
 import { inspectInstalled, type InstalledStatus } from './installed.js';
-import { dataPaths } from './paths.js';
+import { dataPaths } from './data/paths.js';
 import {
   isRecordedProcessAlive,
   processNames,
@@ -9,11 +9,11 @@ import {
   type LocalMode,
   type ProcessName,
   type LocalState,
-} from './state.js';
+} from './data/state.js';
 import { checkTemporal } from './temporal-server.js';
-import { pingKubernetes } from './ping.js';
+import { pingKubernetes } from './network/ping.js';
 import { listClusterFolders } from './placement/records.js';
-import { isPortFree } from './ports.js';
+import { isPortFree } from './network/ports.js';
 
 /** One process of a data dir. */
 export interface ProcessStatus {

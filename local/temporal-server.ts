@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { Connection } from '@temporalio/client';
 import { errorMessage } from '../api/core/errors.js';
 import { configureGrpcProxy } from '../runtime/temporal/address.js';
-import type { DataPaths } from './paths.js';
-import type { ProcessSpec } from './processes.js';
-import type { PortName } from './state.js';
+import type { DataPaths } from './data/paths.js';
+import type { ProcessSpec } from './processes/processes.js';
+import type { PortName } from './data/state.js';
 
 /** Search attributes every run carries, all of type Keyword. */
 export const searchAttributes = ['DrCluster', 'DrNamespace', 'DrPlan', 'DrOperation', 'DrPhase'] as const;

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { hubPaths } from './hubs/records.js';
 import { writeOwnKubeconfig } from './own-kubeconfig.js';
-import { dataPaths, type DataPaths } from './paths.js';
-import { startDetached, stopProcess } from './processes.js';
+import { dataPaths, type DataPaths } from './data/paths.js';
+import { startDetached, stopProcess } from './processes/processes.js';
 import {
   isRecordedProcessAlive,
   readState,
   writeJson,
   type ProcessName,
   type ProcessRecord,
-} from './state.js';
+} from './data/state.js';
 import { prepareUndo } from './undo-start.js';
 
 async function start(paths: DataPaths, name: ProcessName): Promise<ProcessRecord> {

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { stopInOrder } from './down.js';
 import { readKubeconfig, removeOwnKubeconfig } from './own-kubeconfig.js';
-import type { DataPaths } from './paths.js';
+import type { DataPaths } from './data/paths.js';
 import { listClusterFolders } from './placement/records.js';
 import type { LocalProgress } from './progress.js';
 import {
@@ -13,7 +13,7 @@ import {
   writeJson,
   type LocalState,
   type ProcessName,
-} from './state.js';
+} from './data/state.js';
 
 /** The processes of one cluster before the start. */
 interface Baseline {

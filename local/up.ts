@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import { errorMessage } from '../api/core/errors.js';
-import { assignPorts } from './assign-ports.js';
-import { findPrograms } from './binaries.js';
-import { lookupPrograms, type ProgramName } from './binaries-lookup.js';
+import { assignPorts } from './network/assign-ports.js';
+import { findPrograms } from './binaries/binaries.js';
+import { lookupPrograms, type ProgramName } from './binaries/lookup.js';
 import { updateConsoleState } from './console.js';
-import { prepareControlPlane, type ControlPlane } from './control-plane.js';
-import { createDataDir } from './data-dir.js';
-import { readDataVersions, recordDataVersions } from './data-versions.js';
+import { prepareControlPlane, type ControlPlane } from './control-plane/control-plane.js';
+import { createDataDir } from './data/directory.js';
+import { readDataVersions, recordDataVersions } from './data/versions.js';
 import { ensureServerFiles } from './drover-server.js';
 import { buildEndpoints } from './endpoints.js';
 import { withLock } from '../runtime/file-lock.js';
@@ -15,16 +15,16 @@ import { chooseHubs, startLocalHubs } from './hubs/environment.js';
 import { UpInterrupted, type UpOptions, type UpResult } from './options.js';
 import { findStartedOperator } from './operator.js';
 import { backUpForeignKubeconfig } from './own-kubeconfig.js';
-import { dataPaths, type DataPaths } from './paths.js';
+import { dataPaths, type DataPaths } from './data/paths.js';
 import { hasSimClusters, listSimClusterAddresses } from './placement/records.js';
 import { startSimClusters } from './placement/environment.js';
 import { prepareUserCluster } from './prepare-user-cluster.js';
 import { awaitAllOrThrow } from './progress.js';
-import { markDataToKeep, refuseDataLoss } from './protect-data.js';
-import { ProcessRunner } from './runner.js';
+import { markDataToKeep, refuseDataLoss } from './data/protect-data.js';
+import { ProcessRunner } from './processes/runner.js';
 import { ensureSealKeyring } from './seal-keyring.js';
-import { chooseSystems, startChildren } from './start-children.js';
-import { startControlPlane } from './start-control-plane.js';
+import { chooseSystems, startChildren } from './processes/start-children.js';
+import { startControlPlane } from './control-plane/start.js';
 import { startTemporal, useTemporal } from './start-temporal.js';
 import {
   isRecordedProcessAlive,
@@ -33,7 +33,7 @@ import {
   writeJson,
   type LocalMode,
   type LocalState,
-} from './state.js';
+} from './data/state.js';
 import { prepareUndo } from './undo-start.js';
 import { openUserCluster, type UserCluster } from './user-cluster.js';
 

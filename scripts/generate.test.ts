@@ -6,9 +6,9 @@ import { generateFiles } from './generate.js';
 import { IMAGE_COMPONENTS, RBAC_MANIFESTS } from './generate/components.js';
 import { listRepositoryFiles } from './rules/files.js';
 import { KINDS } from '../api/kinds.js';
-import { kindSchema } from '../api/core/crd.js';
-import { structuralSchema } from '../api/core/structural.js';
-import type { StructuralSchema } from '../api/core/structural.js';
+import { kindSchema } from '../api/core/schemas/crd.js';
+import { structuralSchema } from '../api/core/schemas/structural.js';
+import type { StructuralSchema } from '../api/core/schemas/structural.js';
 
 const IAC = ['workspaces', 'terraformruns', 'runtasks', 'runtriggers', 'notificationtargets'];
 const CHART = [

@@ -18,7 +18,7 @@ import { flowWebhooks } from '../crd-bridge/task-flow/review.js';
 import { COMMANDS_PAGE, renderCommandsPage } from './generate/commands.js';
 import { COMPONENTS_PAGE, renderComponentsPage } from './generate/components.js';
 import { generateChartFiles, generateSystemRbacTemplate } from './generate/chart.js';
-import { buildCrd } from '../api/core/crd.js';
+import { buildCrd } from '../api/core/schemas/crd.js';
 import { LIMITS_PAGE, renderLimitsPage } from './generate/limits.js';
 import { PLACEMENT_STEPS_PAGE, renderPlacementStepsPage } from './generate/placement-steps.js';
 import { REASONS_PAGE, renderReasonsPage } from './generate/reasons.js';

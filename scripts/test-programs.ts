@@ -1,7 +1,7 @@
 /** Installs the external binaries that the tests start, so that no test spends its timeout on a download or a build. */
-import { findPrograms } from '../local/binaries.js';
-import { programNames } from '../local/binaries-lookup.js';
-import { ensureEngine } from '../local/engines.js';
+import { findPrograms } from '../local/binaries/binaries.js';
+import { programNames } from '../local/binaries/lookup.js';
+import { ensureEngine } from '../local/binaries/engines.js';
 import type { LocalProgress } from '../local/progress.js';
 
 const REPORT_EVERY_SECONDS = 30;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Shape } from '../api/core/shape.js';
+import type { Shape } from '../api/core/schemas/shape.js';
 import type { DRWorkflow } from '../api/plan/types.js';
 import { KubeError } from '../kube/error.js';
 import { validateAgainstClusterSchemas } from './cluster-schemas.js';

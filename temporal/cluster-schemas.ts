@@ -1,4 +1,4 @@
-import type { ShapeLookup, Shape } from '../api/core/shape.js';
+import type { ShapeLookup, Shape } from '../api/core/schemas/shape.js';
 import { checkDefinitions, listWrittenKinds } from '../api/plan/validate/index.js';
 import type { Problem } from '../api/core/problem.js';
 import type { DRWorkflow } from '../api/plan/types.js';

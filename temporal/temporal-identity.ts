@@ -1,5 +1,5 @@
 import type { Connection } from '@temporalio/client';
-import { isRefusedByTemporal } from '../runtime/refused-by-temporal.js';
+import { isRefusedByTemporal } from '../runtime/temporal/refused-by-temporal.js';
 
 /** Distinguishes one Temporal from another. An unknown ID is ignored in comparisons. */
 export interface TemporalIdentity {

@@ -1,7 +1,7 @@
 /** An agent is a worker in a pool that only runs engines on its host. It needs no Kubernetes access (T2.5). */
 import { createDataConverter } from '../runtime/encryption/data-converter.js';
 import type { ComponentContext } from '../runtime/run-program.js';
-import { runWorkers } from '../runtime/run-worker.js';
+import { runWorkers } from '../runtime/temporal/run-worker.js';
 import { connectToTemporal } from '../runtime/temporal/connect.js';
 import { buildCommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';

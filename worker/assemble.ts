@@ -1,14 +1,14 @@
 import type { Worker } from '@temporalio/worker';
 import type { Logger } from 'pino';
-import { createRecentReads } from '../activities/placement/recent-reads.js';
-import { createSharedReads } from '../activities/placement/shared-reads.js';
+import { createRecentReads } from '../activities/placement/observe/recent-reads.js';
+import { createSharedReads } from '../activities/placement/observe/shared-reads.js';
 import { createIdentityCheck } from '../activities/core/identity.js';
 import { createEgressPolicy, type EgressPolicy } from '../activities/core/egress.js';
 import { createNoteSender } from '../activities/plan/attempt/notes.js';
 import { listOwnEndpoints } from '../activities/core/own-endpoints.js';
 import { parseEndpoint } from '../activities/core/endpoints.js';
 import { createActivities } from '../activities/index.js';
-import { createFirstRunIdResolver } from '../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../runtime/temporal/first-runs.js';
 import { ownNamespace } from '../kube/own-namespace.js';
 import { bundlePath } from '../runtime/bundle-path.js';
 import { isEncrypted } from '../runtime/encryption/data-converter.js';

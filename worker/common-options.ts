@@ -1,5 +1,5 @@
 import type { WorkerOptions } from '@temporalio/worker';
-import { createActivityLogInterceptor } from '../runtime/activity-log.js';
+import { createActivityLogInterceptor } from '../runtime/temporal/activity-log.js';
 import { traceActivities } from '../runtime/tracing/temporal.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import { readTraceHeader } from '../workflows/core/contract-trace.js';

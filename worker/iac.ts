@@ -10,7 +10,7 @@ import { sweepHost } from '../activities/terraform/sweep.js';
 import { iacQueues } from '../workflows/terraform/contract.js';
 import type { CommonWorkerOptions } from './common-options.js';
 import type { WorkerConfig } from './config.js';
-import type { EngineDownloads } from '../api/terraform/runner-order.js';
+import type { EngineDownloads } from '../api/terraform/operation/runner-order.js';
 import { defaultMaxOperations } from './engine-capacity.js';
 
 /** A worker's dependencies for Terraform runs. */

@@ -5,7 +5,7 @@ import { authorizePaths } from '../kube/caller.js';
 import { openProfiles } from '../runtime/profiles/open-profiles.js';
 import { runComponent } from '../runtime/run-program.js';
 import type { ComponentContext } from '../runtime/run-program.js';
-import { runWorkers } from '../runtime/run-worker.js';
+import { runWorkers } from '../runtime/temporal/run-worker.js';
 import { runAgent } from './agent.js';
 import { assembleWorkers } from './assemble.js';
 import type { WorkerBuild } from './build.js';

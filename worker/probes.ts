@@ -1,10 +1,10 @@
 import type { Logger } from 'pino';
 import { executionFromWorkflowId } from '../api/plan/naming.js';
 import { serveHealth } from '../runtime/health-server.js';
-import { installTemporalRuntime } from '../runtime/install-sdk.js';
-import { createComponentMetrics } from '../runtime/program-metrics.js';
-import type { ComponentMetrics } from '../runtime/program-metrics.js';
-import { openSdkMetrics } from '../runtime/sdk-metrics.js';
+import { installTemporalRuntime } from '../runtime/temporal/install-sdk.js';
+import { createComponentMetrics } from '../runtime/metrics/program-metrics.js';
+import type { ComponentMetrics } from '../runtime/metrics/program-metrics.js';
+import { openSdkMetrics } from '../runtime/metrics/sdk-metrics.js';
 import { createExemplarProvider } from '../runtime/tracing/trace-fields.js';
 import type { Tracing } from '../runtime/tracing/tracing.js';
 import type { WorkerConfig } from './config.js';

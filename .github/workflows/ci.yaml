@@ -27,7 +27,7 @@ jobs:
       - uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
         with:
           path: ~/.cache/drover
-          key: binaries-${{ runner.os }}-${{ hashFiles('local/versions.ts', 'local/build/**') }}
+          key: binaries-${{ runner.os }}-${{ hashFiles('local/binaries/versions.ts', 'local/build/**') }}
       - run: npm ci
       # The tests install Debian packages.
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" npm run test:full

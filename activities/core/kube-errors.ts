@@ -1,4 +1,4 @@
-import { QUOTE_STRING_HINT } from '../../api/core/yaml-hints.js';
+import { QUOTE_STRING_HINT } from '../../api/core/documents/yaml-hints.js';
 import { isRetryable } from '../../kube/error.js';
 import type { KubeError } from '../../kube/error.js';
 import type { PermanentFailure, RetryableFailure } from './attempt-failure.js';

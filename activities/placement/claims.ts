@@ -16,7 +16,7 @@ import type { WriteResult } from '../../workflows/placement/contract/activities.
 import type { ReplicationId } from '../../workflows/placement/contract/observation.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient } from './hub.js';
 import { retryHubWrite } from './retry-write.js';
-import { ensureView } from './views.js';
+import { ensureView } from './observe/views.js';
 
 const claimAnnotation = (uid: string): string => `${PLACEMENT_ANNOTATIONS.claimPrefix}${uid}`;
 

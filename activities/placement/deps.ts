@@ -1,9 +1,9 @@
 import type { Logger } from 'pino';
 import type { Sealer } from '../../api/core/seal.js';
 import type { KubeClient } from '../../kube/client.js';
-import type { SharedRead } from './shared-reads.js';
+import type { SharedRead } from './observe/shared-reads.js';
 import type { ConfirmIdentity } from '../core/identity.js';
-import type { RecentRead } from './recent-reads.js';
+import type { RecentRead } from './observe/recent-reads.js';
 
 export interface PlacementDeps {
   /** Client for the hub, with the controller's identity. */

@@ -8,7 +8,7 @@ import type { RemoveResult, WriteResult } from '../../workflows/placement/contra
 import type { DrpcContext } from './drpc-context.js';
 import { HUB_OBJECT_KEYS, type DrpcObjectNames, type PlacementHubClient } from './hub.js';
 import { readRamenSettings } from './settings.js';
-import { recreateView } from './views.js';
+import { recreateView } from './observe/views.js';
 import { writeOrphaningWork } from './works.js';
 
 type Source = { apiVersion: string; kind: string; name: string; namespace?: string };

@@ -2,10 +2,10 @@
 import { RAMEN_ANNOTATIONS, RAMEN_FINALIZERS } from '../../api/placement/names.js';
 import type { RemoveResult, RemoveTask } from '../../workflows/placement/contract/activities.js';
 import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from './hub.js';
-import { removeClusterTarget } from './cluster-activities.js';
+import { removeClusterTarget } from './cluster/activities.js';
 import { removeHubObject } from './remove-object.js';
 import { isPlacementRule, placementKindOf } from '../../api/placement/placement-rule.js';
-import { removeVolSyncKey } from './volsync-key.js';
+import { removeVolSyncKey } from './vrg/volsync-key.js';
 import { removePeerCopies } from './peer-copies.js';
 
 export async function removePlacementTarget(

@@ -5,13 +5,13 @@
 import { Context } from '@temporalio/activity';
 import { ApplicationFailure } from '@temporalio/common';
 import { DRPC } from '../../api/placement/names.js';
-import { withPeriodicHeartbeats } from '../../runtime/heartbeats.js';
+import { withPeriodicHeartbeats } from '../../runtime/temporal/heartbeats.js';
 import { PLACEMENT_WORKFLOWS, type PlacementAuthority } from '../../workflows/placement/contract.js';
 import { checkCallerIsCurrent, checkPlacementSeals, type PlacementSealRejection } from './authority.js';
 import type { PlacementDeps } from './deps.js';
 import { createPlacementHubClient, type PlacementHubClient } from './hub.js';
 import { toHubRefusal } from './hub-errors.js';
-import type { S3StoreContext } from './store.js';
+import type { S3StoreContext } from './stores/store.js';
 
 interface AuthorizedTask {
   authority: PlacementAuthority<unknown>;

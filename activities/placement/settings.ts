@@ -1,6 +1,6 @@
 /** The parts of Ramen's configuration that Drover reads (P1.7). */
 import { isObject } from '../../api/core/json.js';
-import { readYaml } from '../../api/core/yaml.js';
+import { readYaml } from '../../api/core/documents/yaml.js';
 import { RAMEN_SETTINGS } from '../../api/placement/names.js';
 import { OPERATOR_SETTINGS, type RamenSettings, type S3Profile } from '../../api/placement/settings.js';
 import type { KubeObject } from '../../kube/object.js';

@@ -23,9 +23,9 @@ import { drpcOwnerAnnotations } from './owner-annotations.js';
 import { retryHubWrite } from './retry-write.js';
 import type { DrpcContext } from './drpc-context.js';
 import { readRamenSettings } from './settings.js';
-import { isSameVrgManifest } from './vrg-current.js';
-import { buildVrg } from './vrg-manifest.js';
-import { addVolSyncEntries, removeVolSyncDestinations } from './volsync-spec.js';
+import { isSameVrgManifest } from './vrg/current.js';
+import { buildVrg } from './vrg/manifest.js';
+import { addVolSyncEntries, removeVolSyncDestinations } from './vrg/volsync-spec.js';
 import { canonicalJson, isObject } from '../../api/core/json.js';
 
 const buildWork = (options: {

@@ -8,7 +8,7 @@ import {
   inventoryOutboxPath,
   type InventoryAttempt,
   type InventoryOutbox,
-} from '../../api/terraform/inventory.js';
+} from '../../api/terraform/state/inventory.js';
 import type { PinnedTarget } from '../../api/terraform/run-pin.js';
 import type { InventoryDelivery } from '../../workflows/terraform/contract/inventory.js';
 import type { OutboundDeps } from '../core/http-exchange.js';

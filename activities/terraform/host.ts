@@ -13,10 +13,14 @@ import {
   requestVersion,
   type EngineName,
   type FoundEngine,
-} from '../../api/terraform/engine.js';
-import { parseOperationId } from '../../api/terraform/operation-terms.js';
-import type { PreparedOperation } from '../../api/terraform/operation.js';
-import type { EngineDownloads, RunnerOrder, RunnerTimes } from '../../api/terraform/runner-order.js';
+} from '../../api/terraform/engine/engine.js';
+import { parseOperationId } from '../../api/terraform/operation/terms.js';
+import type { PreparedOperation } from '../../api/terraform/operation/operation.js';
+import type {
+  EngineDownloads,
+  RunnerOrder,
+  RunnerTimes,
+} from '../../api/terraform/operation/runner-order.js';
 import { exists, createPrivateFolder, writeOnce } from '../../runtime/terraform/durable-files.js';
 import { findEngines } from '../../runtime/terraform/engines.js';
 import { withLock } from '../../runtime/file-lock.js';

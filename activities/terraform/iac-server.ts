@@ -1,5 +1,5 @@
 /** The client that activities use for the run and operation endpoints of `drover-server`. */
-import { DIGEST_HEADER, OPERATIONS_PATH } from '../../api/terraform/operation.js';
+import { DIGEST_HEADER, OPERATIONS_PATH } from '../../api/terraform/operation/operation.js';
 import type {
   OperationQuery,
   OperationView,
@@ -7,9 +7,9 @@ import type {
   PreparedOperation,
   RecordAnswer,
   StoredAnswer,
-} from '../../api/terraform/operation.js';
+} from '../../api/terraform/operation/operation.js';
 import { MAX_OUTPUTS_BYTES, MAX_VARIABLES_BYTES } from '../../api/terraform/bounds.js';
-import type { Variable } from '../../api/terraform/operation-terms.js';
+import type { Variable } from '../../api/terraform/operation/terms.js';
 import {
   RUNS_PATH,
   type RunPin,
@@ -26,7 +26,7 @@ import {
   type ServerRequests,
   type ServerToken,
 } from '../../runtime/terraform/server-requests.js';
-import type { EarlierRuns } from '../../api/terraform/source-notes.js';
+import type { EarlierRuns } from '../../api/terraform/source/notes.js';
 
 /** Every method may throw `ServerRefused` or `ServerUnavailable`. */
 export interface IacServer {

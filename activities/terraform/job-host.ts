@@ -1,8 +1,8 @@
 /** Starts and supervises the Jobs of operations, from the main task queue (T7.2, T7.5). */
 import type { Logger } from 'pino';
 import { isLivePod } from '../../api/core/pod-status.js';
-import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
-import { jobName } from '../../api/terraform/operation-terms.js';
+import type { OperationRecord, OperationView } from '../../api/terraform/operation/operation.js';
+import { jobName } from '../../api/terraform/operation/terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import { KubeError, isAlreadyExists } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';

@@ -3,10 +3,10 @@
  */
 import { readFile } from 'node:fs/promises';
 import { TERRAFORM_GROUP } from '../../api/terraform/kind-names.js';
-import { jobName, parseOperationId } from '../../api/terraform/operation-terms.js';
+import { jobName, parseOperationId } from '../../api/terraform/operation/terms.js';
 import { getRunServiceAccount } from '../../api/terraform/pinned-specs.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
-import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/runner-order.js';
+import { POD_VARIABLES, type RunnerTimes } from '../../api/terraform/operation/runner-order.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import type { KubeObject } from '../../kube/object.js';
 import { OperationRefused } from './runner/refused.js';

@@ -1,13 +1,13 @@
 /** Builds the operation updates that workflows receive. They hold small facts, never file contents (T17.2). */
-import { findInDoubtAfterLoss, createInstanceCollector } from '../../api/terraform/apply-progress.js';
-import type { OperationRecord, OperationView } from '../../api/terraform/operation.js';
-import type { InDoubt, OperationResult } from '../../api/terraform/operation-result.js';
+import { findInDoubtAfterLoss, createInstanceCollector } from '../../api/terraform/engine/apply-progress.js';
+import type { OperationRecord, OperationView } from '../../api/terraform/operation/operation.js';
+import type { InDoubt, OperationResult } from '../../api/terraform/operation/result.js';
 import {
   evaluateApplyResult,
   evaluatePlanResult,
   type ApplyVerdict,
   type PlanVerdict,
-} from '../../api/terraform/verdict.js';
+} from '../../api/terraform/operation/verdict.js';
 import type { OperationEndUpdate, OperationUpdate } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
 import { readStateInstances } from './runner/state-file.js';

@@ -3,17 +3,17 @@ import { createReadStream } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { shortenAddress, type WithheldOutput } from '../../api/terraform/plan-facts.js';
+import { shortenAddress, type WithheldOutput } from '../../api/terraform/plans/facts.js';
 import type { StateOutput } from '../../api/terraform/review.js';
 import { MAX_WITHHELD_OUTPUTS } from '../../api/terraform/schema/review.js';
 import { MAX_OUTPUT_BYTES } from '../../api/terraform/schema/run.js';
-import { readOutputSecrets, readStateOutputs } from '../../api/terraform/state-outputs.js';
+import { readOutputSecrets, readStateOutputs } from '../../api/terraform/state/outputs.js';
 import type { OperationEndUpdate } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';
 import { createSecretRedactor, REDACTED } from '../../api/core/redact.js';
-import type { ResourceMove } from '../../api/terraform/operation-result.js';
+import type { ResourceMove } from '../../api/terraform/operation/result.js';
 import { collectSecretValues } from '../../api/terraform/sensitive-values.js';
-import { listSensitiveTexts, readStateResources } from '../../api/terraform/state-resources.js';
+import { listSensitiveTexts, readStateResources } from '../../api/terraform/state/resources.js';
 
 /** The ID of such a resource is its value, which is often a password or a key. */
 const RANDOM_VALUE = /(^|\.)random_\w+\./;

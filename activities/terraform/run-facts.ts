@@ -1,7 +1,7 @@
 /** What run tasks and notifications report about a run. All of it comes from the state server's records and the worker's settings. */
 import { consolePath } from '../../api/core/console-path.js';
 import { TERRAFORM_KIND_NAMES } from '../../api/terraform/kind-names.js';
-import type { OperationRecord } from '../../api/terraform/operation.js';
+import type { OperationRecord } from '../../api/terraform/operation/operation.js';
 import type { RunPin, RunSnapshot, StoredPlan } from '../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../api/terraform/run-vcs.js';
 import type { RunVcsStatus } from '../../api/terraform/schema/vcs.js';

@@ -1,6 +1,6 @@
 /** Periodically checks all operations on a host, because their watchers may no longer exist (T7.4, T16.2, T16.6). */
 import type { Logger } from 'pino';
-import type { OperationRecord } from '../../api/terraform/operation.js';
+import type { OperationRecord } from '../../api/terraform/operation/operation.js';
 import { ServerRefused } from '../../runtime/terraform/server-requests.js';
 import type { EngineHost } from './host.js';
 import type { IacServer } from './iac-server.js';

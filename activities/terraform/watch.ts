@@ -1,7 +1,7 @@
 /** Waits for updates of an operation (T7.3, T17.1). */
 import { Context } from '@temporalio/activity';
-import { parseOperationId } from '../../api/terraform/operation-terms.js';
-import type { OperationView } from '../../api/terraform/operation.js';
+import { parseOperationId } from '../../api/terraform/operation/terms.js';
+import type { OperationView } from '../../api/terraform/operation/operation.js';
 import { sleepUnlessAborted } from '../../runtime/poll.js';
 import type { OperationUpdate, WatchTask } from '../../workflows/terraform/contract/activities.js';
 import type { IacServer } from './iac-server.js';

@@ -7,8 +7,8 @@ import {
   findForbiddenConstruct,
   quoteCondition,
   toCel,
-} from './cel.js';
-import { nodesOf } from './when-ast.js';
+} from './expressions/cel.js';
+import { nodesOf } from './expressions/when-ast.js';
 import { LRUCache } from 'lru-cache';
 
 const RESERVED = new Set(['object']);

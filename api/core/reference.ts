@@ -1,7 +1,7 @@
-import { kindSchema } from './crd.js';
+import { kindSchema } from './schemas/crd.js';
 import type { KindDescriptor } from './kind-descriptor.js';
 import { DURATION } from './schema.js';
-import type { StructuralSchema } from './structural.js';
+import type { StructuralSchema } from './schemas/structural.js';
 
 /** An object type in the field reference, rendered as one heading and one table. */
 interface Section {

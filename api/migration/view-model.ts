@@ -1,8 +1,8 @@
 /** The view model of a ManagedClusterMigration (O10.7). This pure function loads no schema. */
 import { ANNOTATIONS } from '../core/group.js';
-import { toFacts } from '../core/view-model.js';
-import type { Tone, ViewModel, ViewOperation, ViewProblem, ViewTable } from '../core/view-model.js';
-import { failuresFirst, toAnnotationWrites, toPermission } from '../core/view-parts.js';
+import { toFacts } from '../core/view/model.js';
+import type { Tone, ViewModel, ViewOperation, ViewProblem, ViewTable } from '../core/view/model.js';
+import { failuresFirst, toAnnotationWrites, toPermission } from '../core/view/parts.js';
 import { explainMigration } from './explain.js';
 import { MIGRATION_ANNOTATIONS, MIGRATION_NAME } from './names.js';
 import { areResultsDamaged, parseClusterResults } from './results.js';

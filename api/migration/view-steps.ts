@@ -1,6 +1,6 @@
 /** The stages of a migration as steps. The ID of a step is the phase that runs it. */
-import type { ViewStep } from '../core/view-model.js';
-import { chainSteps, type SequenceStep } from '../core/view-parts.js';
+import type { ViewStep } from '../core/view/model.js';
+import { chainSteps, type SequenceStep } from '../core/view/parts.js';
 import { findMigrationCondition } from './run-record.js';
 import type { Migration, MigrationCondition } from './schema.js';
 import { isMigrationEndPhase, MIGRATION_STAGES, type MigrationStage } from './stages.js';

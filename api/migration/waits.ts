@@ -1,7 +1,7 @@
 /** What a migration waits for. Its conditions are the source, and an annotation holds a copy (M1.2). */
 import { parseCancelAnnotation } from '../core/cancel.js';
-import type { ViewWait } from '../core/view-model.js';
-import { toWaitRecords } from '../core/view-parts.js';
+import type { ViewWait } from '../core/view/model.js';
+import { toWaitRecords } from '../core/view/parts.js';
 import type { WaitRecord } from '../core/wait.js';
 import { MIGRATION_ANNOTATIONS } from './names.js';
 import { reasonToIgnoreRequest } from './requests.js';

@@ -1,8 +1,8 @@
 /** The view model of a DRPlacementControl (O10.7). This pure function loads no schema. */
-import { readConditions, toConditionTables } from '../core/conditions-view.js';
-import { toFacts } from '../core/view-model.js';
-import type { Tone, ViewFact, ViewModel, ViewProblem, ViewWait } from '../core/view-model.js';
-import { failuresFirst } from '../core/view-parts.js';
+import { readConditions, toConditionTables } from '../core/view/conditions.js';
+import { toFacts } from '../core/view/model.js';
+import type { Tone, ViewFact, ViewModel, ViewProblem, ViewWait } from '../core/view/model.js';
+import { failuresFirst } from '../core/view/parts.js';
 import { findRamenCondition, isDrpcIdle, primaryClusterOf } from './control.js';
 import { describeMove, moveOf } from './move.js';
 import { recordedPlanOf } from './recorded-plan.js';

@@ -1,8 +1,8 @@
 /** The view models of DR plans (O10.7). These pure functions load no schema. */
 import { ANNOTATIONS } from '../core/group.js';
-import { toFacts, toLinks } from '../core/view-model.js';
-import type { Tone, ViewClock, ViewFact, ViewModel, ViewProblem } from '../core/view-model.js';
-import type { ViewerOptions } from '../core/view-parts.js';
+import { toFacts, toLinks } from '../core/view/model.js';
+import type { Tone, ViewClock, ViewFact, ViewModel, ViewProblem } from '../core/view/model.js';
+import type { ViewerOptions } from '../core/view/parts.js';
 import { readNesting } from './order/nesting.js';
 import { TRIGGER_LABEL } from './triggers/names.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from './types.js';

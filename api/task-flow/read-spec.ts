@@ -1,4 +1,4 @@
-import { readSpec } from '../core/fields.js';
+import { readSpec } from '../core/schemas/fields.js';
 import type { Problem } from '../core/problem.js';
 import type { Definition, Violation } from './definition.js';
 import type { Resource } from './kind.js';

@@ -2,10 +2,10 @@
  * The view models of objects with flows and of rescues (O10.7). These pure functions load no schema. An installed CRD may
  * prune the conditions, the times and the message (F5.2), so nothing here depends on them.
  */
-import { readConditions, toConditionTables } from '../core/conditions-view.js';
-import { toFacts, toLinks } from '../core/view-model.js';
-import type { Tone, ViewModel, ViewProblem, ViewWait } from '../core/view-model.js';
-import { findViewedCondition } from '../core/view-parts.js';
+import { readConditions, toConditionTables } from '../core/view/conditions.js';
+import { toFacts, toLinks } from '../core/view/model.js';
+import type { Tone, ViewModel, ViewProblem, ViewWait } from '../core/view/model.js';
+import { findViewedCondition } from '../core/view/parts.js';
 import { getFlowAnnotation, getLockHolder } from './annotations.js';
 import { HOLDS } from './holds.js';
 import type { FlowObject } from './kind.js';

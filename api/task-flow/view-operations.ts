@@ -1,13 +1,13 @@
 /** The rescues that apply to an object in its current state (F6.4), with the permissions that admission checks (F6.8). */
 import type { KindName } from '../core/kind-descriptor.js';
-import type { ViewOperation, ViewWait } from '../core/view-model.js';
+import type { ViewOperation, ViewWait } from '../core/view/model.js';
 import {
   findViewedCondition,
   readTextInput,
   requiredText,
   toPermission,
   toWrites,
-} from '../core/view-parts.js';
+} from '../core/view/parts.js';
 import { getFlowAnnotation } from './annotations.js';
 import type { FlowObject } from './kind.js';
 import type { RESCUE_TYPES } from './rescue.js';

@@ -1,6 +1,6 @@
 /** The tasks of the flow in progress as steps. The ID of a task is its index, and that of an item is `<index>/<name>`. */
-import type { ViewStep } from '../core/view-model.js';
-import { chainSteps, type SequenceStep } from '../core/view-parts.js';
+import type { ViewStep } from '../core/view/model.js';
+import { chainSteps, type SequenceStep } from '../core/view/parts.js';
 import type { FlowStatus } from './status.js';
 
 type OperationContext = NonNullable<FlowStatus['operationContext']>;

@@ -7,7 +7,7 @@
  * | `GET /runs/v1/<run>/task-outcomes`   | `get` on `terraformruns/log`  | {@link RunTaskOutcomes}                  |
  * | `GET /state/v1/<workspace>/outputs`  | `get` on `workspaces/outputs` | {@link WorkspaceOutputs}; 404 if no state |
  */
-import type { WithheldOutput } from './plan-facts.js';
+import type { WithheldOutput } from './plans/facts.js';
 
 /** One finding of a run task. */
 export interface TaskOutcome {

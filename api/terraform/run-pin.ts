@@ -24,12 +24,12 @@
  * would, or ends a recovery. The bridge and workers call `GET slot`. Errors are the same as in `operation.ts`.
  */
 import type { NotificationTargetSpec } from './schema/notification-target.js';
-import type { EngineName } from './engine.js';
-import type { EngineOptions } from './engine-options.js';
-import type { PlanFacts } from './plan-facts.js';
-import type { Digest } from './operation-terms.js';
+import type { EngineName } from './engine/engine.js';
+import type { EngineOptions } from './engine/options.js';
+import type { PlanFacts } from './plans/facts.js';
+import type { Digest } from './operation/terms.js';
 import type { PinnedSpecs } from './pinned-specs.js';
-import type { SourceNotes } from './source-notes.js';
+import type { SourceNotes } from './source/notes.js';
 
 /** The base path of runs. It is followed by `/<uid>/<request>`. */
 export const RUNS_PATH = '/runs/v1';

@@ -1,5 +1,5 @@
 /** Describes the parts of a run that every user interface shows (T30.4, T30.5). All text is untrusted. */
-import { formatPlanCounts } from './plan-facts.js';
+import { formatPlanCounts } from './plans/facts.js';
 import type { TerraformRun, TerraformRunStatus } from './schema/run.js';
 
 export type RunTaskResult = NonNullable<TerraformRunStatus['taskResults']>[number];

@@ -1,5 +1,5 @@
 /** Describes the commit of a run, for its status, notifications and run tasks (T24.9). */
-import { parseGitUrl, repositoryPath, webOrigin } from './git-url.js';
+import { parseGitUrl, repositoryPath, webOrigin } from './source/git-url.js';
 import type { PinnedSpecs } from './pinned-specs.js';
 import type { RunSnapshot } from './run-pin.js';
 import type { RunVcsStatus } from './schema/vcs.js';

@@ -1,7 +1,7 @@
 /** The values that must not appear in plan text or in an inventory (T30.2, T31.2). */
 import { parseJson } from '../core/json.js';
 import { createSecretRedactor, REDACTED, type Redactor } from '../core/redact.js';
-import { JSON_STRING } from './json-values.js';
+import { JSON_STRING } from './json/values.js';
 import { listSecretParts } from './sensitive-values.js';
 
 export interface SecretMask {

@@ -3,8 +3,8 @@
  * worker and the server all read the same list.
  */
 import { isObject, parseJson } from '../core/json.js';
-import { listScalarTexts } from './json-values.js';
-import type { Variable } from './operation-terms.js';
+import { listScalarTexts } from './json/values.js';
+import type { Variable } from './operation/terms.js';
 
 /** Shorter parts of a secret are often ordinary words. */
 const MIN_PART_LENGTH = 8;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Variable } from './operation-terms.js';
+import type { Variable } from './operation/terms.js';
 import { passUndeclaredAsText, toHclString, validateVariableName, renderVariableFiles } from './variables.js';
 import { collectSecretValues, listOutputSecrets } from './sensitive-values.js';
 

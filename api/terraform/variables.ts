@@ -1,9 +1,9 @@
 /** Validates variable names, and prepares variable values for the engine (T5.4). */
 import type { Refusal } from '../core/refusal.js';
-import type { Variable } from './operation-terms.js';
-import type { ConfigFile } from './config-scan.js';
-import { findVariableNames } from './hcl-blocks.js';
-import { findJsonBlocks } from './json-blocks.js';
+import type { Variable } from './operation/terms.js';
+import type { ConfigFile } from './source/config-scan.js';
+import { findVariableNames } from './source/hcl-blocks.js';
+import { findJsonBlocks } from './json/blocks.js';
 
 /** Environment variables that Drover sets for the engine. Workspace variables may not override them. */
 export const ENGINE_MANAGED_ENV_VARS = [

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { ViewModel } from '../core/view-model.js';
+import type { ViewModel } from '../core/view/model.js';
 import { at } from '../plan/testing/sample-runs.js';
 import {
   conditionSince,

@@ -1,8 +1,8 @@
 /** The view models of Terraform runs and workspaces (O10.7). These pure functions load no schema. */
 import { UNVERIFIED_USER } from '../core/request-records.js';
-import { toFacts, toLinks } from '../core/view-model.js';
-import type { AuditEntry, Tone, ViewFact, ViewModel, ViewProblem, ViewWait } from '../core/view-model.js';
-import { failuresFirst, oldestFirst, toUrls, type ViewerOptions } from '../core/view-parts.js';
+import { toFacts, toLinks } from '../core/view/model.js';
+import type { AuditEntry, Tone, ViewFact, ViewModel, ViewProblem, ViewWait } from '../core/view/model.js';
+import { failuresFirst, oldestFirst, toUrls, type ViewerOptions } from '../core/view/parts.js';
 import { IAC_ANNOTATIONS } from './annotations.js';
 import { isSuccessfulRunPhase } from './run-ends.js';
 import {

@@ -1,6 +1,6 @@
 /** The waits of a run or workspace, which its Progressing condition puts into words (T4.2). */
 import type { Condition } from '../core/schema.js';
-import { findViewedCondition } from '../core/view-parts.js';
+import { findViewedCondition } from '../core/view/parts.js';
 import type { WaitRecord } from '../core/wait.js';
 import { parseLegacyWaits } from './legacy.js';
 

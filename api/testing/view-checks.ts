@@ -1,5 +1,5 @@
 /** Reads the operations of a view in the terms of a test. */
-import type { ViewInputs, ViewModel, ViewOperation } from '../core/view-model.js';
+import type { ViewInputs, ViewModel, ViewOperation } from '../core/view/model.js';
 
 export const operationIds = ({ operations }: ViewModel): string[] => operations.map(({ id }) => id);
 

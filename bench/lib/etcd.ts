@@ -6,8 +6,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import type { TypedObject } from '../../kube/object.js';
-import type { DataPaths } from '../../local/paths.js';
-import { readState } from '../../local/state.js';
+import type { DataPaths } from '../../local/data/paths.js';
+import { readState } from '../../local/data/state.js';
 
 /** etcd accepts at most 128 operations and 1.5 MiB per transaction. */
 const BATCH_SIZE = 100;

@@ -1,13 +1,13 @@
 /** Starts additional bridges and workers in a local environment. */
 import { join } from 'node:path';
-import { childSpec } from '../../local/children.js';
+import { childSpec } from '../../local/processes/children.js';
 import { readEndpoints } from '../../local/endpoints.js';
 import type { ChildCommand } from '../../local/options.js';
-import type { DataPaths } from '../../local/paths.js';
-import { choosePorts } from '../../local/ports.js';
-import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
-import { readState } from '../../local/state.js';
-import type { ProcessRecord } from '../../local/state.js';
+import type { DataPaths } from '../../local/data/paths.js';
+import { choosePorts } from '../../local/network/ports.js';
+import { startDetached, stopProcess, waitReady } from '../../local/processes/processes.js';
+import { readState } from '../../local/data/state.js';
+import type { ProcessRecord } from '../../local/data/state.js';
 
 /** How long a process may take to stop, in milliseconds. */
 const STOP_MS = 15_000;

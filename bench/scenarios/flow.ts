@@ -6,7 +6,7 @@ import type { Operator } from '../../api/task-flow/operator.js';
 import cache, { Cache } from '../../examples/cache-operator/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
 import type { LocalOperator } from '../../local/options.js';
-import type { ProcessName } from '../../local/state.js';
+import type { ProcessName } from '../../local/data/state.js';
 import { OBCluster, OBParameter } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { createCluster, injectDatabaseFault, topologyOf } from '../../scripts/task-flow/oceanbase.js';

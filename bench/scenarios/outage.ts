@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { API_VERSION } from '../../api/core/group.js';
 import type { ActionStatus, DRPlanExecution, DRPlanExecutionStatus } from '../../api/plan/types.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { startRelay, type Relay } from '../../local/relay.js';
+import { startRelay, type Relay } from '../../local/network/relay.js';
 import type { Bench, Scenario } from '../lib/bench.js';
 import type { Figure } from '../lib/figures.js';
 import { withBenchTimeout } from '../lib/load.js';

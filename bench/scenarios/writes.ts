@@ -1,5 +1,5 @@
 import type { DRPlanExecutionStatus } from '../../api/plan/types.js';
-import { diffFields } from '../../api/core/json-diff.js';
+import { diffFields } from '../../api/core/documents/json-diff.js';
 import { keyOf } from '../../kube/client.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';

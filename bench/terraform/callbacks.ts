@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DIGEST_HEADER } from '../../api/terraform/operation.js';
+import { DIGEST_HEADER } from '../../api/terraform/operation/operation.js';
 import { RUNS_PATH, type PinnedRunTask, type RunPin } from '../../api/terraform/run-pin.js';
 import type { TaskCall, TaskRequestFacts } from '../../api/terraform/run-task.js';
 import { createDirectoryKeySource } from '../../runtime/encryption/key-folder.js';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chooseEngine, LATEST_RELEASE } from '../../api/terraform/engine.js';
+import { chooseEngine, LATEST_RELEASE } from '../../api/terraform/engine/engine.js';
 import { findEngines } from '../../runtime/terraform/engines.js';
 import type { Figure } from '../lib/figures.js';
 import { withProgressStep } from '../lib/progress.js';

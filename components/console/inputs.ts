@@ -1,6 +1,6 @@
 /** Validates the inputs of an operation. The dialog and the server apply the same rules. */
 import { isObject } from '../../api/core/json.js';
-import type { ViewInput, ViewInputs } from '../../api/core/view-model.js';
+import type { ViewInput, ViewInputs } from '../../api/core/view/model.js';
 
 /** Returns the first input whose value is missing or not allowed, and what it must be. */
 export function findInvalidInput(

@@ -1,5 +1,5 @@
 /** Evaluates RBAC rules as the API server does, to decide which buttons are enabled (O10.8). */
-import type { ViewPermission } from '../../api/core/view-model.js';
+import type { ViewPermission } from '../../api/core/view/model.js';
 import type { AccessRules } from './protocol.js';
 
 const covers = (granted: readonly string[] | undefined, wanted: string): boolean =>

@@ -1,7 +1,7 @@
 /** What the console's server and its pages exchange (O10.6). */
 import type { ObjectAddress } from '../../api/core/console-path.js';
-import type { PatchOperation } from '../../api/core/json-diff.js';
-import type { ViewInputs, ViewModel, ViewOperation } from '../../api/core/view-model.js';
+import type { PatchOperation } from '../../api/core/documents/json-diff.js';
+import type { ViewInputs, ViewModel, ViewOperation } from '../../api/core/view/model.js';
 
 /** A write must have this header, which a form on another site cannot set (O10.11). */
 export const WRITE_HEADER = 'x-drover';

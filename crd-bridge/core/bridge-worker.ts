@@ -3,11 +3,11 @@ import { Worker } from '@temporalio/worker';
 import type { ActivityInterceptorsFactory, NativeConnection } from '@temporalio/worker';
 import { packageVersion } from '../../runtime/package-version.js';
 import { taskQueues } from '../../workflows/core/contract.js';
-import { createMirrorEndpoint } from './mirror-endpoint.js';
-import { secondsSinceScheduled } from './mirror-lag.js';
+import { createMirrorEndpoint } from './status/mirror-endpoint.js';
+import { secondsSinceScheduled } from './status/mirror-lag.js';
 import type { Controller } from './controller.js';
 import type { Services } from './services.js';
-import { SHORT_ACTIVITY_HEARTBEAT_MS, heartbeatInterceptor } from '../../runtime/heartbeats.js';
+import { SHORT_ACTIVITY_HEARTBEAT_MS, heartbeatInterceptor } from '../../runtime/temporal/heartbeats.js';
 
 export interface BridgeWorkerOptions extends Pick<Services, 'cluster' | 'config' | 'metrics'> {
   connection: NativeConnection;

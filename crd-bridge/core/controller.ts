@@ -3,9 +3,9 @@
  * they are reconciled, which other changes enqueue them, how their runs update status, and how admission reviews them.
  */
 import type { Cacheable, Change, Informer } from '../../kube/informer.js';
-import type { ReviewRequest, ReviewResponse } from './review.js';
-import type { MirrorHandler } from './mirror-endpoint.js';
-import type { QueueRank, WorkQueue } from './queue.js';
+import type { ReviewRequest, ReviewResponse } from './admission/review.js';
+import type { MirrorHandler } from './status/mirror-endpoint.js';
+import type { QueueRank, WorkQueue } from './queue/queue.js';
 
 /** Enqueues a controller's keys when something changes. */
 export interface WatchHandler {

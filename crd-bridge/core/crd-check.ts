@@ -1,6 +1,6 @@
 import { errorMessage } from '../../api/core/errors.js';
-import { diffCrds, missingStatusFields } from '../../api/core/crd-diff.js';
-import type { CrdDifference } from '../../api/core/crd-diff.js';
+import { diffCrds, missingStatusFields } from '../../api/core/schemas/crd-diff.js';
+import type { CrdDifference } from '../../api/core/schemas/crd-diff.js';
 import type { KindDescriptor } from '../../api/core/kind-descriptor.js';
 import type { KubeClient } from '../../kube/client.js';
 import { createOpenApi } from '../../kube/openapi.js';

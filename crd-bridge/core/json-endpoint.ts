@@ -7,7 +7,7 @@ import {
   closeServer,
   type ServerCertificate,
 } from '../../runtime/http-server.js';
-import { readPem, validateKeyPair } from '../../runtime/pem.js';
+import { readPem, validateKeyPair } from '../../runtime/keys/pem.js';
 import type { Endpoint } from './controller.js';
 import type { Log } from './log.js';
 

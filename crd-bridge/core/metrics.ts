@@ -1,9 +1,9 @@
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Histogram } from 'prom-client';
-import { createHistogram } from '../../runtime/histogram.js';
+import { createHistogram } from '../../runtime/metrics/histogram.js';
 import { createCallbackGauge } from './callback-gauge.js';
-import type { MutexLoad } from './mutex.js';
-import type { OnWrite } from './status-writer.js';
+import type { MutexLoad } from './queue/mutex.js';
+import type { OnWrite } from './status/writer.js';
 
 /** The bridge's metrics that apply to all kinds. Each system adds its own to the same registry. */
 export interface BridgeMetrics extends QueueMetrics, MirrorMetrics, AdmissionMetrics {

@@ -9,18 +9,18 @@ import type { Tracing } from '../../runtime/tracing/tracing.js';
 import type { BridgeConfig } from '../config.js';
 import { createCaches } from './caches.js';
 import type { CacheFactory, Caches } from './caches.js';
-import { createEventRecorder } from './events.js';
-import type { EventRecorder } from './events.js';
-import type { StartGate } from './gate.js';
+import { createEventRecorder } from './status/events.js';
+import type { EventRecorder } from './status/events.js';
+import type { StartGate } from './queue/gate.js';
 import type { Log } from './log.js';
 import type { BridgeMetrics } from './metrics.js';
-import { createKeyedMutex } from './mutex.js';
-import type { KeyedMutex } from './mutex.js';
-import { createStartGate } from './start-gate.js';
-import { createStatusWriter } from './status-writer.js';
+import { createKeyedMutex } from './queue/mutex.js';
+import type { KeyedMutex } from './queue/mutex.js';
+import { createStartGate } from './run/start-gate.js';
+import { createStatusWriter } from './status/writer.js';
 import { createPeers } from './peers.js';
 import type { Peers } from './peers.js';
-import type { StatusWriter } from './status-writer.js';
+import type { StatusWriter } from './status/writer.js';
 import type { TemporalIdentity } from './temporal-identity.js';
 
 /** The services that the bridge provides to its controllers. */

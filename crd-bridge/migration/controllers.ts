@@ -8,7 +8,7 @@ import { readMigrationTokenKeys } from '../../activities/migration/shared/token-
 import { sleepUnlessAborted } from '../../runtime/poll.js';
 import { keyOf } from '../core/object-ref.js';
 import { enqueueOn, type Controller } from '../core/controller.js';
-import { createRunController } from '../core/create-run-controller.js';
+import { createRunController } from '../core/run/controller.js';
 import type { Services } from '../core/services.js';
 import { createDeadHolderCheck } from './dead-holders.js';
 import type { MigrationControllerDeps } from './deps.js';

@@ -5,7 +5,7 @@ import { readMigrationRunRecord } from '../../api/migration/run-record.js';
 import type { Migration } from '../../api/migration/schema.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 import { migrationWorkflowIdForms, type MigrationUpdate } from '../../workflows/migration/contract.js';
-import type { MirrorHandler } from '../core/mirror-endpoint.js';
+import type { MirrorHandler } from '../core/status/mirror-endpoint.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { hasMigrationEnded } from './state.js';
 import { applyMigrationUpdate } from './write.js';

@@ -17,7 +17,7 @@ import {
   responseForProblems,
   type ReviewRequest,
   type ReviewResponse,
-} from '../core/review.js';
+} from '../core/admission/review.js';
 import type { KindReview } from '../core/controller.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { loadClusterResults } from './result-map.js';

@@ -13,7 +13,7 @@ import {
 } from '../../api/migration/stages.js';
 import { WORKS_CONDITION, WORKS_STAY_BEHIND } from '../../api/migration/works-warning.js';
 import type { MigrationUpdate, MigrationStageState } from '../../workflows/migration/contract.js';
-import { setCondition, type ConditionUpdate } from '../core/conditions.js';
+import { setCondition, type ConditionUpdate } from '../core/status/conditions.js';
 
 type Status = MigrationStatus | undefined;
 

@@ -6,7 +6,7 @@ import type { Migration, MigrationStatus } from '../../api/migration/schema.js';
 import { isMigrationEndPhase, type MigrationFailure } from '../../api/migration/stages.js';
 import { listMigrationWaitRecords } from '../../api/migration/waits.js';
 import type { MigrationUpdate, MigrationWarning } from '../../workflows/migration/contract.js';
-import type { ConditionUpdate } from '../core/conditions.js';
+import type { ConditionUpdate } from '../core/status/conditions.js';
 import { refOf } from '../core/object-ref.js';
 import type { MigrationControllerDeps } from './deps.js';
 import { saveClusterResults } from './result-map.js';

@@ -25,8 +25,8 @@ import {
   type DrClusterDesired,
   type DrClusterUpdate,
 } from '../../workflows/placement/contract.js';
-import { createEntityController } from '../core/create-entity-controller.js';
-import type { EntityKind } from '../core/entity.js';
+import { createEntityController } from '../core/entity/controller.js';
+import type { EntityKind } from '../core/entity/entity.js';
 import { keyOf } from '../core/object-ref.js';
 import type { Controller, WatchHandler } from '../core/controller.js';
 import { sanitizeRamenConditions, mergeRamenConditions } from './conditions.js';

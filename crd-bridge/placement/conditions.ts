@@ -1,6 +1,6 @@
 import type { Condition } from '../../api/core/schema.js';
 import type { RamenCondition } from '../../api/placement/types.js';
-import { setCondition, type ConditionUpdate } from '../core/conditions.js';
+import { setCondition, type ConditionUpdate } from '../core/status/conditions.js';
 
 /** Condition updates by type. An undefined entry leaves that condition unchanged. */
 export type RamenConditionUpdates = Record<string, Omit<ConditionUpdate, 'type'> | undefined>;

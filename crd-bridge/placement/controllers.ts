@@ -1,7 +1,7 @@
 /** Creates the bridge's placement controllers. */
 import { isRamenLeaseHeld, ramenLeaseKey, type RamenLease } from '../../api/placement/lease.js';
 import { RAMEN_LEASE } from '../../api/placement/names.js';
-import { createGate, type StartGate } from '../core/gate.js';
+import { createGate, type StartGate } from '../core/queue/gate.js';
 import type { Controller } from '../core/controller.js';
 import type { Services } from '../core/services.js';
 import { createPlacementCaches, type PlacementCaches } from './caches.js';

@@ -10,7 +10,7 @@ import {
   forbiddenResponse,
   type ReviewRequest,
   type ReviewResponse,
-} from '../core/review.js';
+} from '../core/admission/review.js';
 import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';
 import { drpcOwnerKeys } from './refresh-triggers.js';

@@ -11,9 +11,9 @@ import {
   type PlacementDesired,
   type PlacementUpdate,
 } from '../../workflows/placement/contract.js';
-import type { EntityProjection } from '../core/entity-mirror.js';
-import { createEntityController } from '../core/create-entity-controller.js';
-import type { EntityKind } from '../core/entity.js';
+import type { EntityProjection } from '../core/entity/mirror.js';
+import { createEntityController } from '../core/entity/controller.js';
+import type { EntityKind } from '../core/entity/entity.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import { enqueueOn, type Controller } from '../core/controller.js';
 import { drpcRefreshTriggers, drpcOwnerKeys, enqueueOnAvailabilityChange } from './refresh-triggers.js';

@@ -4,7 +4,7 @@ import { parseDuration } from '../../api/core/duration.js';
 import { findRamenCondition } from '../../api/placement/control.js';
 import { isMetro, schedulingIntervalMs } from '../../api/placement/policy.js';
 import type { DRPlacementControl, DRPolicy } from '../../api/placement/types.js';
-import { createHistogram } from '../../runtime/histogram.js';
+import { createHistogram } from '../../runtime/metrics/histogram.js';
 import { createCallbackGauge } from '../core/callback-gauge.js';
 import type { PlacementCaches } from './caches.js';
 

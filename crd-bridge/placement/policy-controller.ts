@@ -7,7 +7,7 @@ import { recordedPlanOf } from '../../api/placement/recorded-plan.js';
 import type { DRPolicy } from '../../api/placement/types.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import { enqueueOn, type Controller } from '../core/controller.js';
-import { createStatusController } from '../core/status-controller.js';
+import { createStatusController } from '../core/status/controller.js';
 import type { PlacementCaches } from './caches.js';
 import { mergeRamenConditions, type RamenConditionUpdates } from './conditions.js';
 import type { PlacementControllerDeps } from './deps.js';

@@ -8,7 +8,7 @@ import type { DRCluster, DRPlacementControl } from '../../api/placement/types.js
 import type { Cacheable, Informer } from '../../kube/informer.js';
 import type { MirrorEnvelope } from '../../workflows/core/contract.js';
 import type { PlacementEvent } from '../../workflows/placement/contract.js';
-import type { EntityView } from '../core/entity.js';
+import type { EntityView } from '../core/entity/entity.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import type { WatchHandler } from '../core/controller.js';
 import type { PlacementControllerDeps } from './deps.js';

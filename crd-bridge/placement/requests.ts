@@ -9,7 +9,12 @@ import { parsePlacementRequest } from '../../api/placement/requests.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
 import { PLACEMENT_SIGNALS, sealedResolve } from '../../workflows/placement/contract.js';
 import { refOf } from '../core/object-ref.js';
-import { readRequests, requestAnnotation, type RequestRecord, type RequestRules } from '../core/requests.js';
+import {
+  readRequests,
+  requestAnnotation,
+  type RequestRecord,
+  type RequestRules,
+} from '../core/admission/requests.js';
 import { isInOtherTemporal } from '../core/temporal-identity.js';
 import type { PlacementControllerDeps } from './deps.js';
 

@@ -14,15 +14,15 @@ import { RAMEN_GROUP, RECORDED_ANNOTATIONS } from '../../api/placement/names.js'
 import { isMetro } from '../../api/placement/policy.js';
 import { parsePlacementRequest } from '../../api/placement/requests.js';
 import type { DRPlacementControl } from '../../api/placement/types.js';
-import { createAccessChecker, type Subject } from '../core/access.js';
-import { stampRequests, type RequestedAction } from '../core/requests.js';
+import { createAccessChecker, type Subject } from '../core/admission/access.js';
+import { stampRequests, type RequestedAction } from '../core/admission/requests.js';
 import {
   allowedResponse,
   annotationPatch,
   forbiddenResponse,
   type ReviewRequest,
   type ReviewResponse,
-} from '../core/review.js';
+} from '../core/admission/review.js';
 import type { KindReview } from '../core/controller.js';
 import type { PlacementCaches } from './caches.js';
 import type { PlacementControllerDeps } from './deps.js';

@@ -10,7 +10,7 @@ import { protectionFinalizerOf } from '../../api/task-flow/operator.js';
 import type { SignalResult } from '../../temporal/calls.js';
 import { ENTITY_SIGNALS } from '../../workflows/core/contract-entity.js';
 import { FLOW_SIGNALS } from '../../workflows/task-flow/contract.js';
-import { createEntityReconciler } from '../core/entity-reconciler.js';
+import { createEntityReconciler } from '../core/entity/reconciler.js';
 import { keyOf, refOf } from '../core/object-ref.js';
 import { getCachedObject, enqueueOn } from '../core/controller.js';
 import type { Reconciler } from '../core/controller.js';

@@ -7,10 +7,15 @@ import { flowAnnotationKey, getFlowAnnotation } from '../../api/task-flow/annota
 import { definitionOf } from '../../api/task-flow/operator.js';
 import type { Operator } from '../../api/task-flow/operator.js';
 import { parseFlowSpec, violationToProblem } from '../../api/task-flow/read-spec.js';
-import { subjectOf } from '../core/access.js';
-import type { AccessChecker } from '../core/access.js';
-import { allowedResponse, annotationPatch, forbiddenResponse, responseForProblems } from '../core/review.js';
-import type { ReviewRequest, ReviewResponse, AdmissionRules } from '../core/review.js';
+import { subjectOf } from '../core/admission/access.js';
+import type { AccessChecker } from '../core/admission/access.js';
+import {
+  allowedResponse,
+  annotationPatch,
+  forbiddenResponse,
+  responseForProblems,
+} from '../core/admission/review.js';
+import type { ReviewRequest, ReviewResponse, AdmissionRules } from '../core/admission/review.js';
 import {
   annotationChangedExpression,
   excludeBridgeWrites,

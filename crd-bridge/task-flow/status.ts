@@ -1,12 +1,12 @@
 /** Merges a workflow's view into the status of its object. */
 import { canonicalJson } from '../../api/core/json.js';
-import { toWaitRecords } from '../../api/core/view-parts.js';
+import { toWaitRecords } from '../../api/core/view/parts.js';
 import type { Definition } from '../../api/task-flow/definition.js';
 import type { FlowObject, Kind } from '../../api/task-flow/kind.js';
 import type { FlowStatus } from '../../api/task-flow/status.js';
 import { findHold } from '../../api/task-flow/view-model.js';
 import type { ContextView, FlowView } from '../../workflows/task-flow/contract.js';
-import { setCondition } from '../core/conditions.js';
+import { setCondition } from '../core/status/conditions.js';
 
 /** A digest of the status fields that a user might edit in an attempt to control a flow. */
 export function flowStatusDigest({ status }: FlowObject): string {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { resourceType } from '../../api/task-flow/kind.js';
-import type { EventNote } from '../core/events.js';
+import type { EventNote } from '../core/status/events.js';
 import type { FlowBridge } from './parts.js';
 import { createUnservedController } from './unserved.js';
 

@@ -6,7 +6,7 @@ import { defineResource } from '../../api/task-flow/define-resource.js';
 import { defineKind } from '../../api/task-flow/kind.js';
 import { defineOperator } from '../../api/task-flow/operator.js';
 import { defineRescue } from '../../api/task-flow/rescue.js';
-import type { ReviewedObject } from '../core/review.js';
+import type { ReviewedObject } from '../core/admission/review.js';
 import { WEBHOOK_PATHS } from '../webhook/configuration.js';
 import { flowRules } from './review.js';
 

@@ -2,8 +2,8 @@
 import { errorMessage } from '../../api/core/errors.js';
 import type { AdmissionContext, Definition } from '../../api/task-flow/definition.js';
 import { parseFlowSpec, violationToProblem } from '../../api/task-flow/read-spec.js';
-import { warningsOf } from '../core/review.js';
-import type { ReviewedObject } from '../core/review.js';
+import { warningsOf } from '../core/admission/review.js';
+import type { ReviewedObject } from '../core/admission/review.js';
 
 /** Well below the webhook's timeout, after which the API server would drop the whole response. */
 const MAX_WARN_MS = 2000;

@@ -1,14 +1,14 @@
 /** The bridge's client for `drover-server`. */
-import { inventoryOutboxPath } from '../../api/terraform/inventory.js';
-import type { InventoryOutbox, InventorySettings } from '../../api/terraform/inventory.js';
-import { OPERATIONS_PATH, DIGEST_HEADER } from '../../api/terraform/operation.js';
+import { inventoryOutboxPath } from '../../api/terraform/state/inventory.js';
+import type { InventoryOutbox, InventorySettings } from '../../api/terraform/state/inventory.js';
+import { OPERATIONS_PATH, DIGEST_HEADER } from '../../api/terraform/operation/operation.js';
 import type {
   ControlRequest,
   OperationRecord,
   OperationView,
   RevokeRequest,
-} from '../../api/terraform/operation.js';
-import { operationId } from '../../api/terraform/operation-terms.js';
+} from '../../api/terraform/operation/operation.js';
+import { operationId } from '../../api/terraform/operation/terms.js';
 import { RUNS_PATH, STATES_PATH } from '../../api/terraform/run-pin.js';
 import type {
   RunPermit,

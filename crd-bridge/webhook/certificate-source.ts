@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import type { KubeClient } from '../../kube/client.js';
 import { isAlreadyExists, isConflict } from '../../kube/error.js';
 import type { KubeObject } from '../../kube/object.js';
-import { validateCaBundle, validateKeyPair, readPem } from '../../runtime/pem.js';
+import { validateCaBundle, validateKeyPair, readPem } from '../../runtime/keys/pem.js';
 import { renewCertificates } from './certificates.js';
 import type { CertificateLifetimes, CertificateMaterial } from './certificates.js';
 

@@ -4,7 +4,7 @@
  */
 import { createPrivateKey, randomBytes, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/keys/x509.js';
 
 /** The certificates and keys of a webhook server, in PEM. */
 export interface CertificateMaterial {

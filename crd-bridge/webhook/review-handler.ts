@@ -8,8 +8,8 @@ import { requestUrl, readTextBody } from '../../runtime/http-server.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { OpenSpan, Tracing } from '../../runtime/tracing/tracing.js';
 import type { Log } from '../core/log.js';
-import { buildAdmissionReview, parseAdmissionReview } from '../core/review.js';
-import type { ReviewRequest, AdmissionRules, ReviewResponse } from '../core/review.js';
+import { buildAdmissionReview, parseAdmissionReview } from '../core/admission/review.js';
+import type { ReviewRequest, AdmissionRules, ReviewResponse } from '../core/admission/review.js';
 import { createReviewSlots } from './slots.js';
 
 export interface ReviewHandlerOptions {

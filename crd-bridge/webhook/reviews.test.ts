@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { allowedResponse } from '../core/review.js';
-import type { ReviewRequest, ReviewResponse } from '../core/review.js';
+import { allowedResponse } from '../core/admission/review.js';
+import type { ReviewRequest, ReviewResponse } from '../core/admission/review.js';
 import { createAdmissionRules } from './reviews.js';
 
 const TRACEPARENT = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';

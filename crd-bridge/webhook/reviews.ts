@@ -1,8 +1,8 @@
 import { ANNOTATIONS } from '../../api/core/group.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import type { TraceContext, Tracing } from '../../runtime/tracing/tracing.js';
-import { allowedResponse } from '../core/review.js';
-import type { JsonPatch, ReviewRequest, ReviewResponse, AdmissionRules } from '../core/review.js';
+import { allowedResponse } from '../core/admission/review.js';
+import type { JsonPatch, ReviewRequest, ReviewResponse, AdmissionRules } from '../core/admission/review.js';
 import type { Controller } from '../core/controller.js';
 import { WEBHOOK_PATHS } from './configuration.js';
 

@@ -10,7 +10,7 @@ import type { CertificateSource } from './certificate-source.js';
 import type { WebhookEndpoint } from './configuration.js';
 import { createCaInjectingRegistration, createManagedRegistration } from './registration.js';
 import type { RegistrationOptions } from './registration.js';
-import type { AdmissionRules } from '../core/review.js';
+import type { AdmissionRules } from '../core/admission/review.js';
 import { startWebhook } from './webhook.js';
 import type { AdmissionWebhook } from './webhook.js';
 

@@ -5,10 +5,10 @@ import { Agent, fetch } from 'undici';
 import { GROUP, PLURALS } from '../../api/core/group.js';
 import { ALARM_AUDIENCE } from '../../api/plan/triggers/names.js';
 import type { KubeClient } from '../../kube/client.js';
-import { CertificateAuthority } from '../../local/certificates.js';
+import { CertificateAuthority } from '../../local/control-plane/certificates.js';
 import { parseKubeconfig, renderKubeconfig } from '../../local/kubeconfig.js';
-import type { DataPaths } from '../../local/paths.js';
-import { choosePorts } from '../../local/ports.js';
+import type { DataPaths } from '../../local/data/paths.js';
+import { choosePorts } from '../../local/network/ports.js';
 import { displayPath } from '../../runtime/shipped-path.js';
 import { NAMESPACE } from '../shop.js';
 

@@ -1,7 +1,7 @@
 /** The names, addresses and credentials of the database demo's servers. */
 import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:net';
-import { choosePorts } from '../../local/ports.js';
+import { choosePorts } from '../../local/network/ports.js';
 
 /** A Patroni member. An A record has no port, so the members differ in their address and share their ports. */
 export interface Member {

@@ -1,7 +1,7 @@
 /** Configures Patroni and its etcd, and reads the state of the cluster. */
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { respondsOk } from '../../local/responds-ok.js';
+import { respondsOk } from '../../local/network/responds-ok.js';
 import { FIRST, type Layout, type Member } from './layout.js';
 import { writeServerFile, type ServerSpec } from './processes.js';
 import type { DatabasePrograms } from './programs.js';

@@ -5,7 +5,7 @@ import { chown, mkdir, mkdtemp, open, readFile, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
-import { isRecordedProcessAlive, type ProcessRecord } from '../../local/state.js';
+import { isRecordedProcessAlive, type ProcessRecord } from '../../local/data/state.js';
 import { processIdentity } from '../../runtime/process-identity.js';
 
 /** PostgreSQL refuses to run as root, so root runs the servers as the user `nobody`. */

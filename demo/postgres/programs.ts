@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findOnPath } from '../../local/binaries-lookup.js';
+import { findOnPath } from '../../local/binaries/lookup.js';
 import { serverSpawnOptions } from './processes.js';
 
 /** The locations of the programs and files that the servers need. */

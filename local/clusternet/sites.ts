@@ -3,8 +3,8 @@ import { readObjects } from '../apply.js';
 import type { KubeClient } from '../../kube/client.js';
 import type { TypedObject } from '../../kube/object.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { type DataPaths } from '../paths.js';
-import type { ProcessSpec } from '../processes.js';
+import { type DataPaths } from '../data/paths.js';
+import type { ProcessSpec } from '../processes/processes.js';
 import { clusternetNames, simulatorAnnotations } from './labels.js';
 import { clusternetResources, type ManagedCluster } from './world.js';
 

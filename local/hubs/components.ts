@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
-import { respondsOk } from '../responds-ok.js';
-import type { DataPaths } from '../paths.js';
-import { stopProcess, type ProcessSpec } from '../processes.js';
-import type { ProcessRunner } from '../runner.js';
+import { respondsOk } from '../network/responds-ok.js';
+import type { DataPaths } from '../data/paths.js';
+import { stopProcess, type ProcessSpec } from '../processes/processes.js';
+import type { ProcessRunner } from '../processes/runner.js';
 
 const FILES = { hubAgent: 'hub-agent', hubSimulator: 'hubs', gateway: 'gateway' } as const;
 

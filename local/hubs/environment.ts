@@ -6,12 +6,17 @@ import { readClusterUid } from '../../kube/cluster-id.js';
 import { readMigrationTokenKeys } from '../../activities/migration/shared/token-keys.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
-import type { ControlPlaneOptions } from '../control-plane-options.js';
-import type { DataPaths } from '../paths.js';
+import type { ControlPlaneOptions } from '../control-plane/options.js';
+import type { DataPaths } from '../data/paths.js';
 import { awaitAllOrThrow, type LocalProgress } from '../progress.js';
-import type { ProcessRunner } from '../runner.js';
-import { writePrivateFileAtomically, type HubsOptions, type PortName, type LocalState } from '../state.js';
-import { systemNamespace } from '../system-namespace.js';
+import type { ProcessRunner } from '../processes/runner.js';
+import {
+  writePrivateFileAtomically,
+  type HubsOptions,
+  type PortName,
+  type LocalState,
+} from '../data/state.js';
+import { systemNamespace } from '../control-plane/system-namespace.js';
 import { transportFile, writeTransportFiles } from './events.js';
 import { startLocalHub, writeAccountKubeconfig, type LocalHub } from './hub.js';
 import { startKafka } from './kafka.js';

@@ -2,8 +2,8 @@
 import { createHmac } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { DataPaths } from '../paths.js';
-import { writeJson, type PortName } from '../state.js';
+import type { DataPaths } from '../data/paths.js';
+import { writeJson, type PortName } from '../data/state.js';
 import type { LocalHub } from './hub.js';
 
 /** Path of the `--kafka-config` or `--http-config` file in a data directory. */

@@ -4,16 +4,21 @@ import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { packageRoot } from '../../runtime/package-root.js';
 import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
-import { CertificateAuthority } from '../certificates.js';
-import { prepareControlPlane } from '../control-plane.js';
-import type { ControlPlaneOptions } from '../control-plane-options.js';
+import { CertificateAuthority } from '../control-plane/certificates.js';
+import { prepareControlPlane } from '../control-plane/control-plane.js';
+import type { ControlPlaneOptions } from '../control-plane/options.js';
 import { renderKubeconfig } from '../kubeconfig.js';
-import type { DataPaths } from '../paths.js';
-import { choosePorts, isPortFree } from '../ports.js';
-import type { ProcessSpec } from '../processes.js';
+import type { DataPaths } from '../data/paths.js';
+import { choosePorts, isPortFree } from '../network/ports.js';
+import type { ProcessSpec } from '../processes/processes.js';
 import type { LocalProgress } from '../progress.js';
-import { ProcessRunner } from '../runner.js';
-import { isRecordedProcessAlive, readState, writePrivateFileAtomically, type LocalState } from '../state.js';
+import { ProcessRunner } from '../processes/runner.js';
+import {
+  isRecordedProcessAlive,
+  readState,
+  writePrivateFileAtomically,
+  type LocalState,
+} from '../data/state.js';
 import { AGENT_NAMESPACE, buildHubCrds, buildHubObjects } from './objects.js';
 import { hubPaths } from './records.js';
 

@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
 import type { DoctorFinding } from '../finding.js';
-import { fetchJavaLibraries, JAVA_REQUIREMENTS, runJavaTool } from '../java.js';
-import type { DataPaths } from '../paths.js';
+import { fetchJavaLibraries, JAVA_REQUIREMENTS, runJavaTool } from '../binaries/java.js';
+import type { DataPaths } from '../data/paths.js';
 import type { LocalProgress } from '../progress.js';
-import type { ProcessRunner } from '../runner.js';
-import { writePrivateFileAtomically } from '../state.js';
+import type { ProcessRunner } from '../processes/runner.js';
+import { writePrivateFileAtomically } from '../data/state.js';
 
 const JVM = ['-Xms96m', '-Xmx256m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Dlog4j2.level=WARN'];
 /** Any 16 bytes in base64url. */

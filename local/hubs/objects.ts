@@ -1,6 +1,6 @@
 /** The objects that turn a bare API server into a hub or the global hub. */
 import type { TypedObject } from '../../kube/object.js';
-import { systemNamespace } from '../system-namespace.js';
+import { systemNamespace } from '../control-plane/system-namespace.js';
 import { ACCOUNT_NAMESPACE } from './simulator/fleet.js';
 import { DELAY_CONFIG_MAP } from './simulator/delays.js';
 import { ADDON_CONFIG, HUB_TYPES, MANAGED_ACCOUNT } from './simulator/world.js';

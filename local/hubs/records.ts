@@ -3,8 +3,8 @@
  * the rest.
  */
 import { join } from 'node:path';
-import { dataPaths, type DataPaths } from '../paths.js';
-import { readState, type ProcessRecord } from '../state.js';
+import { dataPaths, type DataPaths } from '../data/paths.js';
+import { readState, type ProcessRecord } from '../data/state.js';
 
 export const hubPaths = (global: DataPaths, name: string): DataPaths =>
   dataPaths(join(global.clusters, name));

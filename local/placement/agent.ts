@@ -1,7 +1,7 @@
 import type { KubeClient } from '../../kube/client.js';
 import type { HubLink } from './cache.js';
 import type { SimAgentsConfig } from './config.js';
-import type { SimMover } from './mover.js';
+import type { SimMover } from './volsync/mover.js';
 import type { SimS3Profile } from './s3.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';

@@ -3,14 +3,14 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { openLocalCluster } from '../open-cluster.js';
-import { dataPaths } from '../paths.js';
-import { stopProcess } from '../processes.js';
-import { isRecordedProcessAlive, readState, type ProcessName } from '../state.js';
+import { dataPaths } from '../data/paths.js';
+import { stopProcess } from '../processes/processes.js';
+import { isRecordedProcessAlive, readState, type ProcessName } from '../data/state.js';
 import { s3ProfileNameOf } from './hub-objects.js';
 import type { SimSettings } from './settings.js';
 import { simClusterDir, type SIM_CLUSTERS } from './records.js';
 import type { SimS3Profile } from './s3.js';
-import { destinationFileOf, type SimDestination } from './mover.js';
+import { destinationFileOf, type SimDestination } from './volsync/mover.js';
 
 export type SimClusterName = (typeof SIM_CLUSTERS)[number];
 /** The processes of a managed cluster that can be killed. */

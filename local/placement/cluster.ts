@@ -3,22 +3,22 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { packageRoot } from '../../runtime/package-root.js';
-import { respondsOk } from '../responds-ok.js';
+import { respondsOk } from '../network/responds-ok.js';
 import { applyCrds, applyObject, readObjects } from '../apply.js';
-import { prepareControlPlane, type ControlPlane } from '../control-plane.js';
-import type { ControlPlaneOptions } from '../control-plane-options.js';
-import { dataPaths, type DataPaths } from '../paths.js';
-import { choosePorts } from '../ports.js';
-import type { ProcessSpec } from '../processes.js';
+import { prepareControlPlane, type ControlPlane } from '../control-plane/control-plane.js';
+import type { ControlPlaneOptions } from '../control-plane/options.js';
+import { dataPaths, type DataPaths } from '../data/paths.js';
+import { choosePorts } from '../network/ports.js';
+import type { ProcessSpec } from '../processes/processes.js';
 import { awaitAllOrThrow, type LocalProgress } from '../progress.js';
-import { ProcessRunner } from '../runner.js';
+import { ProcessRunner } from '../processes/runner.js';
 import {
   isRecordedProcessAlive,
   readState,
   writeJson,
   writePrivateFileAtomically,
   type LocalState,
-} from '../state.js';
+} from '../data/state.js';
 import { buildSimClasses } from './classes.js';
 import type { SimAgentsConfig } from './config.js';
 import { SIM_KINDS } from './kinds.js';

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import { packageRoot } from '../../runtime/package-root.js';
-import { respondsOk } from '../responds-ok.js';
+import { respondsOk } from '../network/responds-ok.js';
 import { applyMissingCrds, applyObject, readObjects } from '../apply.js';
-import type { DataPaths } from '../paths.js';
-import type { ProcessSpec } from '../processes.js';
+import type { DataPaths } from '../data/paths.js';
+import type { ProcessSpec } from '../processes/processes.js';
 import { awaitAllOrThrow, type LocalProgress } from '../progress.js';
-import type { ProcessRunner } from '../runner.js';
-import { writePrivateFileAtomically } from '../state.js';
+import type { ProcessRunner } from '../processes/runner.js';
+import { writePrivateFileAtomically } from '../data/state.js';
 import type { SimAgentsConfig, SimHubConfig } from './config.js';
 import { buildSimHubObjects, s3ProfileNameOf } from './hub-objects.js';
 import { SIM_CLUSTERS } from './records.js';

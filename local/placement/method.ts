@@ -1,8 +1,8 @@
 /** How a simulated VRG chooses between volume replication and VolSync for each claim. */
 import type { SimAgentContext } from './agent.js';
 import { SIM_KINDS, type SimVrg } from './kinds.js';
-import { listSelectedClaims, type SelectedClaim } from './protect.js';
-import type { VrgReconcileContext, VrgReconcileResult } from './vrg-reconcile.js';
+import { listSelectedClaims, type SelectedClaim } from './vrg/protect.js';
+import type { VrgReconcileContext, VrgReconcileResult } from './vrg/reconcile.js';
 
 const USE_VOLSYNC = 'drplacementcontrol.ramendr.openshift.io/use-volsync-for-pvc-protection';
 const CLASS_CACHE_MS = 10_000;

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { dataPaths, type DataPaths } from '../paths.js';
-import { readState, writeJson, type ProcessRecord, type LocalState } from '../state.js';
+import { dataPaths, type DataPaths } from '../data/paths.js';
+import { readState, writeJson, type ProcessRecord, type LocalState } from '../data/state.js';
 
 /** The simulated managed clusters of the test environment. */
 export const SIM_CLUSTERS = ['east', 'west'] as const;

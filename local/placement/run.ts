@@ -16,12 +16,12 @@ import { createFenceAgent, createModeAgent } from './modes.js';
 import { startSimServer } from './server.js';
 import { createViewAgent } from './view.js';
 import { SimStorage } from './volumes.js';
-import { createVrgAgent } from './vrg.js';
+import { createVrgAgent } from './vrg/vrg.js';
 import { createWorkAgent } from './work.js';
 import { createClusterConfigAgent } from './cluster-config.js';
 import { createSimOperator } from './operator.js';
 import { createPolicyAgent } from './policy.js';
-import { SimMover } from './mover.js';
+import { SimMover } from './volsync/mover.js';
 
 /** Runs the simulator's hub process until the signal aborts. */
 export async function runSimHub(

@@ -1,7 +1,7 @@
 /** The HTTP server of a simulator process. It serves the settings to tests and the storage to the peer. */
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { errorMessage } from '../../api/core/errors.js';
-import type { SimMover, SimTransfer } from './mover.js';
+import type { SimMover, SimTransfer } from './volsync/mover.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
 

@@ -1,5 +1,5 @@
 /** Options shared by the bridge and the worker, so that one set of environment variables configures both. */
-import { readUnsealedUntil } from '../unsealed-until.js';
+import { readUnsealedUntil } from '../keys/unsealed-until.js';
 import { group, optional, setting } from './option.js';
 import type { Option, ValueType } from './option.js';
 import { host, listOf, onOff, oneOf, path, pathOrEmpty, port, text } from './types.js';

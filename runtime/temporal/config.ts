@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import { loadClientConfigProfile, toClientOptions } from '@temporalio/envconfig';
 import type { ClientConfigProfile, ClientConnectConfig } from '@temporalio/envconfig';
 import { errorMessage } from '../../api/core/errors.js';
-import { validateCaBundle, validateKeyPair, readPem } from '../pem.js';
-import type { Pem } from '../pem.js';
+import { validateCaBundle, validateKeyPair, readPem } from '../keys/pem.js';
+import type { Pem } from '../keys/pem.js';
 
 /** Temporal's address, namespace and credentials. */
 export interface TemporalConfig {

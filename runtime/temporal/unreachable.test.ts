@@ -5,8 +5,8 @@ import { createServer as createTcp } from 'node:net';
 import type { SecureServerOptions } from 'node:http2';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { listen } from '../http-server.js';
-import { issueCertificate, createCertificateAuthority, validFor } from '../x509.js';
-import type { KeyPair } from '../x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../keys/x509.js';
+import type { KeyPair } from '../keys/x509.js';
 import { explainTemporalUnreachable } from './unreachable.js';
 
 const now = new Date();

@@ -5,7 +5,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { describeOperatorProgram } from '../../components/task-flow/kit/config.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { BRIDGE } from '../../crd-bridge/config.js';
-import { versions } from '../../local/versions.js';
+import { versions } from '../../local/binaries/versions.js';
 import { listDocumentedOptions, environmentVariablesFor } from '../../runtime/options/option.js';
 import type { OptionTable } from '../../runtime/options/option.js';
 import { WORKER } from '../../worker/config.js';

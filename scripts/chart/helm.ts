@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { dirname, join } from 'node:path';
-import { findPrograms } from '../../local/binaries.js';
+import { findPrograms } from '../../local/binaries/binaries.js';
 import type { LocalProgress } from '../../local/progress.js';
 
 /** The timeout for `openHelm`. If Helm cannot be downloaded, the first call builds it. */

@@ -13,7 +13,7 @@ import { MAX_CLUSTERS } from '../../activities/plan/actions/clusternet/subscript
 import { TEXT_CHARACTERS } from '../../activities/plan/actions/notify/notify-message.js';
 import { MAX_OBJECTS } from '../../activities/plan/actions/objects/documents.js';
 import { MAX_PRIOR_BYTES } from '../../activities/plan/objects/prior-secret.js';
-import { MAX_CONDITION_LENGTH } from '../../api/core/cel.js';
+import { MAX_CONDITION_LENGTH } from '../../api/core/expressions/cel.js';
 import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from '../../api/plan/actions/action-defaults.js';
 import { MAX_COMMENT } from '../../api/plan/actions/approval-answers.js';
 import { MAX_NESTING } from '../../api/plan/order/nesting.js';

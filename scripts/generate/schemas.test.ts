@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Ajv } from 'ajv';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { schemaFileOf, toJsonSchema, type CrdWithSchemas } from '../../api/core/json-schema.js';
+import { schemaFileOf, toJsonSchema, type CrdWithSchemas } from '../../api/core/schemas/json-schema.js';
 
 interface Manifest {
   apiVersion: string;

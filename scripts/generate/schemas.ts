@@ -1,5 +1,5 @@
-import { buildCrd } from '../../api/core/crd.js';
-import { buildSchemaFiles, type CrdWithSchemas } from '../../api/core/json-schema.js';
+import { buildCrd } from '../../api/core/schemas/crd.js';
+import { buildSchemaFiles, type CrdWithSchemas } from '../../api/core/schemas/json-schema.js';
 import { ALL_KINDS } from '../../api/kinds.js';
 import { MANAGED_KINDS } from '../../api/placement/kinds.js';
 import { buildOperatorCrds } from '../../components/task-flow/kit/generate/crds.js';

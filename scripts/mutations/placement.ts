@@ -30,7 +30,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'a stale view is treated as fresh',
     edits: [
       {
-        file: 'activities/placement/cluster-answer.ts',
+        file: 'activities/placement/observe/cluster-answer.ts',
         from: 'fresh: options.isNew || isAwaited',
         to: 'fresh: true',
       },
@@ -75,7 +75,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'a promotion drops rdSpec, so VolSync claims are not restored from their snapshots',
     edits: [
       {
-        file: 'activities/placement/volsync-spec.ts',
+        file: 'activities/placement/vrg/volsync-spec.ts',
         from: '    ...kept,\n',
         to: "    ...kept,\n    ...(want.replicationState === 'primary' && { rdSpec: undefined }),\n",
       },

@@ -1,4 +1,4 @@
-import type { CoreComponentName } from '../../runtime/program-metrics.js';
+import type { CoreComponentName } from '../../runtime/metrics/program-metrics.js';
 
 export interface MetricRow {
   name: string;

@@ -2,7 +2,7 @@
  * The third-party metrics that dashboards, alerts and the manual use. A test checks that the running components export
  * them.
  */
-import { EVENT_LOOP_TICK_MS } from '../../runtime/program-metrics.js';
+import { EVENT_LOOP_TICK_MS } from '../../runtime/metrics/program-metrics.js';
 import type { MetricRow } from './metric-row.js';
 
 const worker = ['worker'] as const;

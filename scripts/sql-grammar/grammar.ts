@@ -1,6 +1,6 @@
 /** OceanBase's own SQL grammar, in MySQL mode. */
 import { join } from 'node:path';
-import { fetchJavaLibraries, runJavaTool } from '../../local/java.js';
+import { fetchJavaLibraries, runJavaTool } from '../../local/binaries/java.js';
 import { packageRoot } from '../../runtime/package-root.js';
 
 const NAME = 'ob-sql-parser';

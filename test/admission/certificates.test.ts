@@ -9,9 +9,9 @@ import {
   TLS_SECRET,
 } from '../../crd-bridge/webhook/certificate-source.js';
 import type { Endpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
-import { readState } from '../../local/state.js';
-import { issueCertificate, createCertificateAuthority } from '../../runtime/x509.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { readState } from '../../local/data/state.js';
+import { issueCertificate, createCertificateAuthority } from '../../runtime/keys/x509.js';
 import { servers } from '../support/servers.js';
 import { http, openStack, poll, unique } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEgressPolicy } from '../../activities/core/egress.js';
 import { preflight } from '../../activities/plan/preflight/preflight.js';
 import { policyFor } from '../../api/plan/policy.js';
-import { findShapeMismatches, buildShapes } from '../../api/core/shape.js';
+import { findShapeMismatches, buildShapes } from '../../api/core/schemas/shape.js';
 import { takeSnapshot } from '../../api/plan/snapshot/snapshot.js';
 import type { Action, DRPlan } from '../../api/plan/types.js';
 import type { KubeClient } from '../../kube/client.js';

@@ -18,7 +18,7 @@ import type { Cacheable } from '../../kube/informer.js';
 import { readEndpoints } from '../../local/endpoints.js';
 import { down, up } from '../../local/index.js';
 import type { UpOptions, UpResult } from '../../local/index.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { condition, http, openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { startReplica } from './replica.js';

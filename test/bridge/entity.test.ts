@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createEntityActivities } from '../../activities/core/entities.js';
-import { buildCrd } from '../../api/core/crd.js';
+import { buildCrd } from '../../api/core/schemas/crd.js';
 import {
   BEACON_API,
   BEACON_GROUP,

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { API_VERSION } from '../../api/core/group.js';
 import type { DRPlan, DRPlanExecution, DRPlanStatus } from '../../api/plan/types.js';
-import { createStatusWriter } from '../../crd-bridge/core/status-writer.js';
-import type { StatusWriter } from '../../crd-bridge/core/status-writer.js';
+import { createStatusWriter } from '../../crd-bridge/core/status/writer.js';
+import type { StatusWriter } from '../../crd-bridge/core/status/writer.js';
 import { createInformer } from '../../kube/informer.js';
 import { openStack, poll } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Agent, request } from 'undici';
 import { vi } from 'vitest';
-import { CertificateAuthority } from '../../local/certificates.js';
+import { CertificateAuthority } from '../../local/control-plane/certificates.js';
 import type { KubeClient } from '../../kube/client.js';
 
 export interface SocketProxy {

@@ -1,6 +1,6 @@
 /** A hub migration in the console, on real hubs with simulated clusters. */
 import { expect, it, onTestFinished } from 'vitest';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { sharedMigrationEnvironment } from '../migration/support/shared-environment.js';
 import { operate, see, seePhase, useBrowser } from './support/browser.js';
 import { startConsole } from '../../scripts/console-process.js';

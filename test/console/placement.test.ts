@@ -1,6 +1,6 @@
 /** A failover in the console, on a real hub with two simulated clusters. */
 import { expect, it, onTestFinished } from 'vitest';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { TestApplication } from '../placement/support/application.js';
 import { sharedPlacementEnv } from '../placement/support/shared-environment.js';
 import { button, operate, see, seePhase, useBrowser } from './support/browser.js';

@@ -4,7 +4,7 @@ import { consolePath } from '../../api/core/console-path.js';
 import { OBCluster } from '../../components/task-flow/oceanbase/kinds/cluster.js';
 import oceanbase from '../../components/task-flow/oceanbase/operator.js';
 import { oceanbaseOperator } from '../../local/operator.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { createCluster, injectDatabaseFault } from '../../scripts/task-flow/oceanbase.js';
 import { OperatorTestNamespace } from '../../scripts/task-flow/test-namespace.js';
 import { SHORT_WAITS, useOperatorTestEnvironment } from '../task-flow/support/environment.js';

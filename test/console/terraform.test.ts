@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
 import { findEngines } from '../../runtime/terraform/engines.js';
-import { withCachedEngines } from '../../local/engines.js';
+import { withCachedEngines } from '../../local/binaries/engines.js';
 import { servers } from '../support/servers.js';
 import { openStack } from '../support/stack.js';
 import { iacObjects } from '../terraform/support/iac-objects.js';

@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { connectTemporal } from '../../crd-bridge/temporal.js';
 import { readEndpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { NO_TRACING } from '../../runtime/tracing/tracing.js';
 import { startReplica } from '../bridge/replica.js';
 import { restartDeadComponents, repairStack } from '../support/stack-processes.js';

@@ -27,8 +27,8 @@ import {
   type DatabaseServers,
 } from '../../demo/postgres/servers.js';
 import { keyOf } from '../../kube/client.js';
-import { dataPaths, type DataPaths } from '../../local/paths.js';
-import { stopProcess } from '../../local/processes.js';
+import { dataPaths, type DataPaths } from '../../local/data/paths.js';
+import { stopProcess } from '../../local/processes/processes.js';
 import { ensureDatabasePrograms } from '../support/database-programs.js';
 import { kill, repairStack, restartDeadComponents } from '../support/stack-processes.js';
 import { openStack, poll, type Stack } from '../support/stack.js';

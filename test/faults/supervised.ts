@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../api/core/errors.js';
-import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
-import type { ProcessSpec } from '../../local/processes.js';
-import { isRecordedProcessAlive } from '../../local/state.js';
-import type { ProcessRecord } from '../../local/state.js';
+import { startDetached, stopProcess, waitReady } from '../../local/processes/processes.js';
+import type { ProcessSpec } from '../../local/processes/processes.js';
+import { isRecordedProcessAlive } from '../../local/data/state.js';
+import type { ProcessRecord } from '../../local/data/state.js';
 
 /** A process that is restarted whenever it exits. */
 export interface SupervisedProcess {

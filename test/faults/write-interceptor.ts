@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers';
 import type { KubeClient } from '../../kube/client.js';
 import type { KubeObject } from '../../kube/object.js';
 import { applyObject } from '../../local/apply.js';
-import { CertificateAuthority } from '../../local/certificates.js';
+import { CertificateAuthority } from '../../local/control-plane/certificates.js';
 
 /** A write that an API server is about to store. */
 export interface InterceptedWrite {

@@ -10,7 +10,7 @@ import { createPlanKind } from '../../crd-bridge/plan/kinds/dr-plan.js';
 import { createWorkflowKind } from '../../crd-bridge/plan/kinds/dr-workflow.js';
 import { createInMemoryReplica, createLegacyMirror } from '../../crd-bridge/plan/testing/replicas.js';
 import { createPlanTestWorld, NAMESPACE } from '../../crd-bridge/plan/testing/world.js';
-import { buildAdmissionReview, parseAdmissionReview } from '../../crd-bridge/core/review.js';
+import { buildAdmissionReview, parseAdmissionReview } from '../../crd-bridge/core/admission/review.js';
 import { createPlanAdmissionRules } from '../../crd-bridge/plan/review/rules.js';
 import type { RunInput } from '../../workflows/plan/contract.js';
 import type { FuzzExecution, FuzzRunEnding } from './executions.js';

@@ -1,8 +1,8 @@
 /** What a user is offered, the exit codes and a workflow's commands do not depend on the wording of a wait. */
 import { describe, expect, it } from 'vitest';
-import type { ViewedObject } from '../../api/core/conditions-view.js';
+import type { ViewedObject } from '../../api/core/view/conditions.js';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { toWaitRecords } from '../../api/core/view-parts.js';
+import { toWaitRecords } from '../../api/core/view/parts.js';
 import { listMigrationWaitRecords } from '../../api/migration/waits.js';
 import { moveStateOf, moveOf } from '../../api/placement/move.js';
 import { PLACEMENT_ANNOTATIONS } from '../../api/placement/names.js';

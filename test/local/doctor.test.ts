@@ -2,7 +2,7 @@
 import { createServer, type AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { readEndpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { droverIn } from '../support/drover-in.js';
 import { drover } from '../support/drover.js';
 import { servers } from '../support/servers.js';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { doctor, down, status, supervise, up, type UpOptions, type UpResult } from '../../local/index.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { servers } from '../support/servers.js';
 
 const run = promisify(execFile);

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startDetached, stopProcess } from '../../local/processes.js';
-import { isRecordedProcessAlive } from '../../local/state.js';
-import type { ProcessRecord } from '../../local/state.js';
+import { startDetached, stopProcess } from '../../local/processes/processes.js';
+import { isRecordedProcessAlive } from '../../local/data/state.js';
+import type { ProcessRecord } from '../../local/data/state.js';
 import { createTestRoot, recordServer, removeLeftovers } from '../support/leftovers.js';
 
 let folder: string;

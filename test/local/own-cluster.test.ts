@@ -3,11 +3,11 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { buildCrd } from '../../api/core/crd.js';
+import { buildCrd } from '../../api/core/schemas/crd.js';
 import { down, up } from '../../local/index.js';
-import { dataPaths } from '../../local/paths.js';
-import { isPortFree } from '../../local/ports.js';
-import { isRecordedProcessAlive, readState, writeJson } from '../../local/state.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { isPortFree } from '../../local/network/ports.js';
+import { isRecordedProcessAlive, readState, writeJson } from '../../local/data/state.js';
 import { beaconKind } from '../support/beacon/kind.js';
 import { servers } from '../support/servers.js';
 

@@ -2,7 +2,7 @@
 import { beforeAll, expect, it } from 'vitest';
 import { readEndpoints } from '../../local/endpoints.js';
 import { status } from '../../local/index.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { servers } from '../support/servers.js';
 import { poll } from '../support/poll.js';

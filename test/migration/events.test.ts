@@ -10,8 +10,8 @@ import { Producer, stringSerializers } from '@platformatic/kafka';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { poll } from '../support/poll.js';
 import { encodeMigrationMessage } from '../../api/migration/event-codecs.js';
-import { dataPaths } from '../../local/paths.js';
-import { readState } from '../../local/state.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { readState } from '../../local/data/state.js';
 import {
   fetchMigrationHistories,
   recordMigrationHistories,

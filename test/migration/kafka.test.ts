@@ -14,7 +14,7 @@ import {
 import { KAFKA_USER } from '../../activities/migration/shared/kafka-users.js';
 import { applyMissingCrds, applyObject } from '../../local/apply.js';
 import { buildSchemalessCrd } from '../../local/hubs/objects.js';
-import { startDetached, stopProcess } from '../../local/processes.js';
+import { startDetached, stopProcess } from '../../local/processes/processes.js';
 import { poll } from '../support/poll.js';
 import {
   reasonsOf,

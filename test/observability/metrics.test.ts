@@ -11,7 +11,7 @@ import { ALERTS_FILE, DASHBOARDS } from '../../scripts/observability/files.js';
 import { findSeriesSelectors } from '../../scripts/observability/promql.js';
 import { collectMetrics } from '../../scripts/observability/metric-table.js';
 import { seriesOf } from '../../scripts/observability/metric-row.js';
-import type { CoreComponentName } from '../../runtime/program-metrics.js';
+import type { CoreComponentName } from '../../runtime/metrics/program-metrics.js';
 import { writeTestKeyring } from '../terraform/support/state-server.js';
 import { startServerProcess, type ServerProcess } from '../terraform/support/server-process.js';
 import { startRecorder } from '../support/recorder.js';

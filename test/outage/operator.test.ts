@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { API_VERSION, GROUP } from '../../api/core/group.js';
 import type { Action, DRPlanExecution } from '../../api/plan/types.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { startRelay } from '../../local/relay.js';
+import { startRelay } from '../../local/network/relay.js';
 import { hangingJob } from '../faults/dead-site.js';
 import { grant } from '../support/accounts.js';
 import { drover } from '../support/drover.js';

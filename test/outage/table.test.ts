@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { ACTIONS } from '../../api/plan/actions/table.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { RELAY_FAULTS } from '../../local/relay.js';
+import { RELAY_FAULTS } from '../../local/network/relay.js';
 import { DEAD_SITE_TYPES, runDeadSiteCase, type DeadSiteCase } from '../faults/dead-site.js';
 import { startSecondCluster, type SecondCluster } from '../support/second-cluster.js';
 import { openStack, type Stack } from '../support/stack.js';

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { TestApplication } from './support/application.js';
 import { startPlacementTestEnv } from './support/environment.js';
 

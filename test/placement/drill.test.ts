@@ -4,7 +4,7 @@ import { openStack, actionAt, condition } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';
 import { steer, untilWaiting } from '../support/steering.js';
 import { readEndpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { TestApplication } from './support/application.js';
 import type { PlacementTestEnv } from './support/environment.js';
 import { sharedPlacementEnv } from './support/shared-environment.js';

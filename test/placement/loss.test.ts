@@ -3,7 +3,7 @@ import { cp, rm } from 'node:fs/promises';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { ramenLeaseKey } from '../../api/placement/lease.js';
 import { DRPC } from '../../api/placement/names.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { SIM_KINDS, type SimVrg } from '../../local/placement/kinds.js';
 import { SIM_CLUSTERS } from '../../local/placement/records.js';
 import type { EntityInput } from '../../workflows/core/contract-entity.js';

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { Connection } from '@temporalio/client';
 import proto from '@temporalio/proto';
 import { expect, it, onTestFinished } from 'vitest';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { poll } from '../support/poll.js';
 import { startSecondTemporal } from '../support/second-temporal.js';
 import { servers } from '../support/servers.js';

@@ -10,10 +10,10 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 import { expect, it, onTestFinished } from 'vitest';
-import { findPrograms } from '../../local/binaries.js';
-import { programNames } from '../../local/binaries-lookup.js';
+import { findPrograms } from '../../local/binaries/binaries.js';
+import { programNames } from '../../local/binaries/lookup.js';
 import { down } from '../../local/index.js';
-import { versions } from '../../local/versions.js';
+import { versions } from '../../local/binaries/versions.js';
 import { goTarget } from '../../runtime/go-target.js';
 
 type Files = Map<string, Buffer | string>;

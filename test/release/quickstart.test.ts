@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { LABELS } from '../../api/core/group.js';
 import { parseKubeconfig } from '../../local/kubeconfig.js';
-import { choosePorts } from '../../local/ports.js';
+import { choosePorts } from '../../local/network/ports.js';
 import { HELM_INSTALL_TIMEOUT_MS } from '../../scripts/chart/helm.js';
 import { findShellBlocks } from '../../scripts/manual/blocks.js';
 import { packageVersion } from '../../runtime/package-version.js';

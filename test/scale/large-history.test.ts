@@ -5,7 +5,7 @@ import { readHistoryPages } from '../../temporal/history-pages.js';
 import { readStageHistory } from '../../temporal/stage-history.js';
 import { stageWorkflowId } from '../../workflows/plan/contract.js';
 import { readEndpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { servers } from '../support/servers.js';
 import { actionAt, openStack } from '../support/stack.js';
 import type { Stack } from '../support/stack.js';

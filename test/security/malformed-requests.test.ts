@@ -1,8 +1,8 @@
 /** An unauthenticated client must not be able to crash a component with a malformed request. */
 import { connect } from 'node:net';
 import { expect, it } from 'vitest';
-import { dataPaths } from '../../local/paths.js';
-import { readState } from '../../local/state.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { readState } from '../../local/data/state.js';
 import { servers } from '../support/servers.js';
 
 const TARGETS = ['//', '//[', 'http://[', 'http://host:99999/', '/%', '*'];

@@ -6,9 +6,9 @@ import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { UpResult } from '../../local/index.js';
-import { dataPaths } from '../../local/paths.js';
-import { stopProcess } from '../../local/processes.js';
-import { isRecordedProcessAlive, readState } from '../../local/state.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { stopProcess } from '../../local/processes/processes.js';
+import { isRecordedProcessAlive, readState } from '../../local/data/state.js';
 import { upWithShippedRbac } from './shipped-rbac.js';
 
 /** Environment variables that override the components' defaults. */

@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findCondaClient } from '../../local/binaries-conda.js';
-import { cacheDir } from '../../local/paths.js';
+import { findCondaClient } from '../../local/binaries/conda.js';
+import { cacheDir } from '../../local/data/paths.js';
 
 /** Installs a package from conda-forge into Drover's cache, once, and returns the prefix of its environment. */
 export async function ensureCondaPackage(name: string, version?: string): Promise<string> {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { findDatabasePrograms, listMissingPackages } from '../../demo/postgres/programs.js';
-import { findOnPath } from '../../local/binaries-lookup.js';
+import { findOnPath } from '../../local/binaries/lookup.js';
 import { run } from './image/tools.js';
 
 /** Debian's packages start no service if this script exits with 101. */

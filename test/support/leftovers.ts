@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { serversFile, stopDatabaseServers } from '../../demo/postgres/servers.js';
 import { down } from '../../local/index.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { processIdentity } from '../../runtime/process-identity.js';
-import { writeJson } from '../../local/state.js';
-import type { ProcessName, ProcessRecord, LocalState } from '../../local/state.js';
+import { writeJson } from '../../local/data/state.js';
+import type { ProcessName, ProcessRecord, LocalState } from '../../local/data/state.js';
 
 const PREFIX = 'drover-test-';
 const OWNER = 'owner.json';

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { findPrograms } from '../../local/binaries.js';
+import { findPrograms } from '../../local/binaries/binaries.js';
 
 /** Prometheus's tool for checking metrics and rules. */
 export interface Promtool {

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findPrograms } from '../../local/binaries.js';
+import { findPrograms } from '../../local/binaries/binaries.js';
 import { freePort } from '../../runtime/free-port.js';
 import { pollFor } from './poll.js';
 

@@ -12,10 +12,10 @@ import type { WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { pollFor } from './poll.js';
-import { parseOperationId } from '../../api/terraform/operation-terms.js';
-import type { PlanFacts } from '../../api/terraform/plan-facts.js';
+import { parseOperationId } from '../../api/terraform/operation/terms.js';
+import type { PlanFacts } from '../../api/terraform/plans/facts.js';
 import { taskDigest } from '../../api/terraform/task-digest.js';
-import type { ApplyVerdict, PlanVerdict } from '../../api/terraform/verdict.js';
+import type { ApplyVerdict, PlanVerdict } from '../../api/terraform/operation/verdict.js';
 import { taskQueues } from '../../workflows/core/contract.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../../workflows/core/contract.js';
 import type {

@@ -1,7 +1,7 @@
 /** Seal helpers for tests: the stack's sealer, and functions that seal runs and tasks as the bridge does. */
 import { createSealer, parseSealKeys } from '../../api/core/seal.js';
 import type { Sealer } from '../../api/core/seal.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { readEntriesFile } from '../../runtime/entries-file.js';
 import type { RunIdentity } from '../../workflows/plan/contract.js';
 import type { ActionTask } from '../../workflows/plan/contract/tasks.js';

@@ -2,10 +2,10 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findPrograms } from '../../local/binaries.js';
-import { choosePorts } from '../../local/ports.js';
-import { startDetached, stopProcess, waitReady } from '../../local/processes.js';
-import type { ProcessSpec } from '../../local/processes.js';
+import { findPrograms } from '../../local/binaries/binaries.js';
+import { choosePorts } from '../../local/network/ports.js';
+import { startDetached, stopProcess, waitReady } from '../../local/processes/processes.js';
+import type { ProcessSpec } from '../../local/processes/processes.js';
 import { checkTemporal } from '../../local/temporal-server.js';
 import { recordServer } from './leftovers.js';
 import { servers } from './servers.js';

@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { inject } from 'vitest';
 import type { Endpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { resetStack } from './bring-up.js';
 
 /** Connection details of a stack. */

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import type { KubeClient } from '../../kube/client.js';
 import type { TypedObject } from '../../kube/object.js';
 import { applyObject, readObjects } from '../../local/apply.js';
-import { CertificateAuthority } from '../../local/certificates.js';
+import { CertificateAuthority } from '../../local/control-plane/certificates.js';
 import { up, type UpOptions, type UpResult } from '../../local/index.js';
 import { parseKubeconfig, renderKubeconfig } from '../../local/kubeconfig.js';
 import { openLocalCluster } from '../../local/open-cluster.js';
-import { dataPaths } from '../../local/paths.js';
-import { writePrivateFileAtomically } from '../../local/state.js';
-import { systemNamespace } from '../../local/system-namespace.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { writePrivateFileAtomically } from '../../local/data/state.js';
+import { systemNamespace } from '../../local/control-plane/system-namespace.js';
 
 type Component = 'bridge' | 'worker';
 

@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Endpoints } from '../../local/endpoints.js';
-import { dataPaths } from '../../local/paths.js';
-import { stopProcess } from '../../local/processes.js';
-import { readState } from '../../local/state.js';
+import { dataPaths } from '../../local/data/paths.js';
+import { stopProcess } from '../../local/processes/processes.js';
+import { readState } from '../../local/data/state.js';
 import { bringUp, resetStack } from './bring-up.js';
 import { servers } from './servers.js';
 

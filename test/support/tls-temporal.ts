@@ -4,8 +4,8 @@ import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createServer, type TLSSocket } from 'node:tls';
 import { listen } from '../../runtime/http-server.js';
-import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/x509.js';
-import type { KeyPair, Validity } from '../../runtime/x509.js';
+import { issueCertificate, createCertificateAuthority, validFor } from '../../runtime/keys/x509.js';
+import type { KeyPair, Validity } from '../../runtime/keys/x509.js';
 import { servers } from './servers.js';
 
 const DAY_MS = 86_400_000;

@@ -10,7 +10,7 @@ import type { TerraformRun } from '../../api/terraform/schema/run.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { writtenBy } from '../../api/testing/view-checks.js';
 import { buildView } from '../../api/view-models.js';
-import { withCachedEngines } from '../../local/engines.js';
+import { withCachedEngines } from '../../local/binaries/engines.js';
 import { findEngines } from '../../runtime/terraform/engines.js';
 import { restartDeadComponents, kill, repairStack } from '../support/stack-processes.js';
 import { openStack, poll, type Stack } from '../support/stack.js';

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { PlanFacts } from '../../api/terraform/plan-facts.js';
+import type { PlanFacts } from '../../api/terraform/plans/facts.js';
 import { ensureCondaPackage } from '../support/conda.js';
 import { drover } from '../support/drover.js';
 import { servers } from '../support/servers.js';

@@ -2,8 +2,8 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { EngineName, FoundEngine } from '../../api/terraform/engine.js';
-import type { RunnerOrder } from '../../api/terraform/runner-order.js';
+import type { EngineName, FoundEngine } from '../../api/terraform/engine/engine.js';
+import type { RunnerOrder } from '../../api/terraform/operation/runner-order.js';
 import { ensureRealProviders, REAL_ENGINE_VERSIONS } from './support/real-providers.js';
 import { startReleaseMirror, type ReleaseMirror } from './support/release-mirror.js';
 import { createRunnerTestEnv, getOperationVerdict } from './support/runner-env.js';

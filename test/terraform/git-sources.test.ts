@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { createGitRepository, type LocalRepository } from '../../demo/git-server.js';
-import { dataPaths } from '../../local/paths.js';
+import { dataPaths } from '../../local/data/paths.js';
 import { createAccount } from '../support/accounts.js';
 import { drover } from '../support/drover.js';
 import { startRecorder } from '../support/recorder.js';

@@ -1,8 +1,8 @@
 /** The inventory of workspaces, as a webhook and `drover tf resources` receive it, with both real engines. */
 import { createHmac } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ENGINE_NAMES } from '../../api/terraform/engine.js';
-import type { InventoryEvent } from '../../api/terraform/inventory.js';
+import { ENGINE_NAMES } from '../../api/terraform/engine/engine.js';
+import type { InventoryEvent } from '../../api/terraform/state/inventory.js';
 import type { Workspace } from '../../api/terraform/schema/workspace.js';
 import { recordHistory } from '../compat/record/output.js';
 import { historyTexts } from '../support/histories.js';

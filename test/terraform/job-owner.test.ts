@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { buildOperationJob } from '../../activities/terraform/job.js';
 import { IAC_ANNOTATIONS, TERRAFORM_API } from '../../api/terraform/annotations.js';
-import { jobName } from '../../api/terraform/operation-terms.js';
+import { jobName } from '../../api/terraform/operation/terms.js';
 import type { RunPin } from '../../api/terraform/run-pin.js';
 import type { KubeObject } from '../../kube/object.js';
 import { openStack, poll } from '../support/stack.js';

@@ -14,7 +14,7 @@ import { JOB_LABEL } from '../../activities/terraform/job.js';
 import { createJobActivities } from '../../activities/terraform/job-host.js';
 import { LABELS } from '../../api/core/group.js';
 import { TERRAFORM_API } from '../../api/terraform/annotations.js';
-import { jobName } from '../../api/terraform/operation-terms.js';
+import { jobName } from '../../api/terraform/operation/terms.js';
 import { SERVER_AUDIENCE, type RunPin } from '../../api/terraform/run-pin.js';
 import { reviewPodToken } from '../../kube/caller.js';
 import type { KubeObject } from '../../kube/object.js';

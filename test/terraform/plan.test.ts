@@ -3,9 +3,9 @@ import { readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
-import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
-import type { OperationResult } from '../../api/terraform/operation-result.js';
-import type { PlanFacts } from '../../api/terraform/plan-facts.js';
+import { OPERATION_STEPS } from '../../api/terraform/operation/terms.js';
+import type { OperationResult } from '../../api/terraform/operation/result.js';
+import type { PlanFacts } from '../../api/terraform/plans/facts.js';
 import { recordingResource } from './support/configurations.js';
 import { expectOk } from './support/state-server.js';
 import {

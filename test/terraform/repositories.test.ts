@@ -2,7 +2,7 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { ENGINE_NAMES, type EngineName } from '../../api/terraform/engine.js';
+import { ENGINE_NAMES, type EngineName } from '../../api/terraform/engine/engine.js';
 import { pollFor } from '../support/poll.js';
 import { fastAndSlowResources } from './support/configurations.js';
 import { ensureRealProviders, type RealProviders } from './support/real-providers.js';

@@ -1,6 +1,6 @@
 /** What a reviewer sees of a run, through `drover tf`, with both real engines. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { ENGINE_NAMES } from '../../api/terraform/engine.js';
+import { ENGINE_NAMES } from '../../api/terraform/engine/engine.js';
 import type { WorkspaceSpec } from '../../api/terraform/schema/workspace.js';
 import { drover } from '../support/drover.js';
 import { pollFor } from '../support/poll.js';

@@ -22,7 +22,7 @@ import type { TaskDeps } from '../../activities/terraform/tasks/send.js';
 import { createTaskServer } from '../../activities/terraform/tasks/task-server.js';
 import { LABELS } from '../../api/core/group.js';
 import { untraced } from '../../api/core/trace-context.js';
-import { DIGEST_HEADER } from '../../api/terraform/operation.js';
+import { DIGEST_HEADER } from '../../api/terraform/operation/operation.js';
 import type { PinnedRunTask, PinnedTarget, RunPin } from '../../api/terraform/run-pin.js';
 import { mintServerToken } from '../../runtime/terraform/server-tokens.js';
 import { openServerRequests, type ServerRequests } from '../../runtime/terraform/server-requests.js';

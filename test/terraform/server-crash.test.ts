@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pollFor } from '../support/poll.js';
-import { DIGEST_HEADER } from '../../api/terraform/operation.js';
+import { DIGEST_HEADER } from '../../api/terraform/operation/operation.js';
 import type { Keyring } from '../../runtime/encryption/keyring.js';
 import { mintServerToken, type TokenBearer } from '../../runtime/terraform/server-tokens.js';
 import type { PinnedRunTask } from '../../api/terraform/run-pin.js';

@@ -10,8 +10,8 @@ import {
   MAX_SYNC_BYTES,
   MAX_VARIABLES_BYTES,
 } from '../../api/terraform/bounds.js';
-import { DIGEST_HEADER, type OperationView } from '../../api/terraform/operation.js';
-import type { OperationResult } from '../../api/terraform/operation-result.js';
+import { DIGEST_HEADER, type OperationView } from '../../api/terraform/operation/operation.js';
+import type { OperationResult } from '../../api/terraform/operation/result.js';
 import { storeCompleteState } from '../../components/terraform/server/state-reading.js';
 import {
   digestOf,

@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findEngines } from '../../runtime/terraform/engines.js';
 import { createGitRepository } from '../../demo/git-server.js';
-import { withCachedEngines } from '../../local/engines.js';
+import { withCachedEngines } from '../../local/binaries/engines.js';
 import { createGitProject, openGitSite, type GitProject, type GitSite } from './support/git-projects.js';
 
 let site: GitSite;

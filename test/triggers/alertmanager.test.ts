@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { ANNOTATIONS } from '../../api/core/group.js';
-import { findOnPath } from '../../local/binaries-lookup.js';
+import { findOnPath } from '../../local/binaries/lookup.js';
 import { freePort } from '../../runtime/free-port.js';
 import { installWithoutServices } from '../support/database-programs.js';
 import { poll } from '../support/poll.js';

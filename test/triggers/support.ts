@@ -7,7 +7,7 @@ import type { DRTrigger, DRTriggerSpec } from '../../api/plan/schema/trigger.js'
 import { ALARM_AUDIENCE, TRIGGER_LABEL } from '../../api/plan/triggers/names.js';
 import type { DRPlanExecution } from '../../api/plan/types.js';
 import type { KubeObject } from '../../kube/object.js';
-import { CertificateAuthority } from '../../local/certificates.js';
+import { CertificateAuthority } from '../../local/control-plane/certificates.js';
 import { freePort } from '../../runtime/free-port.js';
 import { createAccount, grant } from '../support/accounts.js';
 import type { RbacRule } from '../support/accounts.js';

@@ -17,8 +17,8 @@
  */
 import type { WaitRecord } from '../../api/core/wait.js';
 import type { MirrorOptions, ObjectRef } from '../core/contract.js';
-import type { InDoubt } from '../../api/terraform/operation-result.js';
-import type { OperationId } from '../../api/terraform/operation-terms.js';
+import type { InDoubt } from '../../api/terraform/operation/result.js';
+import type { OperationId } from '../../api/terraform/operation/terms.js';
 import { chooseWorkflowId, listWorkflowIdForms, type WorkflowIdForms } from '../core/contract-ids.js';
 
 /** Workflow type names. */

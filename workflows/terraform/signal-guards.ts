@@ -3,7 +3,7 @@
  * holds its slot.
  */
 import { isObject } from '../../api/core/json.js';
-import { OPERATION_STEPS } from '../../api/terraform/operation-terms.js';
+import { OPERATION_STEPS } from '../../api/terraform/operation/terms.js';
 import type { TaskResult, WaitingReason } from './contract.js';
 import type { OperationReport } from './contract/activities.js';
 

@@ -1,5 +1,5 @@
 /** Computes the outputs that an action declares, once it has succeeded (S8.1, S8.3, S8.4). */
-import { quoteCondition } from '../../../api/core/cel.js';
+import { quoteCondition } from '../../../api/core/expressions/cel.js';
 import { changesNothing } from '../../../api/plan/actions/action-defaults.js';
 import { listDeclaredOutputs } from '../../../api/plan/actions/result-expressions.js';
 import { MAX_ACTION_VALUE_BYTES, MAX_VALUE_BYTES } from '../../../api/plan/snapshot/kept-values.js';

@@ -5,7 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../api/core/json.js';
 import { findDescriptor } from '../../../api/plan/actions/table.js';
-import { isNamedList } from '../../../api/core/named-lists.js';
+import { isNamedList } from '../../../api/core/documents/named-lists.js';
 import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';

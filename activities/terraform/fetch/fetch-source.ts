@@ -1,12 +1,12 @@
 /** Gets the files of a run from their source (T5.2). */
 import { join, posix } from 'node:path';
-import { DOWNLOAD_RULES } from '../../../api/terraform/archive.js';
-import { generateConfigFiles } from '../../../api/terraform/generated-files.js';
-import { toBranchName } from '../../../api/terraform/git-url.js';
+import { DOWNLOAD_RULES } from '../../../api/terraform/source/archive.js';
+import { generateConfigFiles } from '../../../api/terraform/source/generated-files.js';
+import { toBranchName } from '../../../api/terraform/source/git-url.js';
 import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
-import type { EarlierRuns } from '../../../api/terraform/source-notes.js';
+import type { EarlierRuns } from '../../../api/terraform/source/notes.js';
 import { unpackArchive } from '../runner/archive-files.js';
 import { OperationRefused, throwIfRefusal } from '../runner/refused.js';
 import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';

@@ -6,14 +6,14 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkArchive } from '../../../api/terraform/archive.js';
+import { checkArchive } from '../../../api/terraform/source/archive.js';
 import { DEFAULT_REPOSITORY_MIB } from '../../../api/terraform/bounds.js';
-import { toGitVariables } from '../../../api/terraform/git-credentials.js';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
+import { toGitVariables } from '../../../api/terraform/source/git-credentials.js';
+import type { Variable } from '../../../api/terraform/operation/terms.js';
 import type { RunPin, RunSnapshot } from '../../../api/terraform/run-pin.js';
 import { describeRunVcs } from '../../../api/terraform/run-vcs.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
-import type { SourceNotes } from '../../../api/terraform/source-notes.js';
+import type { SourceNotes } from '../../../api/terraform/source/notes.js';
 import { OperationRefused, throwIfRefusal } from '../runner/refused.js';
 import type { FetchAnswer } from '../../../workflows/terraform/contract/activities.js';
 import type { EgressPolicy } from '../../core/egress.js';

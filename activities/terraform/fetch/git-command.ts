@@ -6,8 +6,8 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
-import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
-import { parseGitUrl, type GitUrl } from '../../../api/terraform/git-url.js';
+import type { GitCredentials } from '../../../api/terraform/source/git-credentials.js';
+import { parseGitUrl, type GitUrl } from '../../../api/terraform/source/git-url.js';
 import {
   quoteForShell,
   toGitConfigEnvironment,

@@ -1,6 +1,6 @@
 /** Reads the credentials of a repository from their Secret (T23.1). */
-import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
-import { parseGitUrl } from '../../../api/terraform/git-url.js';
+import type { GitCredentials } from '../../../api/terraform/source/git-credentials.js';
+import { parseGitUrl } from '../../../api/terraform/source/git-url.js';
 import type { ConfigurationSpec } from '../../../api/terraform/schema/common.js';
 import { OperationRefused } from '../runner/refused.js';
 import type { AccountReader } from './account.js';

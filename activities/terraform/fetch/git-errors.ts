@@ -1,6 +1,6 @@
 /** Turns the error output of git into a message with git's own cause and, where it is known, the fix (T23.2). */
 import { cutText, printable } from '../../../api/core/text.js';
-import type { GitUrl } from '../../../api/terraform/git-url.js';
+import type { GitUrl } from '../../../api/terraform/source/git-url.js';
 
 const MAX_CAUSE_LENGTH = 1500;
 const SECRET = 'the Secret in configuration.git.credentialsSecretRef';

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer as createHttpServer } from 'node:http';
 import { createServer, type AddressInfo } from 'node:net';
 import { pipeline, type Duplex } from 'node:stream';
-import type { GitUrl } from '../../../api/terraform/git-url.js';
+import type { GitUrl } from '../../../api/terraform/source/git-url.js';
 import type { EgressPolicy } from '../../core/egress.js';
 
 export interface GitTunnel {

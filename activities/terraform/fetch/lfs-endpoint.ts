@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { rootCertificates } from 'node:tls';
 import { z } from 'zod';
 import { parseJson } from '../../../api/core/json.js';
-import { repositoryPath, webOrigin } from '../../../api/terraform/git-url.js';
+import { repositoryPath, webOrigin } from '../../../api/terraform/source/git-url.js';
 import { fetchFailure } from './download.js';
 import type { FetchedCommit } from './git.js';
 

@@ -3,7 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
-import { checkArchive } from '../../../api/terraform/archive.js';
+import { checkArchive } from '../../../api/terraform/source/archive.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import { throwIfRefusal } from '../runner/refused.js';
 import { queueTarEntry } from '../../../runtime/tar-entry.js';

@@ -3,9 +3,9 @@
  * nothing, so it misses a path that is computed entirely from variables.
  */
 import { posix } from 'node:path';
-import { mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
-import { isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
-import { IGNORE_FILE } from '../../../api/terraform/terraformignore.js';
+import { mapSymlinks, resolveSymlink } from '../../../api/terraform/source/archive.js';
+import { isConfigFile, type ConfigFile } from '../../../api/terraform/source/config-scan.js';
+import { IGNORE_FILE } from '../../../api/terraform/source/terraformignore.js';
 import type { SourceEntry } from './source.js';
 
 /** Where the engine runs, and the files that it is given. */

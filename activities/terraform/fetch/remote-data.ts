@@ -2,12 +2,12 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { isObject } from '../../../api/core/json.js';
-import { REMOTE_DATA_FOLDER } from '../../../api/terraform/archive.js';
-import type { ConfigFile } from '../../../api/terraform/config-scan.js';
-import { findDataBlocks } from '../../../api/terraform/hcl-blocks.js';
-import { findJsonBlocks } from '../../../api/terraform/json-blocks.js';
+import { REMOTE_DATA_FOLDER } from '../../../api/terraform/source/archive.js';
+import type { ConfigFile } from '../../../api/terraform/source/config-scan.js';
+import { findDataBlocks } from '../../../api/terraform/source/hcl-blocks.js';
+import { findJsonBlocks } from '../../../api/terraform/json/blocks.js';
 import type { PinnedRemoteData } from '../../../api/terraform/pinned-specs.js';
-import { readSharedTexts, type OutputTexts } from '../../../api/terraform/state-outputs.js';
+import { readSharedTexts, type OutputTexts } from '../../../api/terraform/state/outputs.js';
 import { chooseOverrideName } from '../runner/local-backend.js';
 import { OperationRefused } from '../runner/refused.js';
 import type { IacServer } from '../iac-server.js';

@@ -1,8 +1,8 @@
 /** Turns a checkout into the files of a run, and notes everything in which they differ (T23.5, T23.7, T23.8). */
 import { posix } from 'node:path';
-import { mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
-import type { EarlierRuns, SourceNotes } from '../../../api/terraform/source-notes.js';
-import { IGNORE_FILE } from '../../../api/terraform/terraformignore.js';
+import { mapSymlinks, resolveSymlink } from '../../../api/terraform/source/archive.js';
+import type { EarlierRuns, SourceNotes } from '../../../api/terraform/source/notes.js';
+import { IGNORE_FILE } from '../../../api/terraform/source/terraformignore.js';
 import { fetchFailure } from './download.js';
 import type { GitOptions } from './git-command.js';
 import { resolveLfsFiles, type MissingFile } from './lfs.js';

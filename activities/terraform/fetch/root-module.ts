@@ -1,9 +1,9 @@
 /** Inspects the workdir as the user wrote it, before Drover adds files of its own (T5.7, T19.2). */
 import { posix } from 'node:path';
-import { isEngineGenerated, mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
-import { validateConfigFiles, type ConfigFile } from '../../../api/terraform/config-scan.js';
+import { isEngineGenerated, mapSymlinks, resolveSymlink } from '../../../api/terraform/source/archive.js';
+import { validateConfigFiles, type ConfigFile } from '../../../api/terraform/source/config-scan.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
-import { IGNORE_FILE } from '../../../api/terraform/terraformignore.js';
+import { IGNORE_FILE } from '../../../api/terraform/source/terraformignore.js';
 import { OperationRefused } from '../runner/refused.js';
 import { createModuleReader, isWithin } from './references.js';
 import type { SourceEntry } from './source.js';

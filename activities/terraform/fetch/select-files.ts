@@ -1,7 +1,7 @@
 /** Selects the files of a source that a run gets (T23.4, T23.5). */
 import { cutText } from '../../../api/core/text.js';
-import { mapSymlinks, resolveSymlink } from '../../../api/terraform/archive.js';
-import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/terraformignore.js';
+import { mapSymlinks, resolveSymlink } from '../../../api/terraform/source/archive.js';
+import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/source/terraformignore.js';
 import { OperationRefused } from '../runner/refused.js';
 import { findNamedPaths, isWithin, listAncestors, parentOf, type RootModule } from './references.js';
 import { createUnreadableEntry, type SourceEntry } from './source.js';

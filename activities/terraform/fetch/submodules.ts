@@ -4,8 +4,8 @@
  */
 import { join, posix } from 'node:path';
 import { MAX_SUBMODULES } from '../../../api/terraform/bounds.js';
-import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
-import { parseGitUrl, webOrigin } from '../../../api/terraform/git-url.js';
+import type { GitCredentials } from '../../../api/terraform/source/git-credentials.js';
+import { parseGitUrl, webOrigin } from '../../../api/terraform/source/git-url.js';
 import { OperationRefused } from '../runner/refused.js';
 import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import type { GitCommand, GitOptions } from './git-command.js';

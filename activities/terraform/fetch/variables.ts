@@ -1,12 +1,12 @@
 /** Resolves the values of a run's variables (T1.2a, T5.1). */
 import { MAX_VARIABLES_BYTES } from '../../../api/terraform/bounds.js';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
+import type { Variable } from '../../../api/terraform/operation/terms.js';
 import type { VariableSpec } from '../../../api/terraform/schema/common.js';
 import { validateVariableName } from '../../../api/terraform/variables.js';
 import { OperationRefused } from '../runner/refused.js';
 import type { AccountReader } from './account.js';
 import { collectSecretValues, toMaskedEntries } from '../../../api/terraform/sensitive-values.js';
-import type { OutputTexts } from '../../../api/terraform/state-outputs.js';
+import type { OutputTexts } from '../../../api/terraform/state/outputs.js';
 
 /**
  * Resolves and sorts the workspace's variables. A run variable overrides the workspace variable with the same type and

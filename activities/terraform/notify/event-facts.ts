@@ -1,7 +1,7 @@
 /** The content of a notification about a run event. IDs are Kubernetes UIDs. */
 import type { RunPin } from '../../../api/terraform/run-pin.js';
-import type { OperationRecord } from '../../../api/terraform/operation.js';
-import { evaluateApplyRecord, evaluatePlanResult } from '../../../api/terraform/verdict.js';
+import type { OperationRecord } from '../../../api/terraform/operation/operation.js';
+import { evaluateApplyRecord, evaluatePlanResult } from '../../../api/terraform/operation/verdict.js';
 import { sanitizeRunDescription } from '../run-text.js';
 import type { RunEvent } from '../../../workflows/terraform/contract.js';
 import { cutText, printable } from '../../../api/core/text.js';

@@ -2,9 +2,9 @@
  * Checks that an event is plausible. Anyone with access to Temporal can request a delivery, and the delivery would
  * carry Drover's signature (T11.1).
  */
-import type { OperationRecord } from '../../../api/terraform/operation.js';
+import type { OperationRecord } from '../../../api/terraform/operation/operation.js';
 import type { PinnedTarget } from '../../../api/terraform/run-pin.js';
-import { evaluateApplyRecord } from '../../../api/terraform/verdict.js';
+import { evaluateApplyRecord } from '../../../api/terraform/operation/verdict.js';
 import { ATTENTION_REASONS, type RunEvent } from '../../../workflows/terraform/contract.js';
 
 const ENDS_WITHOUT_APPLY: readonly RunEvent[] = [

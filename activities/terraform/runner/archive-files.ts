@@ -11,7 +11,7 @@ import {
   CONFIGURATION_RULES,
   type ArchiveEntry,
   type ArchiveRules,
-} from '../../../api/terraform/archive.js';
+} from '../../../api/terraform/source/archive.js';
 
 const KINDS: Partial<Record<Header['type'], ArchiveEntry['kind']>> = {
   file: 'file',

@@ -4,7 +4,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
-import type { FoundState } from '../../../api/terraform/operation-result.js';
+import type { FoundState } from '../../../api/terraform/operation/result.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ServerClient } from './server-client.js';
 import { lastCompleteState } from './state-file.js';

@@ -5,9 +5,9 @@
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { parseJson } from '../../../api/core/json.js';
-import type { InterruptCause, OperationResult } from '../../../api/terraform/operation-result.js';
-import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
-import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/runner-order.js';
+import type { InterruptCause, OperationResult } from '../../../api/terraform/operation/result.js';
+import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
+import { FOLDER_FILES, type RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
 import { OperationRefused } from './refused.js';
 
 export type FolderPaths = Record<

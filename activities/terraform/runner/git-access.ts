@@ -4,7 +4,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { GitCredentials } from '../../../api/terraform/git-credentials.js';
+import type { GitCredentials } from '../../../api/terraform/source/git-credentials.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 
 export type GitSetting = [key: string, value: string];

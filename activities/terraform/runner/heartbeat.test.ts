@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { createSecretRedactor } from '../../../api/core/redact.js';
-import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
-import type { SyncAnswer, SyncRequest } from '../../../api/terraform/operation.js';
+import { trackEngineProgress } from '../../../api/terraform/engine/apply-progress.js';
+import type { SyncAnswer, SyncRequest } from '../../../api/terraform/operation/operation.js';
 import { createInterruption } from './interruption.js';
 import { startRunnerHeartbeat } from './heartbeat.js';
 

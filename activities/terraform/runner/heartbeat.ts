@@ -3,16 +3,16 @@
  * progress to the state server and returns the server's interrupt and kill orders (T7.3).
  */
 import type { Redactor } from '../../../api/core/redact.js';
-import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
+import type { EngineProgress } from '../../../api/terraform/engine/apply-progress.js';
 import { MAX_LOG_LINE_BYTES, MAX_RESOURCE_ROWS, MAX_SYNC_BYTES } from '../../../api/terraform/bounds.js';
-import type { Control, StreamPart, SyncRequest } from '../../../api/terraform/operation.js';
-import type { ResourceMove } from '../../../api/terraform/operation-result.js';
+import type { Control, StreamPart, SyncRequest } from '../../../api/terraform/operation/operation.js';
+import type { ResourceMove } from '../../../api/terraform/operation/result.js';
 import {
   LOG_STREAMS,
   type LogStream,
   type OperationStep,
   type RunnerIdentity,
-} from '../../../api/terraform/operation-terms.js';
+} from '../../../api/terraform/operation/terms.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import type { FolderPaths } from './folder.js';
 import type { Interruption } from './interruption.js';

@@ -1,6 +1,6 @@
 /** Determines the status of a runner by comparing its lock file with the running processes (T7.4, T7.5). */
-import type { DeathProof } from '../../../api/terraform/operation.js';
-import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
+import type { DeathProof } from '../../../api/terraform/operation/operation.js';
+import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
 import { bootId, hasStartTime, processStart } from '../../../runtime/process-identity.js';
 import { listSessionProcesses } from './process-session.js';
 import { readOperationFolder, type FolderContent, type FolderPaths } from './folder.js';

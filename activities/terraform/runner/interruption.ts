@@ -1,6 +1,6 @@
 /** An operation's single interrupt, and the kill that may follow it (T7.7). */
-import type { KillOrder } from '../../../api/terraform/operation.js';
-import type { InterruptCause } from '../../../api/terraform/operation-result.js';
+import type { KillOrder } from '../../../api/terraform/operation/operation.js';
+import type { InterruptCause } from '../../../api/terraform/operation/result.js';
 
 /** Tracks whether an operation must end early. The first cause wins and later ones are ignored. */
 export interface Interruption {

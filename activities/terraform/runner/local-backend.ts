@@ -1,8 +1,8 @@
 /** Makes the engine keep its state in a local file, and determines where that file is (T8.3, T19.1, T19.4). */
 import { readdir, writeFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { isConfigFile } from '../../../api/terraform/config-scan.js';
-import type { EngineOptions } from '../../../api/terraform/engine-options.js';
+import { isConfigFile } from '../../../api/terraform/source/config-scan.js';
+import type { EngineOptions } from '../../../api/terraform/engine/options.js';
 
 const STATE_FILE = 'terraform.tfstate';
 const DEFAULT_BACKEND = { path: STATE_FILE, workspaceDir: 'terraform.tfstate.d' };

@@ -1,7 +1,7 @@
 /** Sends one log stream to the state server. Secrets are redacted before the text leaves the host (T5.5). */
 import { MAX_LOG_LINE_BYTES } from '../../../api/terraform/bounds.js';
-import { redactLogLine } from '../../../api/terraform/json-redact.js';
-import type { StreamPart } from '../../../api/terraform/operation.js';
+import { redactLogLine } from '../../../api/terraform/json/redact.js';
+import type { StreamPart } from '../../../api/terraform/operation/operation.js';
 import type { Redactor } from '../../../api/core/redact.js';
 import { createLineReader } from './line-reader.js';
 

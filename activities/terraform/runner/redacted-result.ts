@@ -1,5 +1,5 @@
 import type { Redactor } from '../../../api/core/redact.js';
-import type { OperationResult } from '../../../api/terraform/operation-result.js';
+import type { OperationResult } from '../../../api/terraform/operation/result.js';
 
 /**
  * Redacts secrets from the free-text fields of a result (T5.5). Other fields are left alone, because a secret may be a

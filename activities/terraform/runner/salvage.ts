@@ -7,16 +7,16 @@
 import type { Logger } from 'pino';
 import { parseJson } from '../../../api/core/json.js';
 import { createSecretRedactor } from '../../../api/core/redact.js';
-import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
+import { trackEngineProgress } from '../../../api/terraform/engine/apply-progress.js';
 import { MAX_RESOURCE_ROWS } from '../../../api/terraform/bounds.js';
-import type { DeathProof, OperationRecord } from '../../../api/terraform/operation.js';
-import type { FoundState, InDoubt, OperationResult } from '../../../api/terraform/operation-result.js';
-import type { Digest, RunnerIdentity, Variable } from '../../../api/terraform/operation-terms.js';
+import type { DeathProof, OperationRecord } from '../../../api/terraform/operation/operation.js';
+import type { FoundState, InDoubt, OperationResult } from '../../../api/terraform/operation/result.js';
+import type { Digest, RunnerIdentity, Variable } from '../../../api/terraform/operation/terms.js';
 import {
   resolveRunnerTimes,
   type RunnerOrder,
   type RunnerTimes,
-} from '../../../api/terraform/runner-order.js';
+} from '../../../api/terraform/operation/runner-order.js';
 import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
 import { endSession } from './process-session.js';
 import { deliverOutcome, retryDelivery, type OperationDelivery } from './deliver.js';

@@ -1,5 +1,5 @@
 /** The HTTP client for one operation on `drover-server`. */
-import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation.js';
+import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation/operation.js';
 import type {
   BeginAnswer,
   BeginRequest,
@@ -10,10 +10,10 @@ import type {
   StoredAnswer,
   SyncAnswer,
   SyncRequest,
-} from '../../../api/terraform/operation.js';
-import type { OperationResult } from '../../../api/terraform/operation-result.js';
-import type { ArtifactName, Digest } from '../../../api/terraform/operation-terms.js';
-import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
+} from '../../../api/terraform/operation/operation.js';
+import type { OperationResult } from '../../../api/terraform/operation/result.js';
+import type { ArtifactName, Digest } from '../../../api/terraform/operation/terms.js';
+import type { RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
 import { openServerRequests } from '../../../runtime/terraform/server-requests.js';
 
 /** Each request throws `ServerRefused` or `ServerUnavailable` on failure. */

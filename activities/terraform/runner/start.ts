@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
+import type { RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 import { folderPaths } from './folder.js';
 import { PRIVATE_FILE, createPrivateFolder, writeOnce } from '../../../runtime/terraform/durable-files.js';

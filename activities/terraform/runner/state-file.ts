@@ -1,10 +1,13 @@
 /** Reads state files to check that they are complete and to extract their digest and metadata (T8.4). */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { createInstanceCollector, type KnownInstances } from '../../../api/terraform/apply-progress.js';
-import type { FoundState } from '../../../api/terraform/operation-result.js';
-import type { Digest } from '../../../api/terraform/operation-terms.js';
-import { createStateReader, type StateFacts } from '../../../api/terraform/state.js';
+import {
+  createInstanceCollector,
+  type KnownInstances,
+} from '../../../api/terraform/engine/apply-progress.js';
+import type { FoundState } from '../../../api/terraform/operation/result.js';
+import type { Digest } from '../../../api/terraform/operation/terms.js';
+import { createStateReader, type StateFacts } from '../../../api/terraform/state/state.js';
 
 /** The result of reading a state file: missing, complete (`whole`) or incomplete (`torn`). */
 export type StateFile =

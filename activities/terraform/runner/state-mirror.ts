@@ -7,9 +7,9 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage } from '../../../api/core/errors.js';
-import type { FoundState } from '../../../api/terraform/operation-result.js';
-import type { Digest } from '../../../api/terraform/operation-terms.js';
-import { validateStateUpdate, type StateFacts } from '../../../api/terraform/state.js';
+import type { FoundState } from '../../../api/terraform/operation/result.js';
+import type { Digest } from '../../../api/terraform/operation/terms.js';
+import { validateStateUpdate, type StateFacts } from '../../../api/terraform/state/state.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
 import { readStateFile, type StateFile } from './state-file.js';
 

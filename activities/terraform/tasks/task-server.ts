@@ -3,8 +3,8 @@ import {
   OPERATIONS_PATH,
   type OperationRecord,
   type OperationView,
-} from '../../../api/terraform/operation.js';
-import { operationId } from '../../../api/terraform/operation-terms.js';
+} from '../../../api/terraform/operation/operation.js';
+import { operationId } from '../../../api/terraform/operation/terms.js';
 import { RUNS_PATH, type RunPin, type RunSnapshot, type StoredPlan } from '../../../api/terraform/run-pin.js';
 import type {
   TaskCall,

@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { compileGlobs } from '../../../api/terraform/glob.js';
+import { compileGlobs } from '../../../api/terraform/source/glob.js';
 import { OperationRefused } from '../runner/refused.js';
 import type { BranchCheck, BranchCheckTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { AccountReader } from '../fetch/account.js';
@@ -15,7 +15,7 @@ import { openRepository, type GitRepository } from '../fetch/git.js';
 import { findUsedPaths, isWithin } from '../fetch/references.js';
 import { listTarEntries } from '../fetch/tar-entries.js';
 import { fetchBranchHistory } from './history.js';
-import { toBranchName } from '../../../api/terraform/git-url.js';
+import { toBranchName } from '../../../api/terraform/source/git-url.js';
 
 /**
  * @throws Refused `NotABranch`, and the reasons of a fetch

@@ -2,10 +2,10 @@
  * Compares the commit of a push or a pull request with its branch, at the run's turn (T24.11, T24.13). A push run then
  * holds the slot, so no other commit can be applied in between.
  */
-import { toBranchName } from '../../../api/terraform/git-url.js';
+import { toBranchName } from '../../../api/terraform/source/git-url.js';
 import type { PinnedSpecs } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
-import type { ReachedCommit, SourceNotes } from '../../../api/terraform/source-notes.js';
+import type { ReachedCommit, SourceNotes } from '../../../api/terraform/source/notes.js';
 import { OperationRefused } from '../runner/refused.js';
 import type { FetchedCommit } from '../fetch/git.js';
 import { touchesWorkspace } from './check-branch.js';

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { untraced } from '../../../api/core/trace-context.js';
-import { parseGitUrl } from '../../../api/terraform/git-url.js';
+import { parseGitUrl } from '../../../api/terraform/source/git-url.js';
 import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import { createEgressPolicy } from '../../core/egress.js';
 import { sendCommitStatus } from './commit-status.js';

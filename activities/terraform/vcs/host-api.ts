@@ -1,6 +1,11 @@
 /** Calls the API of GitHub, GitLab or Gitea with a workspace's token (T24.7). */
 import { createSecretRedactor } from '../../../api/core/redact.js';
-import { parseGitUrl, repositoryPath, webOrigin, type GitUrl } from '../../../api/terraform/git-url.js';
+import {
+  parseGitUrl,
+  repositoryPath,
+  webOrigin,
+  type GitUrl,
+} from '../../../api/terraform/source/git-url.js';
 import { OperationRefused } from '../runner/refused.js';
 import type { CommitStatusTask } from '../../../workflows/terraform/contract/vcs.js';
 import type { OutboundDeps } from '../../core/http-exchange.js';

@@ -1,6 +1,6 @@
 /** The manual requests on a DRPlacementControl (P11.3, P12.3, P13.2). */
-import type { ViewInputs, ViewOperation } from '../../core/view-model.js';
-import { readTextInput, toAnnotationWrites, toPermission } from '../../core/view-parts.js';
+import type { ViewInputs, ViewOperation } from '../../core/view/model.js';
+import { readTextInput, toAnnotationWrites, toPermission } from '../../core/view/parts.js';
 import { findRamenCondition } from '../control.js';
 import { PLACEMENT_KIND_NAMES } from '../kind-names.js';
 import { PLACEMENT_ANNOTATIONS } from '../names.js';

@@ -1,6 +1,6 @@
 /** The steps of a placement's current or last plan. The ID of a step is its name, such as `F5`. */
-import type { ViewStep } from '../../core/view-model.js';
-import { chainSteps, type SequenceStep } from '../../core/view-parts.js';
+import type { ViewStep } from '../../core/view/model.js';
+import { chainSteps, type SequenceStep } from '../../core/view/parts.js';
 import { findRamenCondition } from '../control.js';
 import { PLACEMENT_ANNOTATIONS } from '../names.js';
 import { recordedPlanOf, type RecordedPlan } from '../recorded-plan.js';

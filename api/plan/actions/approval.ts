@@ -4,7 +4,7 @@ import { parseDuration } from '../../core/duration.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString } from '../template/render.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';
 

@@ -3,7 +3,7 @@ import { objectReferenceSchema, PRESERVE } from '../../core/schema.js';
 import { operationField } from '../schema/common.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';

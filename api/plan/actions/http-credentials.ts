@@ -1,6 +1,6 @@
 /** The `tls` and `auth` fields of an HTTP action (S8.9, S8.10). */
 import { z } from 'zod';
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import { checkName } from '../validate/names.js';

@@ -5,7 +5,7 @@ import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { isHostOf, renderHeaderValue, userInfoProblem, withoutUserInfo } from '../template/render.js';
 import { SECRET_NAME } from '../template/secret-names.js';
-import { error, childPath, formatFieldValue, warning } from '../../core/fields.js';
+import { error, childPath, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import {
   checkHeaderName,
   checkHeaderNames,

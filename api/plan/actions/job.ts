@@ -5,7 +5,7 @@ import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString, renderValue } from '../template/render.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from '../validate/names.js';
 import { isSample, renderSample, collectStrings, tryRenderSample } from '../validate/sample.js';
 import { checkStringMaps } from '../validate/string-maps.js';

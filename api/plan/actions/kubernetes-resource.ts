@@ -2,13 +2,13 @@ import { z } from 'zod';
 import { objectReferenceSchema } from '../../core/schema.js';
 import { operationField } from '../schema/common.js';
 import { isObject } from '../../core/json.js';
-import { flattenManifests } from '../../core/manifest.js';
-import { KEEP_OMITTED_ITEMS_HINT, findNamedLists } from '../../core/named-lists.js';
+import { flattenManifests } from '../../core/documents/manifest.js';
+import { KEEP_OMITTED_ITEMS_HINT, findNamedLists } from '../../core/documents/named-lists.js';
 import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderDocuments, renderString } from '../template/render.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { adviseOnRequestKind, adviseOnServerFields } from '../validate/manifest-advice.js';
 import { isLabel, MAX_NAME_LENGTH } from '../validate/names.js';
 import {

@@ -5,7 +5,7 @@ import type { StepFields } from '../schema/actions/step-fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { renderString } from '../template/render.js';
 import { SECRET_NAME } from '../template/secret-names.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkHeaderNames, checkUrl, checkTlsVerification, checkUrlPolicy } from '../validate/requests.js';
 import { isTemplated, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';

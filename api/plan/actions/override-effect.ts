@@ -4,9 +4,9 @@
  * S3.35).
  */
 import { isObject } from '../../core/json.js';
-import { applyJsonPatch, mergePatch, findNearestValue } from '../../core/json-patch.js';
-import type { JsonPatchResult } from '../../core/json-patch.js';
-import { readYaml } from '../../core/yaml.js';
+import { applyJsonPatch, mergePatch, findNearestValue } from '../../core/documents/json-patch.js';
+import type { JsonPatchResult } from '../../core/documents/json-patch.js';
+import { readYaml } from '../../core/documents/yaml.js';
 
 export type OverrideKind = 'Localization' | 'Globalization';
 

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { error } from '../../core/fields.js';
+import { error } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { checkName } from '../validate/names.js';
 import type { ActionDescriptor } from './descriptor.js';

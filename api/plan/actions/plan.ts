@@ -5,7 +5,7 @@ import { parseDuration } from '../../core/duration.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { renderString } from '../template/render.js';
-import { warning } from '../../core/fields.js';
+import { warning } from '../../core/schemas/fields.js';
 import { checkName, checkUnique } from '../validate/names.js';
 import { collectStrings, tryRenderSample } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';

@@ -1,5 +1,5 @@
 /** Lists the CEL expressions that an action evaluates over its own result. */
-import { childPath } from '../../core/fields.js';
+import { childPath } from '../../core/schemas/fields.js';
 import { isObject } from '../../core/json.js';
 import type { Action } from '../types.js';
 import type { ResultExpression } from '../when/result-expression.js';

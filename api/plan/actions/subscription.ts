@@ -6,7 +6,7 @@ import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { checkAffinity, checkFlatOrNested } from '../validate/clusternet.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { parseDuration } from '../../core/duration.js';
 import type { Problem } from '../../core/problem.js';
 import { objectReferenceSchema } from '../../core/schema.js';

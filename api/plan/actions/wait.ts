@@ -1,13 +1,13 @@
 import { z } from 'zod';
 import { parseDuration } from '../../core/duration.js';
-import { readJsonPath } from '../../core/json-path.js';
+import { readJsonPath } from '../../core/expressions/json-path.js';
 import { checkObjectCondition } from '../../core/object-condition.js';
 import type { Problem } from '../../core/problem.js';
 import type { Scalar } from '../schema/common.js';
 import type { StepFields } from '../schema/actions/step-fields.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { tryRenderWithParams } from '../template/render-known.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from '../validate/names.js';
 import { isTemplated } from '../validate/sample.js';
 import type { ActionDescriptor } from './descriptor.js';

@@ -3,7 +3,7 @@
  * answer is known before either run has written anything. What cannot be rendered matches everything.
  */
 import { isObject } from '../../core/json.js';
-import { flattenManifests } from '../../core/manifest.js';
+import { flattenManifests } from '../../core/documents/manifest.js';
 import { blockOf, changesNothing, rollbackOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
 import { hookOf, hookRunsInMode, isRollbackHook, modeText } from '../order/hooks.js';

@@ -2,7 +2,7 @@
  * The content of `report.json` (O7.2). Auditors keep these files for years, so a property never changes its name or
  * meaning. Times are RFC 3339, and durations are in Go's format.
  */
-import type { AuditEntry, Tone, ViewProblem, ViewStep } from '../../core/view-model.js';
+import type { AuditEntry, Tone, ViewProblem, ViewStep } from '../../core/view/model.js';
 import type { ObjectivesStatus } from '../schema/objectives.js';
 import type { PreflightReport } from '../schema/preflight.js';
 import type { DrillCoverage, DrillFence, Scalar } from '../types.js';

@@ -1,6 +1,6 @@
 /** Adds the executions of nested plans to a report (O7.2). */
 import { ANNOTATIONS, API_VERSION, LABELS } from '../../core/group.js';
-import { oldestFirst, failuresFirst } from '../../core/view-parts.js';
+import { oldestFirst, failuresFirst } from '../../core/view/parts.js';
 import { MAX_NESTING, readNesting } from '../order/nesting.js';
 import type { DRPlanExecution } from '../types.js';
 import { listPlacedActions } from '../undo/revert-choices.js';

@@ -1,5 +1,5 @@
 /** Expands each `forEach` of a snapshot into ordinary references, one per item (S8.17, S8.18). */
-import { error } from '../../core/fields.js';
+import { error } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { resolveForEachItems, warnAboutSingleMatch } from '../template/for-each.js';
 import type { ForEachItems } from '../template/for-each.js';

@@ -2,7 +2,7 @@
  * Budgets the declared outputs of a run (S8.3). Their sizes are unknown at admission, so each counts at its limit. A
  * plan with very many gets a lower limit, so that its payloads and its status still fit.
  */
-import { error, warning } from '../../core/fields.js';
+import { error, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import type { Action } from '../types.js';
 import { listOutputReaders } from './kept-bodies.js';

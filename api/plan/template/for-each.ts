@@ -1,6 +1,6 @@
 /** Determines the items over which a workflow reference is repeated (S8.17). */
-import { STRING_OR_NUMBER } from '../../core/cel-json.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { STRING_OR_NUMBER } from '../../core/expressions/cel-json.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import type { Action, Scalar, WorkflowReference } from '../types.js';
 import { mergeParameters } from './parameters.js';

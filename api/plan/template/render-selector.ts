@@ -1,4 +1,4 @@
-import { formatFieldValue } from '../../core/fields.js';
+import { formatFieldValue } from '../../core/schemas/fields.js';
 import type { LabelSelector } from '../schema/actions/label-selector.js';
 import { RenderError, renderString } from './render.js';
 import type { RenderScope } from './render.js';

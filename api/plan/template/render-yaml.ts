@@ -11,7 +11,7 @@ import {
   KUBECTL_YAML,
   MAX_YAML_ALIASES,
   MAX_YAML_DEPTH,
-} from '../../core/yaml.js';
+} from '../../core/documents/yaml.js';
 
 /**
  * Renders a manifest of one or more YAML documents to JSON values. Empty documents are omitted, so the result may be

@@ -1,5 +1,5 @@
 /** Parameter values that are read from a cluster object (`valueFrom`, as in bcs-drplan-controller). */
-import { readJsonPath } from '../../core/json-path.js';
+import { readJsonPath } from '../../core/expressions/json-path.js';
 import { findPlaceholders } from './placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import type { Parameter } from '../schema/common.js';

@@ -2,7 +2,7 @@
 import { Cron } from 'croner';
 import { parseDuration } from '../../core/duration.js';
 import { errorMessage } from '../../core/errors.js';
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import type { TriggerSchedule } from '../schema/trigger.js';
 

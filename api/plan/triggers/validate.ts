@@ -1,4 +1,4 @@
-import { childPath, error, formatFieldValue, warning } from '../../core/fields.js';
+import { childPath, error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { errorsOf } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
 import type { Refusal } from '../../core/refusal.js';

@@ -1,5 +1,5 @@
 /** Resolves the actions that a revert skips or overwrites (S8.19). */
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { findSimilarNames } from '../../core/similar-names.js';
 import { findDescriptor } from '../actions/table.js';

@@ -26,7 +26,7 @@ import type { Problem } from '../../core/problem.js';
 import { rollbackSchema } from '../schema/actions/action.js';
 import type { Action, ActionType, RetryPolicy } from '../types.js';
 import { checkWhen } from '../when/when.js';
-import { error, readField, formatFieldValue, warning } from '../../core/fields.js';
+import { error, readField, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from './names.js';
 import { isTemplated } from './sample.js';
 import { checkResultExpressions } from './declared-outputs.js';

@@ -2,7 +2,7 @@
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { renderDocuments } from '../template/render.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { isTemplated, tryRenderSample } from './sample.js';
 
 /** Only later Clusternet releases support the two field types. */

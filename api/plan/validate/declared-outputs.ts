@@ -1,5 +1,5 @@
 /** Validates the outputs that actions declare, and the steps that read them (S8.1, S8.4). */
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import {
   listDeclaredOutputs,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Shape } from '../../core/shape.js';
+import type { Shape } from '../../core/schemas/shape.js';
 import type { Action, DRWorkflow } from '../types.js';
 import { checkDefinitions, listWrittenKinds } from './definitions.js';
 

@@ -5,12 +5,12 @@ import { findDescriptor } from '../actions/table.js';
 import { isObject } from '../../core/json.js';
 import { findSimilarNames } from '../../core/similar-names.js';
 import type { Problem } from '../../core/problem.js';
-import { findShapeMismatches } from '../../core/shape.js';
-import type { ShapeLookup, ShapeMismatch } from '../../core/shape.js';
+import { findShapeMismatches } from '../../core/schemas/shape.js';
+import type { ShapeLookup, ShapeMismatch } from '../../core/schemas/shape.js';
 import type { Action, DRWorkflow } from '../types.js';
-import { error, childPath, formatFieldValue, warning } from '../../core/fields.js';
+import { error, childPath, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { isSample } from './sample.js';
-import { QUOTE_STRING_HINT } from '../../core/yaml-hints.js';
+import { QUOTE_STRING_HINT } from '../../core/documents/yaml-hints.js';
 
 /** The kinds of the objects that a workflow writes to its own cluster. */
 export function listWrittenKinds(workflow: DRWorkflow): { apiVersion: string; kind: string }[] {

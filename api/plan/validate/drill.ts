@@ -1,6 +1,6 @@
 /** Validates a plan's settings for fenced drills (O4.1, O4.2, O4.4). */
 import { parseDuration } from '../../core/duration.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { MAX_TIMEOUT_MS } from '../actions/action-defaults.js';
 import { drillModeOf, MAX_HOLD_MS } from '../drill/fenced.js';

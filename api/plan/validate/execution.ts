@@ -3,7 +3,7 @@ import { warnAboutLiteralPlaceholders, mergeParameters } from '../template/param
 import type { Problem } from '../../core/problem.js';
 import { executionSpecSchema } from '../schema/execution.js';
 import type { DRPlanExecutionSpec } from '../types.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName, checkReferable } from './names.js';
 import { checkProposalSpec } from './proposal.js';
 import { validateSpecLeniently } from './lenient-spec.js';

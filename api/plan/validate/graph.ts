@@ -1,7 +1,7 @@
 import { checkGraph } from '../../core/graph.js';
 import type { GraphNode } from '../../core/graph.js';
 import type { Problem } from '../../core/problem.js';
-import { error } from '../../core/fields.js';
+import { error } from '../../core/schemas/fields.js';
 
 /** Reports dependencies that cannot be satisfied: `UnknownDependency` and `DependencyCycle`. */
 export function checkDependencies(nodes: readonly GraphNode[], path: string, what: string): Problem[] {

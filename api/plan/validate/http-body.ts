@@ -1,5 +1,5 @@
 /** Warnings about the body of an HTTP action (S8.11). */
-import { warning } from '../../core/fields.js';
+import { warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { checkJsonBody, isJsonBody, isXmlBody } from '../template/render-body.js';

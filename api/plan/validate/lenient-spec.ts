@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { isObject } from '../../core/json.js';
 import { dedupeProblems } from '../../core/problem.js';
 import type { Problem } from '../../core/problem.js';
-import { childPath, readSpec } from '../../core/fields.js';
+import { childPath, readSpec } from '../../core/schemas/fields.js';
 import { MAX_NAME_LENGTH } from './names.js';
 
 /** A spec's schema, and how to validate the rest of the spec when a part is invalid. */

@@ -1,6 +1,6 @@
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { isTemplated } from './sample.js';
 
 const LABEL = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/;

@@ -1,4 +1,4 @@
-import { childPath, error, formatFieldValue, warning } from '../../core/fields.js';
+import { childPath, error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
 import { isChatType, notify } from '../actions/notify.js';

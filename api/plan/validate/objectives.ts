@@ -1,5 +1,5 @@
 import { formatDuration, parseDuration } from '../../core/duration.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { sumFixedWaits } from '../objectives/fixed-waits.js';
 import { POSITIVE_DURATION_RULE } from '../schema/objectives.js';

@@ -1,5 +1,5 @@
 /** Keeps the contents of Secrets out of outputs, which anyone who can view a run can read (S8.4). */
-import { error } from '../../core/fields.js';
+import { error } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 
 interface Typed {

@@ -6,7 +6,7 @@ import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import { actionOutputsSchema } from '../schema/execution.js';
 import type { Action } from '../types.js';
-import { error } from '../../core/fields.js';
+import { error } from '../../core/schemas/fields.js';
 import { collectStrings } from './sample.js';
 
 /** The outputs that only some action types have. Several types can declare the same one. */

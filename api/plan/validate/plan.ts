@@ -29,7 +29,7 @@ import type {
 } from '../types.js';
 import { warnAboutTypeMismatches } from '../when/when.js';
 import { checkCondition } from './action.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkDependencies } from './graph.js';
 import { checkPriorities } from './localizations.js';
 import type { ActionUse } from './localizations.js';

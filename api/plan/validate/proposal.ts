@@ -1,4 +1,4 @@
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import { parseDuration } from '../../core/duration.js';
 import type { Problem } from '../../core/problem.js';
 import { checkApprovers } from '../actions/approval.js';

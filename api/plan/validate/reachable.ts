@@ -2,7 +2,7 @@ import { resolveDependencies, isGraph } from '../../core/graph.js';
 import type { Problem } from '../../core/problem.js';
 import type { DRPlanSpec, Stage } from '../types.js';
 import { evaluateWhen, whenReferences } from '../when/when.js';
-import { warning } from '../../core/fields.js';
+import { warning } from '../../core/schemas/fields.js';
 
 /** Limits the evaluations per plan. Each takes a fraction of a millisecond, but admission must respond quickly. */
 const MAX_EVALUATIONS = 300;

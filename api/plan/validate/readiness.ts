@@ -1,5 +1,5 @@
 import { parseDuration } from '../../core/duration.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { MIN_READINESS_INTERVAL_MS } from '../readiness/interval.js';
 import { mergeParameters, warnAboutLiteralPlaceholders } from '../template/parameters.js';

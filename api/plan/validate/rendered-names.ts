@@ -1,13 +1,13 @@
 import { blockOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
 import { isObject } from '../../core/json.js';
-import { flattenManifests } from '../../core/manifest.js';
+import { flattenManifests } from '../../core/documents/manifest.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import { RenderError, renderDocuments, renderString } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
 import type { Action, Scalar } from '../types.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkName } from './names.js';
 
 /** The values available for rendering names before an execution exists. */

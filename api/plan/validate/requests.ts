@@ -4,7 +4,7 @@ import type { Problem } from '../../core/problem.js';
 import type { Policy } from '../policy.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import { renderString, renderUrl, userInfoProblem } from '../template/render.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { isSample, renderSample, tryRenderSample } from './sample.js';
 
 /** The host must end here, or at a placeholder. `localhost.example.org` is another machine. */

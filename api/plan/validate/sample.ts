@@ -3,7 +3,7 @@ import { findPlaceholders } from '../template/placeholders.js';
 import type { Problem } from '../../core/problem.js';
 import { RenderError } from '../template/render.js';
 import type { RenderScope } from '../template/render.js';
-import { error } from '../../core/fields.js';
+import { error } from '../../core/schemas/fields.js';
 
 /** Marks a sample value. A string that contains it cannot be validated yet. */
 const MARK = 'sample-of-';

@@ -1,5 +1,5 @@
 /** Validates the parameters that a plan lets users change during a run (O2.3). */
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import { rollbackOf } from '../actions/action-defaults.js';
 import { collectActionReferences, collectWhenReferences } from '../template/references.js';

@@ -1,8 +1,8 @@
 /** Validates maps in which Kubernetes accepts only strings but YAML easily produces another type. */
-import { QUOTE_STRING_HINT } from '../../core/yaml-hints.js';
+import { QUOTE_STRING_HINT } from '../../core/documents/yaml-hints.js';
 import { isObject } from '../../core/json.js';
 import type { Problem } from '../../core/problem.js';
-import { error, childPath, formatFieldValue } from '../../core/fields.js';
+import { error, childPath, formatFieldValue } from '../../core/schemas/fields.js';
 
 const IN_METADATA = ['labels', 'annotations'] as const;
 /** API groups whose specs embed metadata and selectors, and contain nothing that could be mistaken for those. */

@@ -1,5 +1,5 @@
 import type { Problem } from '../../core/problem.js';
-import { findUnknownFields } from '../../core/unknown-fields.js';
+import { findUnknownFields } from '../../core/schemas/unknown-fields.js';
 import { getDrKindDescriptor } from '../kinds.js';
 import type { DrKind } from '../kind-names.js';
 import { rollbackSchema } from '../schema/actions/action.js';

@@ -2,7 +2,7 @@ import { isActionType } from '../actions/table.js';
 import type { Problem } from '../../core/problem.js';
 import type { FieldReferences } from '../template/references.js';
 import type { Action, Parameter } from '../types.js';
-import { warning } from '../../core/fields.js';
+import { warning } from '../../core/schemas/fields.js';
 
 /**
  * Reports `UnusedParameter` for parameters that a workflow declares but no action reads. Reports nothing if any action

@@ -11,7 +11,7 @@ import { workflowSpecSchema } from '../schema/workflow.js';
 import type { Action, DRWorkflowSpec, Parameter } from '../types.js';
 import { warnAboutTypeMismatches } from '../when/when.js';
 import { checkAction } from './action.js';
-import { error, formatFieldValue, warning } from '../../core/fields.js';
+import { error, formatFieldValue, warning } from '../../core/schemas/fields.js';
 import { checkDependencies } from './graph.js';
 import { checkReferable, checkUnique } from './names.js';
 import { checkOutputFields } from './outputs.js';

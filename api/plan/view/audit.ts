@@ -1,8 +1,8 @@
 /** Merges steering requests, the cancel and the answers to approvals into one audit trail (O1.9). */
 import { ANNOTATIONS } from '../../core/group.js';
 import { REDACTED } from '../../core/redact.js';
-import type { AuditEntry } from '../../core/view-model.js';
-import { oldestFirst, type ViewerOptions } from '../../core/view-parts.js';
+import type { AuditEntry } from '../../core/view/model.js';
+import { oldestFirst, type ViewerOptions } from '../../core/view/parts.js';
 import type { ApprovalState } from '../actions/approval-answers.js';
 import { UNCHANGED_MESSAGES } from '../steering/request.js';
 import { REDACTED_NAME } from '../template/secret-names.js';

@@ -1,7 +1,7 @@
 /** What the operations that create a DRPlanExecution have in common. */
 import { API_VERSION } from '../../core/group.js';
-import type { ViewInputs, ViewOperation } from '../../core/view-model.js';
-import { readTextInput, toPermission, toWrites } from '../../core/view-parts.js';
+import type { ViewInputs, ViewOperation } from '../../core/view/model.js';
+import { readTextInput, toPermission, toWrites } from '../../core/view/parts.js';
 import { executionNamePrefix } from '../execution-name.js';
 import { DR_KIND_NAMES } from '../kind-names.js';
 import { ACCOUNT_VERBS, verbsForExecution } from '../plan-verbs.js';

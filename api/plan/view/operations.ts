@@ -1,15 +1,15 @@
 import { buildCancelAnnotations } from '../../core/cancel.js';
 import { ANNOTATIONS } from '../../core/group.js';
 import { isTerminalExecution } from '../../core/phase.js';
-import type { ViewOperation } from '../../core/view-model.js';
+import type { ViewOperation } from '../../core/view/model.js';
 import {
   findViewedCondition,
   optionalText,
   readTextInput,
   toAnnotationWrites,
   toWrites,
-} from '../../core/view-parts.js';
-import type { ViewerOptions } from '../../core/view-parts.js';
+} from '../../core/view/parts.js';
+import type { ViewerOptions } from '../../core/view/parts.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
 import type { DRPlanExecution } from '../types.js';
 import { hasEffects } from '../undo/effects.js';

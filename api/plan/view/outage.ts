@@ -1,6 +1,6 @@
 /** Describes the targets that a run waits for, and the actions that a preemption has abandoned. */
-import type { ViewProblem, ViewTable } from '../../core/view-model.js';
-import { toPlainTables, joinParts } from '../../core/view-parts.js';
+import type { ViewProblem, ViewTable } from '../../core/view/model.js';
+import { toPlainTables, joinParts } from '../../core/view/parts.js';
 import { describeTarget } from '../outage.js';
 import type { OutageForecast } from '../schema/outage.js';
 import type { DRPlanExecutionStatus, Preemption } from '../types.js';

@@ -1,7 +1,7 @@
 /** Tables of parameters. The value of one whose name suggests a secret is never shown. */
 import { REDACTED } from '../../core/redact.js';
-import type { ViewTable } from '../../core/view-model.js';
-import { toTables } from '../../core/view-parts.js';
+import type { ViewTable } from '../../core/view/model.js';
+import { toTables } from '../../core/view/parts.js';
 import { REDACTED_NAME } from '../template/secret-names.js';
 import type { DRPlanExecution, Parameter } from '../types.js';
 

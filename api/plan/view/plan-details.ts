@@ -1,8 +1,8 @@
 /** What the full descriptions of plans, workflows and policies add to their views. This file loads the action schemas. */
-import { toConditionTables } from '../../core/conditions-view.js';
-import type { ViewDetails, ViewStep } from '../../core/view-model.js';
-import { toFacts } from '../../core/view-model.js';
-import { findViewedCondition, toPlainTables, joinParts } from '../../core/view-parts.js';
+import { toConditionTables } from '../../core/view/conditions.js';
+import type { ViewDetails, ViewStep } from '../../core/view/model.js';
+import { toFacts } from '../../core/view/model.js';
+import { findViewedCondition, toPlainTables, joinParts } from '../../core/view/parts.js';
 import { blockOf, operationOf } from '../actions/action-defaults.js';
 import { findDescriptor } from '../actions/table.js';
 import type { WorkflowReference, DRPlan } from '../schema/plan.js';

@@ -1,8 +1,8 @@
 /** The earlier runs and the readiness checks of a plan. */
 import { parseDuration } from '../../core/duration.js';
 import { isTerminalExecution } from '../../core/phase.js';
-import type { Tone, ViewDurations, ViewLink, ViewTable } from '../../core/view-model.js';
-import { toTables } from '../../core/view-parts.js';
+import type { Tone, ViewDurations, ViewLink, ViewTable } from '../../core/view/model.js';
+import { toTables } from '../../core/view/parts.js';
 import type { DrillRecord } from '../schema/plan.js';
 import type { DRPlan, DRPlanStatus, ExecutionRecord } from '../types.js';
 import { toneOfPhase } from './steps.js';

@@ -1,6 +1,6 @@
 /** The operations that start a plan. One that admission would reject because of the plan's state is not offered. */
-import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view-model.js';
-import { optionalText, readPairsInput, readTextInput } from '../../core/view-parts.js';
+import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
+import { optionalText, readPairsInput, readTextInput } from '../../core/view/parts.js';
 import { findRecoveryReady } from '../readiness/names.js';
 import { SECRET_NAME } from '../template/secret-names.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../types.js';

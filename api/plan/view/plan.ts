@@ -1,6 +1,6 @@
-import { toFacts, toLinks } from '../../core/view-model.js';
-import type { ViewModel, ViewProblem } from '../../core/view-model.js';
-import { conditionProblem, failuresFirst } from '../../core/view-parts.js';
+import { toFacts, toLinks } from '../../core/view/model.js';
+import type { ViewModel, ViewProblem } from '../../core/view/model.js';
+import { conditionProblem, failuresFirst } from '../../core/view/parts.js';
 import type { DRPlan, DRPlanStatus } from '../types.js';
 import { findConditionsNeedingAttention } from './conditions.js';
 import { toParameterTables } from './parameters.js';

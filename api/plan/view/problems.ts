@@ -1,6 +1,6 @@
 import { isTerminalExecution } from '../../core/phase.js';
-import type { ViewProblem, ViewStep } from '../../core/view-model.js';
-import { conditionProblem, failuresFirst } from '../../core/view-parts.js';
+import type { ViewProblem, ViewStep } from '../../core/view/model.js';
+import { conditionProblem, failuresFirst } from '../../core/view/parts.js';
 import type { ActionFinding } from '../schema/preflight.js';
 import type { DRPlanExecutionStatus } from '../types.js';
 import { findConditionsNeedingAttention } from './conditions.js';

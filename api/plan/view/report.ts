@@ -1,5 +1,5 @@
-import { toFacts, toLinks } from '../../core/view-model.js';
-import type { ViewModel } from '../../core/view-model.js';
+import { toFacts, toLinks } from '../../core/view/model.js';
+import type { ViewModel } from '../../core/view/model.js';
 import { COMPLETED_ANNOTATION } from '../report/names.js';
 import type { DRReport } from '../schema/report.js';
 import { toneOfPhase } from './steps.js';

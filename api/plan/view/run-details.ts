@@ -1,10 +1,10 @@
 /** What a full description of a run adds to its view. */
-import { toConditionTables } from '../../core/conditions-view.js';
+import { toConditionTables } from '../../core/view/conditions.js';
 import { parseDuration } from '../../core/duration.js';
 import { cutText } from '../../core/text.js';
-import type { ViewDetails, ViewStep, ViewTable } from '../../core/view-model.js';
-import { toFacts } from '../../core/view-model.js';
-import { toPlainTables } from '../../core/view-parts.js';
+import type { ViewDetails, ViewStep, ViewTable } from '../../core/view/model.js';
+import { toFacts } from '../../core/view/model.js';
+import { toPlainTables } from '../../core/view/parts.js';
 import type { DRPlanExecutionStatus } from '../schema/execution.js';
 import type { ObjectivesStatus } from '../schema/objectives.js';
 import type { DRPlanExecution } from '../types.js';

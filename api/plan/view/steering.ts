@@ -1,5 +1,5 @@
 /** The operations that steer a running execution (O1.2, O1.3). */
-import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view-model.js';
+import type { ViewInput, ViewInputs, ViewOperation } from '../../core/view/model.js';
 import {
   optionalText,
   readListInput,
@@ -8,7 +8,7 @@ import {
   requiredText,
   toAnnotationWrites,
   toPermission,
-} from '../../core/view-parts.js';
+} from '../../core/view/parts.js';
 import { DR_KIND_NAMES } from '../kind-names.js';
 import type { PlanVerb } from '../plan-verbs.js';
 import { steerAnnotation, type SteerArguments, type SteerVerb } from '../steering/request.js';

@@ -1,5 +1,5 @@
 import { isGraph, resolveDependencies, type GraphNode } from '../../core/graph.js';
-import type { Tone, ViewStep } from '../../core/view-model.js';
+import type { Tone, ViewStep } from '../../core/view/model.js';
 import { workflowLabel } from '../progress.js';
 import { isWaitingAfterFailure } from '../steering/targets.js';
 import type { ActionStatus, DRPlanExecutionStatus, DRPlanSpec, WorkflowExecutionStatus } from '../types.js';

@@ -1,5 +1,5 @@
-import { toFacts, toLinks } from '../../core/view-model.js';
-import type { ViewModel, ViewProblem } from '../../core/view-model.js';
+import { toFacts, toLinks } from '../../core/view/model.js';
+import type { ViewModel, ViewProblem } from '../../core/view/model.js';
 import { formatApprovers } from '../actions/approval-answers.js';
 import type { DRTrigger } from '../schema/trigger.js';
 import { toParameterTables } from './parameters.js';

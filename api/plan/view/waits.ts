@@ -1,5 +1,5 @@
 import { isTerminalExecution } from '../../core/phase.js';
-import type { ViewWait } from '../../core/view-model.js';
+import type { ViewWait } from '../../core/view/model.js';
 import { formatApprovers, pendingApprovals, type ApprovalState } from '../actions/approval-answers.js';
 import { listWaitingWorkflows } from '../steering/targets.js';
 import { findActivePause, listNestedWaits } from '../steering/waiting.js';

@@ -1,5 +1,5 @@
 /** Makes the outputs of earlier actions available to CEL. */
-import { toCel } from '../../core/cel.js';
+import { toCel } from '../../core/expressions/cel.js';
 import { describeTruncatedBody, hasTruncatedBody } from '../snapshot/body-excerpt.js';
 import type { OutputViews } from '../snapshot/run.js';
 

@@ -11,7 +11,7 @@ import {
   findForbiddenConstruct,
   quoteCondition,
   runWithCelTimeout,
-} from '../../core/cel.js';
+} from '../../core/expressions/cel.js';
 import type { OutputViews } from '../snapshot/run.js';
 import { findPlaceholders } from '../template/placeholders.js';
 import type { RenderScope } from '../template/render-scope.js';

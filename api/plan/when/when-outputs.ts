@@ -1,6 +1,6 @@
 /** Finds the action outputs that a condition reads, so that a task includes only those. */
 import type { ASTNode } from '@marcbachmann/cel-js';
-import { childrenOf, MACROS } from '../../core/when-ast.js';
+import { childrenOf, MACROS } from '../../core/expressions/when-ast.js';
 
 /**
  * Paths under `outputs.<action>`, such as `httpResponse.statusCode` or `resourceRefs.0.name`. `''` means everything.

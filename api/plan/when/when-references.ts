@@ -1,6 +1,6 @@
 /** Finds the parameters, outputs and phases that a CEL expression reads. */
 import type { ASTNode } from '@marcbachmann/cel-js';
-import { nodesOf } from '../../core/when-ast.js';
+import { nodesOf } from '../../core/expressions/when-ast.js';
 import { findOutputReads } from './when-outputs.js';
 import type { OutputReads } from './when-outputs.js';
 

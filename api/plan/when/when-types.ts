@@ -1,6 +1,6 @@
 /** Finds comparisons between a typed parameter and a value of another type (S2.16). */
 import type { ASTNode } from '@marcbachmann/cel-js';
-import { COMPARISONS, nodesOf } from '../../core/when-ast.js';
+import { COMPARISONS, nodesOf } from '../../core/expressions/when-ast.js';
 import type { ParameterType } from '../schema/common.js';
 
 type Types = ReadonlyMap<string, ParameterType>;

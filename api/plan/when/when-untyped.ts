@@ -4,8 +4,8 @@
  * that it needs.
  */
 import type { ASTNode, Environment } from '@marcbachmann/cel-js';
-import { createCelEnvironment, toCel } from '../../core/cel.js';
-import { COMPARISONS, MACROS, writeNode } from '../../core/when-ast.js';
+import { createCelEnvironment, toCel } from '../../core/expressions/cel.js';
+import { COMPARISONS, MACROS, writeNode } from '../../core/expressions/when-ast.js';
 import type { Scalar } from '../schema/common.js';
 import { inferYamlScalar } from '../template/render-scope.js';
 

@@ -8,11 +8,11 @@ import {
   findForbiddenConstruct,
   quoteCondition,
   toCel,
-} from '../../core/cel.js';
+} from '../../core/expressions/cel.js';
 import type { Problem } from '../../core/problem.js';
 import type { OutputViews } from '../snapshot/run.js';
 import type { ParameterType, Scalar } from '../schema/common.js';
-import { adaptMode, normalizeMode, usesMode } from '../../core/when-ast.js';
+import { adaptMode, normalizeMode, usesMode } from '../../core/expressions/when-ast.js';
 import { toCelOutputs, TruncatedBodyError } from './cel-outputs.js';
 import { findCelReferences } from './when-references.js';
 import type { WhenReferences } from './when-references.js';

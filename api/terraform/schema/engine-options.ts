@@ -1,6 +1,6 @@
 /** The fields with which a workspace runs an existing repository unchanged (T19). */
 import { z } from 'zod';
-import { ENGINE_LOG_LEVELS } from '../log-levels.js';
+import { ENGINE_LOG_LEVELS } from '../engine/log-levels.js';
 
 export const logLevelField = (text: string) => z.enum(ENGINE_LOG_LEVELS).optional().describe(text);
 

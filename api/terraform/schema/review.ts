@@ -1,6 +1,6 @@
 /** The fields of a run's status that summarize more than created, changed and destroyed resources (T30.4, T30.7). */
 import { z } from 'zod';
-import { MAX_STATE_CHANGES, STATE_CHANGE_ACTIONS } from '../plan-facts.js';
+import { MAX_STATE_CHANGES, STATE_CHANGE_ACTIONS } from '../plans/facts.js';
 
 export const MAX_WITHHELD_OUTPUTS = 200;
 

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { cel, conditionsSchema, duration, time, waitsSchema } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
-import { WORKDIR_PATTERN } from '../workdir.js';
+import { WORKDIR_PATTERN } from '../source/workdir.js';
 import { vcsSchema, workspaceVcsStatusSchema } from './vcs.js';
 import {
   configurationSchema,

@@ -1,5 +1,5 @@
 /** Finds the patterns of `spec.vcs.paths` that match no file (T24.3). They only warn, because others may match. */
-import { formatFieldValue, warning } from '../../core/fields.js';
+import { formatFieldValue, warning } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 
 const MISTAKES: readonly [RegExp, string][] = [

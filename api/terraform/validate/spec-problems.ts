@@ -3,14 +3,14 @@
  * value and what is allowed.
  */
 import { parseDuration } from '../../core/duration.js';
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
-import { validateConfigFiles } from '../config-scan.js';
+import { validateConfigFiles } from '../source/config-scan.js';
 import type { ConfigurationSpec, VariableSpec } from '../schema/common.js';
 import type { TerraformRunSpec } from '../schema/run.js';
 import type { WorkspaceSpec } from '../schema/workspace.js';
 import { validateVariableName } from '../variables.js';
-import { normalizeWorkdir } from '../workdir.js';
+import { normalizeWorkdir } from '../source/workdir.js';
 import { varFileProblems } from './var-files.js';
 import type { GeneratedSpec } from '../schema/generated.js';
 

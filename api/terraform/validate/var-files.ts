@@ -1,6 +1,6 @@
 /** Validates `spec.varFiles` as far as that is possible without fetching the configuration (T19.3). */
 import { posix } from 'node:path';
-import { error, formatFieldValue } from '../../core/fields.js';
+import { error, formatFieldValue } from '../../core/schemas/fields.js';
 import type { Problem } from '../../core/problem.js';
 import type { WorkspaceSpec } from '../schema/workspace.js';
 

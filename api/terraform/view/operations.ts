@@ -1,7 +1,7 @@
 /** The manual requests on a Terraform run (T1.8), with the verbs that admission checks (T1.5). */
 import { parseRequestRecords } from '../../core/request-records.js';
 import { printable } from '../../core/text.js';
-import type { ViewInput, ViewInputs, ViewOperation, ViewWait } from '../../core/view-model.js';
+import type { ViewInput, ViewInputs, ViewOperation, ViewWait } from '../../core/view/model.js';
 import {
   countOf,
   optionalText,
@@ -10,8 +10,8 @@ import {
   requiredText,
   toAnnotationWrites,
   toPermission,
-} from '../../core/view-parts.js';
-import type { ViewerOptions } from '../../core/view-parts.js';
+} from '../../core/view/parts.js';
+import type { ViewerOptions } from '../../core/view/parts.js';
 import { IAC_ANNOTATIONS, type RunRequestVerb } from '../annotations.js';
 import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from '../kind-names.js';
 import { isTerminalRunPhase } from '../run-ends.js';

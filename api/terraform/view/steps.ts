@@ -1,6 +1,6 @@
 /** The stages and run tasks of a Terraform run as steps. The ID of a stage is its name in status. */
-import type { Tone, ViewStep, ViewWait } from '../../core/view-model.js';
-import { chainSteps, type SequenceStep } from '../../core/view-parts.js';
+import type { Tone, ViewStep, ViewWait } from '../../core/view/model.js';
+import { chainSteps, type SequenceStep } from '../../core/view/parts.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../run-ends.js';
 import { hasTaskFailed, type RunTaskResult } from '../run-summary.js';
 import type { RunStage, TerraformRun } from '../schema/run.js';

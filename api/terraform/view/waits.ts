@@ -1,6 +1,6 @@
 /** What a Terraform run waits for. */
-import type { ViewWait } from '../../core/view-model.js';
-import { findViewedCondition } from '../../core/view-parts.js';
+import type { ViewWait } from '../../core/view/model.js';
+import { findViewedCondition } from '../../core/view/parts.js';
 import type { WaitRecord } from '../../core/wait.js';
 import { isTerminalRunPhase } from '../run-ends.js';
 import { formatChangeCounts, hasTaskFailed } from '../run-summary.js';

@@ -1,5 +1,5 @@
-import { toConditionTables } from '../../core/conditions-view.js';
-import { toFacts, toLinks } from '../../core/view-model.js';
+import { toConditionTables } from '../../core/view/conditions.js';
+import { toFacts, toLinks } from '../../core/view/model.js';
 import type {
   Tone,
   ViewFact,
@@ -8,7 +8,7 @@ import type {
   ViewProblem,
   ViewTable,
   ViewWait,
-} from '../../core/view-model.js';
+} from '../../core/view/model.js';
 import {
   conditionProblem,
   countOf,
@@ -17,7 +17,7 @@ import {
   requiredText,
   toAnnotationWrites,
   toPermission,
-} from '../../core/view-parts.js';
+} from '../../core/view/parts.js';
 import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from '../kind-names.js';
 import type { Workspace, WorkspaceStatus } from '../schema/workspace.js';
 import { readLineInput } from './operations.js';

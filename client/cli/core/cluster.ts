@@ -3,7 +3,7 @@ import type { KubeConfig } from '@kubernetes/client-node';
 import { errorMessage } from '../../../api/core/errors.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { type Endpoints, readEndpoints } from '../../../local/endpoints.js';
-import { type DataPaths, dataPaths } from '../../../local/paths.js';
+import { type DataPaths, dataPaths } from '../../../local/data/paths.js';
 import { CliError, usageError } from './cli-error.js';
 import { programName } from './program-name.js';
 import { hintAtRunningDemo } from './running-demo.js';

@@ -1,5 +1,5 @@
-import { diffCrds } from '../../../api/core/crd-diff.js';
-import type { CrdDifference } from '../../../api/core/crd-diff.js';
+import { diffCrds } from '../../../api/core/schemas/crd-diff.js';
+import type { CrdDifference } from '../../../api/core/schemas/crd-diff.js';
 import type { KindDescriptor } from '../../../api/core/kind-descriptor.js';
 import { KINDS } from '../../../api/kinds.js';
 import type { KubeClient } from '../../../kube/client.js';

@@ -1,6 +1,6 @@
 /** What a system adds to `get`, `describe`, `explain` and `watch`. A kind without it uses its columns and view model. */
 import type { KindName, PrinterColumn } from '../../../api/core/kind-descriptor.js';
-import type { ViewModel, ViewDetails } from '../../../api/core/view-model.js';
+import type { ViewModel, ViewDetails } from '../../../api/core/view/model.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { ClusterConnection } from './cluster.js';
 import type { CommandContext } from './context.js';

@@ -1,4 +1,4 @@
-import { findByPath, readJsonPath } from '../../../api/core/json-path.js';
+import { findByPath, readJsonPath } from '../../../api/core/expressions/json-path.js';
 import type { PrinterColumn } from '../../../api/core/kind-descriptor.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { oneLine } from './render/text.js';

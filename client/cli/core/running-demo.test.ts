@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { dataPaths } from '../../../local/paths.js';
+import { dataPaths } from '../../../local/data/paths.js';
 import { hintAtRunningDemo } from './running-demo.js';
 
 it('names the data directory of a demo only while it runs', () => {

@@ -1,4 +1,4 @@
-import type { ViewModel } from '../../../api/core/view-model.js';
+import type { ViewModel } from '../../../api/core/view/model.js';
 import { buildView, type ViewOptions } from '../../../api/view-models.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { CliKind } from '../core/kind-support.js';

@@ -10,7 +10,7 @@ import {
   readMigrationTokenKeys,
   type MigrationTokenKeys,
 } from '../../../activities/migration/shared/token-keys.js';
-import { systemNamespace } from '../../../local/system-namespace.js';
+import { systemNamespace } from '../../../local/control-plane/system-namespace.js';
 import { CliError } from '../core/cli-error.js';
 import type { ClusterConnection } from '../core/cluster.js';
 import type { CommandContext } from '../core/context.js';

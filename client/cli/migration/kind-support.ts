@@ -1,5 +1,5 @@
 import { printable } from '../../../api/core/text.js';
-import { toFacts } from '../../../api/core/view-model.js';
+import { toFacts } from '../../../api/core/view/model.js';
 import { HUB_KINDS } from '../../../api/migration/hub-kinds.js';
 import { GLOBAL_HUB_NAMESPACE, MIGRATION_ANNOTATIONS } from '../../../api/migration/names.js';
 import type { Migration } from '../../../api/migration/schema.js';

@@ -1,5 +1,5 @@
 import { printable } from '../../../api/core/text.js';
-import type { ViewModel } from '../../../api/core/view-model.js';
+import type { ViewModel } from '../../../api/core/view/model.js';
 import type { Migration } from '../../../api/migration/schema.js';
 import {
   formatFirstFive,

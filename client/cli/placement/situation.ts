@@ -1,6 +1,6 @@
 /** For `describe`: where the application is and what is at risk (P10.7). */
-import type { ViewFact } from '../../../api/core/view-model.js';
-import { toFacts } from '../../../api/core/view-model.js';
+import type { ViewFact } from '../../../api/core/view/model.js';
+import { toFacts } from '../../../api/core/view/model.js';
 import { findRamenCondition, primaryClusterOf } from '../../../api/placement/control.js';
 import { recordedPlanOf } from '../../../api/placement/recorded-plan.js';
 import { describeSituation } from '../../../api/placement/situation.js';

@@ -1,4 +1,4 @@
-import type { ViewDetails } from '../../../api/core/view-model.js';
+import type { ViewDetails } from '../../../api/core/view/model.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { defineKindSupport, type KindSupport, type Subject } from '../core/kind-support.js';
 import { PLAN_TABLES } from './render/rows.js';

@@ -1,6 +1,6 @@
 /** Turns the operations of a run's view model into the commands that the current user can run (O9.2). */
 import { ANNOTATIONS } from '../../../api/core/group.js';
-import type { ViewModel, ViewOperation } from '../../../api/core/view-model.js';
+import type { ViewModel, ViewOperation } from '../../../api/core/view/model.js';
 import {
   findOpenProposal,
   pendingApprovals,

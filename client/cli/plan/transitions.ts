@@ -1,5 +1,5 @@
-import type { ViewStep } from '../../../api/core/view-model.js';
-import { joinParts } from '../../../api/core/view-parts.js';
+import type { ViewStep } from '../../../api/core/view/model.js';
+import { joinParts } from '../../../api/core/view/parts.js';
 import { listRunSteps } from '../../../api/plan/view/steps.js';
 import type { StepNode } from '../core/render/steps.js';
 import { formatStepTime, nestSteps } from '../core/render/steps.js';

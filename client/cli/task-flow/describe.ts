@@ -1,9 +1,9 @@
 /** What the CLI adds to the view of a flow. */
-import { toConditionTables, readConditions } from '../../../api/core/conditions-view.js';
+import { toConditionTables, readConditions } from '../../../api/core/view/conditions.js';
 import { formatDuration } from '../../../api/core/duration.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
-import { toFacts } from '../../../api/core/view-model.js';
-import { joinParts } from '../../../api/core/view-parts.js';
+import { toFacts } from '../../../api/core/view/model.js';
+import { joinParts } from '../../../api/core/view/parts.js';
 import { HOLDS } from '../../../api/task-flow/holds.js';
 import type { FlowStatus } from '../../../api/task-flow/status.js';
 import { listFlowSteps } from '../../../api/task-flow/view-steps.js';

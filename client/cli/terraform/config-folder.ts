@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { lstat, readdir, readFile, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../../api/core/errors.js';
-import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/terraformignore.js';
+import { IGNORE_FILE, parseIgnoreFile } from '../../../api/terraform/source/terraformignore.js';
 import { CliError } from '../core/cli-error.js';
 
 /** The size limit for the inline files of a Workspace or a run. */

@@ -1,7 +1,7 @@
 /** What the full descriptions of runs and workspaces add to their views. */
-import type { ViewTable } from '../../../api/core/view-model.js';
-import { toFacts } from '../../../api/core/view-model.js';
-import { toPlainTables, joinParts } from '../../../api/core/view-parts.js';
+import type { ViewTable } from '../../../api/core/view/model.js';
+import { toFacts } from '../../../api/core/view/model.js';
+import { toPlainTables, joinParts } from '../../../api/core/view/parts.js';
 import type { RunTaskOutcomes } from '../../../api/terraform/review.js';
 import {
   SHORT_DIGEST_LENGTH,

@@ -1,5 +1,5 @@
 /** The commands that `describe` and `explain` suggest for runs and workspaces. */
-import type { ViewModel } from '../../../api/core/view-model.js';
+import type { ViewModel } from '../../../api/core/view/model.js';
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';

@@ -1,5 +1,5 @@
 import type { ObjectMeta } from '../../../api/core/schema.js';
-import type { ViewModel } from '../../../api/core/view-model.js';
+import type { ViewModel } from '../../../api/core/view/model.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { buildExecutionView } from '../../../api/plan/view-model.js';
 import { buildRunDetails } from '../../../api/plan/view/run-details.js';

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { KubeConfig } from '../../../kube/client-node.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import { serveHealth } from '../../../runtime/health-server.js';
-import { createComponentMetrics } from '../../../runtime/program-metrics.js';
+import { createComponentMetrics } from '../../../runtime/metrics/program-metrics.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
 import { createRandomKey } from './auth/cipher.js';
 import type { OidcSettings } from './auth/oidc.js';

@@ -1,8 +1,8 @@
 /** The only writes of the console: operations that the object's current view offers (O10.10). */
 import { FIELD_MANAGER } from '../../../api/core/group.js';
 import { isObject } from '../../../api/core/json.js';
-import { sameJson } from '../../../api/core/json-diff.js';
-import type { ViewWrite } from '../../../api/core/view-model.js';
+import { sameJson } from '../../../api/core/documents/json-diff.js';
+import type { ViewWrite } from '../../../api/core/view/model.js';
 import { isAlreadyExists, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { RawRequest } from '../../../kube/transport.js';

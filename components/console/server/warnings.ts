@@ -1,5 +1,5 @@
 /** What a user should know before a write, although admission accepts it (O10.8). */
-import type { ViewWrite } from '../../../api/core/view-model.js';
+import type { ViewWrite } from '../../../api/core/view/model.js';
 import { DR_KIND_NAMES } from '../../../api/plan/kind-names.js';
 import type { DRPlan, DRPlanExecutionSpec, DRWorkflow } from '../../../api/plan/types.js';
 import { findUnusedParams } from '../../../api/plan/unused-params.js';

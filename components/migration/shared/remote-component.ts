@@ -6,13 +6,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import { serveHealth } from '../../../runtime/health-server.js';
-import { installTemporalRuntime } from '../../../runtime/install-sdk.js';
+import { installTemporalRuntime } from '../../../runtime/temporal/install-sdk.js';
 import {
   createComponentMetrics,
   type ComponentMetrics,
   type RemoteComponentName,
-} from '../../../runtime/program-metrics.js';
-import { openSdkMetrics } from '../../../runtime/sdk-metrics.js';
+} from '../../../runtime/metrics/program-metrics.js';
+import { openSdkMetrics } from '../../../runtime/metrics/sdk-metrics.js';
 
 export interface RemoteComponent {
   metrics: ComponentMetrics;

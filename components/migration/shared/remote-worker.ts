@@ -3,7 +3,7 @@ import type { DataConverter } from '@temporalio/common';
 import { Worker, type NativeConnection } from '@temporalio/worker';
 import { createDataConverter } from '../../../runtime/encryption/data-converter.js';
 import type { ComponentContext } from '../../../runtime/run-program.js';
-import { runWorkers } from '../../../runtime/run-worker.js';
+import { runWorkers } from '../../../runtime/temporal/run-worker.js';
 import type { RemoteComponent } from './remote-component.js';
 import { connectToTemporal } from '../../../runtime/temporal/connect.js';
 

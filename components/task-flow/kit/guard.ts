@@ -5,7 +5,7 @@ import type { ActivityGuard } from '../../../api/task-flow/guard.js';
 import type { FlowObject } from '../../../api/task-flow/kind.js';
 import { isAbandoned } from '../../../api/task-flow/annotations.js';
 import { TaskError } from '../../../api/task-flow/outcomes.js';
-import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../../../runtime/temporal/first-runs.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { OperatorDependencies } from './component.js';

@@ -8,7 +8,7 @@ import type { Peer } from '../../../api/task-flow/context.js';
 import { ownerLabelOf } from '../../../api/task-flow/operator.js';
 import { bundlePath } from '../../../runtime/bundle-path.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
-import { runWorkers } from '../../../runtime/run-worker.js';
+import { runWorkers } from '../../../runtime/temporal/run-worker.js';
 import { readBundle } from '../../../worker/bundle.js';
 import { ENTITY_SIGNALS } from '../../../workflows/core/contract-entity.js';
 import { operatorQueue, waitsQueue } from '../../../workflows/task-flow/contract.js';

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { isConfigFile } from '../../../api/terraform/config-scan.js';
+import { isConfigFile } from '../../../api/terraform/source/config-scan.js';
 import { readTextIfExists } from '../../../activities/terraform/runner/folder.js';
 
 /** A match in a comment or a string only causes a needless wait. */

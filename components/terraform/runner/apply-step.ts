@@ -1,7 +1,7 @@
 /** Applies a plan and determines the resulting state (T8.3, T8.4). */
-import type { KnownInstances } from '../../../api/terraform/apply-progress.js';
-import { needsVariablesAtApply } from '../../../api/terraform/engine.js';
-import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation-result.js';
+import type { KnownInstances } from '../../../api/terraform/engine/apply-progress.js';
+import { needsVariablesAtApply } from '../../../api/terraform/engine/engine.js';
+import type { EngineEnd, FoundState, InDoubt } from '../../../api/terraform/operation/result.js';
 import { endSession } from '../../../activities/terraform/runner/process-session.js';
 import { processStart } from '../../../runtime/process-identity.js';
 import type { OperationContext, ReadyEngine } from './context.js';

@@ -1,10 +1,10 @@
 import type { Logger } from 'pino';
 import type { createSecretRedactor } from '../../../api/core/redact.js';
-import type { EngineProgress } from '../../../api/terraform/apply-progress.js';
-import type { EngineIdentity } from '../../../api/terraform/engine.js';
-import type { EngineEnd } from '../../../api/terraform/operation-result.js';
-import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
-import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
+import type { EngineProgress } from '../../../api/terraform/engine/apply-progress.js';
+import type { EngineIdentity } from '../../../api/terraform/engine/engine.js';
+import type { EngineEnd } from '../../../api/terraform/operation/result.js';
+import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
+import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/operation/runner-order.js';
 import type { FolderPaths } from '../../../activities/terraform/runner/folder.js';
 import type { Interruption } from '../../../activities/terraform/runner/interruption.js';
 import type { RunnerHeartbeat } from '../../../activities/terraform/runner/heartbeat.js';

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { open, type FileHandle } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineEnd } from '../../../api/terraform/operation-result.js';
+import type { EngineEnd } from '../../../api/terraform/operation/result.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import type { Interruption } from '../../../activities/terraform/runner/interruption.js';
 

@@ -1,12 +1,12 @@
 /** Runs and initializes the engine of an operation (T6.1). */
 import { readFile } from 'node:fs/promises';
-import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/engine.js';
-import { formatFirstDiagnosticError } from '../../../api/terraform/verdict.js';
+import { compareEngineVersions, type FoundEngine } from '../../../api/terraform/engine/engine.js';
+import { formatFirstDiagnosticError } from '../../../api/terraform/operation/verdict.js';
 import type { OperationContext, ReadyEngine, RunEngineCommand } from './context.js';
 import { runEngine } from './engine-process.js';
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
-import type { Operation } from '../../../api/terraform/operation.js';
+import type { Operation } from '../../../api/terraform/operation/operation.js';
 
 /** The first version of each engine whose `init` supports `-json`. */
 const INIT_JSON: Record<FoundEngine['name'], string> = { terraform: '1.9.0', opentofu: '1.8.0' };

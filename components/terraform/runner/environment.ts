@@ -1,8 +1,8 @@
 /** The engine's environment is built explicitly, not inherited from the host (T5.4). */
 import { readFile, writeFile } from 'node:fs/promises';
-import type { EngineOptions } from '../../../api/terraform/engine-options.js';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
-import type { RunnerOrder } from '../../../api/terraform/runner-order.js';
+import type { EngineOptions } from '../../../api/terraform/engine/options.js';
+import type { Variable } from '../../../api/terraform/operation/terms.js';
+import type { RunnerOrder } from '../../../api/terraform/operation/runner-order.js';
 import { type FolderPaths } from '../../../activities/terraform/runner/folder.js';
 import { PRIVATE_FILE, createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 

@@ -1,8 +1,8 @@
 /** Gets the one-time permit to start the main step (T8.2). */
 import { randomBytes } from 'node:crypto';
 import { errorMessage } from '../../../api/core/errors.js';
-import type { EngineIdentity } from '../../../api/terraform/engine.js';
-import { ENGINE_OPTION_NAMES } from '../../../api/terraform/engine-options.js';
+import type { EngineIdentity } from '../../../api/terraform/engine/engine.js';
+import { ENGINE_OPTION_NAMES } from '../../../api/terraform/engine/options.js';
 import type { OperationContext } from './context.js';
 import { readTextIfExists } from '../../../activities/terraform/runner/folder.js';
 import { writeOnce } from '../../../runtime/terraform/durable-files.js';

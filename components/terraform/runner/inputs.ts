@@ -2,7 +2,7 @@
 import { readFile, rename } from 'node:fs/promises';
 import { errorMessage } from '../../../api/core/errors.js';
 import { collectSecretValues } from '../../../api/terraform/sensitive-values.js';
-import type { ArtifactName, Variable } from '../../../api/terraform/operation-terms.js';
+import type { ArtifactName, Variable } from '../../../api/terraform/operation/terms.js';
 import type { OperationContext } from './context.js';
 import { OperationRefused } from '../../../activities/terraform/runner/refused.js';
 import { retryUntilAnswered } from './retry.js';

@@ -3,7 +3,7 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { toGitVariables } from '../../../api/terraform/git-credentials.js';
+import { toGitVariables } from '../../../api/terraform/source/git-credentials.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import { withModuleCredentials } from './module-credentials.js';
 

@@ -1,9 +1,9 @@
 /** Lets `init` download modules from the host of the workspace's repository (T23.3). */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findRepositoryAccess, type GitCredentials } from '../../../api/terraform/git-credentials.js';
-import { parseGitUrl, webOrigin, type GitUrl } from '../../../api/terraform/git-url.js';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
+import { findRepositoryAccess, type GitCredentials } from '../../../api/terraform/source/git-credentials.js';
+import { parseGitUrl, webOrigin, type GitUrl } from '../../../api/terraform/source/git-url.js';
+import type { Variable } from '../../../api/terraform/operation/terms.js';
 import { createPrivateFolder } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext, ReadyEngine } from './context.js';
 import {

@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it, onTestFinished } from 'vitest';
-import { PLAN_DIRECTORY_RULES } from '../../../api/terraform/archive.js';
+import { PLAN_DIRECTORY_RULES } from '../../../api/terraform/source/archive.js';
 import { unpackArchive } from '../../../activities/terraform/runner/archive-files.js';
 import { digestPlanDirectory, packPlanDirectory } from './plan-directory.js';
 

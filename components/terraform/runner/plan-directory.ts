@@ -9,8 +9,12 @@ import { join, posix, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
-import { checkArchive, PLAN_DIRECTORY_RULES, type ArchiveEntry } from '../../../api/terraform/archive.js';
-import type { Digest } from '../../../api/terraform/operation-terms.js';
+import {
+  checkArchive,
+  PLAN_DIRECTORY_RULES,
+  type ArchiveEntry,
+} from '../../../api/terraform/source/archive.js';
+import type { Digest } from '../../../api/terraform/operation/terms.js';
 import { queueTarEntry } from '../../../runtime/tar-entry.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 

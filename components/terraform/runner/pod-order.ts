@@ -2,15 +2,15 @@
  * The runner in a Job's pod is given only the state server's address and its operation ID. It fetches the rest (T7.2).
  */
 import { join } from 'node:path';
-import type { OperationView } from '../../../api/terraform/operation.js';
-import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation.js';
-import { jobName } from '../../../api/terraform/operation-terms.js';
+import type { OperationView } from '../../../api/terraform/operation/operation.js';
+import { DIGEST_HEADER, OPERATIONS_PATH } from '../../../api/terraform/operation/operation.js';
+import { jobName } from '../../../api/terraform/operation/terms.js';
 import {
   POD_VARIABLES,
   RUNNER_TIMES,
   type RunnerOrder,
   type RunnerTimes,
-} from '../../../api/terraform/runner-order.js';
+} from '../../../api/terraform/operation/runner-order.js';
 import { writeDurably } from '../../../runtime/terraform/durable-files.js';
 import { openServerRequests } from '../../../runtime/terraform/server-requests.js';
 import { retryUntilAnswered } from './retry.js';

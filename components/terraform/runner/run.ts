@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import { createSecretRedactor } from '../../../api/core/redact.js';
-import { trackEngineProgress } from '../../../api/terraform/apply-progress.js';
-import type { RunnerIdentity } from '../../../api/terraform/operation-terms.js';
-import { resolveRunnerTimes } from '../../../api/terraform/runner-order.js';
+import { trackEngineProgress } from '../../../api/terraform/engine/apply-progress.js';
+import type { RunnerIdentity } from '../../../api/terraform/operation/terms.js';
+import { resolveRunnerTimes } from '../../../api/terraform/operation/runner-order.js';
 import { bootId, processStart } from '../../../runtime/process-identity.js';
 import { StateServerUnavailable } from '../../../activities/terraform/runner/deliver.js';
 import { folderPaths, readRunnerOrder } from '../../../activities/terraform/runner/folder.js';

@@ -9,7 +9,7 @@
 import { appendFile, readlink, realpath, rm, symlink } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isDriftCheck } from '../../../api/terraform/operation.js';
+import { isDriftCheck } from '../../../api/terraform/operation/operation.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { createPrivateFolder, PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import { usesAbsolutePath } from './absolute-path-scan.js';

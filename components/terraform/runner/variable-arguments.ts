@@ -1,7 +1,7 @@
 /** Passes variables to the engine. Later arguments override earlier ones (T19.3, T19.7). */
 import { realpath, stat, writeFile } from 'node:fs/promises';
 import { join, posix, relative } from 'node:path';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
+import type { Variable } from '../../../api/terraform/operation/terms.js';
 import { passUndeclaredAsText, renderVariableFiles } from '../../../api/terraform/variables.js';
 import { PRIVATE_FILE } from '../../../runtime/terraform/durable-files.js';
 import type { OperationContext } from './context.js';

@@ -4,8 +4,12 @@ import { chmod, readFile, readdir, rm, symlink, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
-import { CONFIGURATION_RULES, PLAN_DIRECTORY_RULES } from '../../../api/terraform/archive.js';
-import { validateConfigFiles, isConfigFile, type ConfigFile } from '../../../api/terraform/config-scan.js';
+import { CONFIGURATION_RULES, PLAN_DIRECTORY_RULES } from '../../../api/terraform/source/archive.js';
+import {
+  validateConfigFiles,
+  isConfigFile,
+  type ConfigFile,
+} from '../../../api/terraform/source/config-scan.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import { CHECKOUT_FOLDER, unpackArchive } from '../../../activities/terraform/runner/archive-files.js';
 import type { OperationContext } from './context.js';

@@ -6,8 +6,8 @@ import {
   MAX_PLAN_BYTES,
   MAX_VARIABLES_BYTES,
 } from '../../../api/terraform/bounds.js';
-import type { StoredAnswer } from '../../../api/terraform/operation.js';
-import { OPERATION_ARTIFACTS, type ArtifactName } from '../../../api/terraform/operation-terms.js';
+import type { StoredAnswer } from '../../../api/terraform/operation/operation.js';
+import { OPERATION_ARTIFACTS, type ArtifactName } from '../../../api/terraform/operation/terms.js';
 import type { StateStore } from '../store/state-store.js';
 import { streamBody, createDigestVerifier } from './http/bodies.js';
 import { RequestRefused } from './http/refusal.js';

@@ -13,7 +13,7 @@ import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.j
 import { serveHealth } from '../../../runtime/health-server.js';
 import { listen as listenOn, closeServer } from '../../../runtime/http-server.js';
 import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
-import { createComponentMetrics } from '../../../runtime/program-metrics.js';
+import { createComponentMetrics } from '../../../runtime/metrics/program-metrics.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
 import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import { traceRequests } from '../../../runtime/tracing/requests.js';

@@ -1,5 +1,5 @@
 import { Counter, Gauge, type Registry } from 'prom-client';
-import { createHistogram } from '../../../runtime/histogram.js';
+import { createHistogram } from '../../../runtime/metrics/histogram.js';
 
 export interface ServerMetrics {
   /** Records a completed request. */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Logger } from 'pino';
 import { errorMessage } from '../../../api/core/errors.js';
 import { MAX_LOG_BYTES } from '../../../api/terraform/bounds.js';
-import { LOG_STREAMS } from '../../../api/terraform/operation-terms.js';
+import { LOG_STREAMS } from '../../../api/terraform/operation/terms.js';
 import type { Keyring } from '../../../runtime/encryption/keyring.js';
 import { StoreUnavailable, type StoreBackend } from '../store/backend.js';
 import { openFileBackend } from '../store/files/file-backend.js';

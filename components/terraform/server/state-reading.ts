@@ -1,5 +1,5 @@
 /** Validates a state while it is being stored, so that an incomplete state never reaches the store (T8.4, T8.5). */
-import { createStateReader, type StateFacts, type StateReading } from '../../../api/terraform/state.js';
+import { createStateReader, type StateFacts, type StateReading } from '../../../api/terraform/state/state.js';
 import type { ContentStore } from '../store/contents.js';
 import type { NewState } from '../store/versions.js';
 import { RequestRefused } from './http/refusal.js';

@@ -1,7 +1,7 @@
 /** Reads the body of Alertmanager's webhook, version 4, and of Grafana's, version 1. These are pure functions. */
 import { z } from 'zod';
-import { childPath, error, formatFieldValue, readField } from '../../../api/core/fields.js';
-import type { Parsed } from '../../../api/core/fields.js';
+import { childPath, error, formatFieldValue, readField } from '../../../api/core/schemas/fields.js';
+import type { Parsed } from '../../../api/core/schemas/fields.js';
 import { isObject, parseJson } from '../../../api/core/json.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { sha256 } from '../../../api/core/sha256.js';

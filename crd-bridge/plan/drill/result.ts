@@ -3,7 +3,7 @@ import { countDrillCoverage } from '../../../api/plan/drill/fenced.js';
 import type { DrillRecord, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { hasEffects } from '../../../api/plan/undo/effects.js';
 import type { CleanUpResult, FinishUpdate } from '../../../workflows/plan/contract/updates.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listIrreversiblePositions, listUnrevertedPositions } from '../../../api/plan/undo/undo.js';
 

@@ -3,7 +3,7 @@ import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import { lockHolderLogFields } from '../log-fields.js';
 import { inspectLockHolder, releaseFinishedHolder } from '../lock/lock-holder.js';

@@ -5,7 +5,7 @@ import type { Condition } from '../../../api/core/schema.js';
 import type { DRPlan, DRWorkflow, DRWorkflowStatus } from '../../../api/plan/types.js';
 import { UNDECLARED, validateWorkflow } from '../../../api/plan/validate/index.js';
 import type { Change } from '../../../kube/informer.js';
-import { setCondition } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { DrDeps } from '../types.js';
 import { listWorkflowRefs, listWorkflowUses } from './plan-references.js';

@@ -2,7 +2,7 @@ import { listWorkflowRefs } from './plan-references.js';
 import { describe, expect, it } from 'vitest';
 import type { Problem } from '../../../api/core/problem.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { buildPlanStatus } from './dr-plan.js';
 import { buildWorkflowStatus } from './dr-workflow.js';
 

@@ -6,7 +6,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { ObjectReference } from '../../../api/core/schema.js';
 import type { DrillRecord, DRPlanStatus, ExecutionRecord } from '../../../api/plan/types.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { TemporalIdentity } from '../../core/temporal-identity.js';
 import { upsertHistoryEntry, findHistoryEntry } from './history.js';
 import { listLockHolders, updateDrillLock, usesDrillLock } from './drill-lock.js';

@@ -1,5 +1,5 @@
 import type { Cacheable } from '../../../kube/informer.js';
-import type { StatusWriter } from '../../core/status-writer.js';
+import type { StatusWriter } from '../../core/status/writer.js';
 import type { CachedExecution } from '../types.js';
 import { findCompletedItems } from './completed-items.js';
 import type { PlanMetrics } from './plan-metrics.js';

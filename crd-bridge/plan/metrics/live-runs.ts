@@ -3,7 +3,7 @@ import { isTerminalExecution, PLAN_PHASES } from '../../../api/core/phase.js';
 import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { TRANSIENT_PROBLEM_REASONS } from '../../core/reconcile-problem.js';
 import { isPlanLockHeldBy } from '../lock/plan-state.js';
 import type { CachedExecution } from '../types.js';

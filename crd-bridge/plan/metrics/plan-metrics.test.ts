@@ -2,7 +2,7 @@ import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import type { DRPlan, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Change, Informer } from '../../../kube/informer.js';
-import type { StatusWriter } from '../../core/status-writer.js';
+import type { StatusWriter } from '../../core/status/writer.js';
 import type { CachedExecution } from '../types.js';
 import { withCompletionMetrics } from './counting-writer.js';
 import { countPlans } from './live-runs.js';

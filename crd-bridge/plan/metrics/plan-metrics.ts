@@ -4,7 +4,7 @@ import type { Histogram, Registry } from 'prom-client';
 import { isActionType } from '../../../api/plan/actions/table.js';
 import type { DRPlan, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
-import { createHistogram } from '../../../runtime/histogram.js';
+import { createHistogram } from '../../../runtime/metrics/histogram.js';
 import { createCallbackGauge } from '../../core/callback-gauge.js';
 import type { CachedExecution } from '../types.js';
 import type { CompletedItems } from './completed-items.js';

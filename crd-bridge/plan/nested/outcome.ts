@@ -4,7 +4,7 @@ import { pendingApprovals } from '../../../api/plan/actions/approval-answers.js'
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { NestedOutcome, NestedRef, NestedState } from '../../../workflows/plan/contract/bridge.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { hasDoneWork } from '../../../api/plan/objectives/recovery.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
 

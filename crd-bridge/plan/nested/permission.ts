@@ -7,8 +7,8 @@ import { findPlan } from '../start/find-plan.js';
 import type { DrDeps } from '../types.js';
 import { resolveRequiredAccess } from '../review/required-access.js';
 import type { PlanAuthorizer } from '../review/authorizer.js';
-import type { Subject } from '../../core/access.js';
-import { readRequester } from '../../core/requester.js';
+import type { Subject } from '../../core/admission/access.js';
+import { readRequester } from '../../core/admission/requester.js';
 
 export interface NestedPermissionDeps extends Pick<
   DrDeps,

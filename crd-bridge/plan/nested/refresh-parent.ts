@@ -4,7 +4,7 @@ import { readNesting } from '../../../api/plan/order/nesting.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Change } from '../../../kube/informer.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { executionLogFields } from '../log-fields.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';

@@ -8,7 +8,7 @@ import { RUN_STAGES } from '../../../api/terraform/schema/run.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { parseJson } from '../../../api/core/json.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 
 type Failed = Extract<NestedOutcome, { phase: 'Failed' }>;
 

@@ -4,7 +4,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionSpec } from '../../../api/plan/types.js';
 import { undoneUid } from '../../../workflows/plan/contract.js';
 import type { NestedState, NestedTask } from '../../../workflows/plan/contract/bridge.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import type { CachedExecution } from '../types.js';
 import { isNestedExecutionOf, executionNameTaken, readStopOptions } from './objects.js';
 import type { NestedObjects } from './objects.js';

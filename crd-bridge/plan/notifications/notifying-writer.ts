@@ -5,7 +5,7 @@
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
 import type { NotificationInput } from '../../../workflows/plan/contract/notification.js';
-import type { StatusWriter } from '../../core/status-writer.js';
+import type { StatusWriter } from '../../core/status/writer.js';
 import { dispatchNotifications } from './dispatch.js';
 import type { DispatchDeps } from './dispatch.js';
 import { buildNotificationInputs } from './inputs.js';

@@ -6,7 +6,7 @@ import type {
   NotificationBridgeActivities,
   NotificationInput,
 } from '../../../workflows/plan/contract/notification.js';
-import type { EventRecorder } from '../../core/events.js';
+import type { EventRecorder } from '../../core/status/events.js';
 import type { DrDeps } from '../types.js';
 
 /** Emits `NotDelivered` on the execution or plan that a notification is about. */

@@ -1,6 +1,6 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import type { EventNote } from '../../core/events.js';
+import type { EventNote } from '../../core/status/events.js';
 import { describeReplicationLag } from './projection.js';
 
 /** Returns the Events for a change of an execution's objectives (O6.3). */

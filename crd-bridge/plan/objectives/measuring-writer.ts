@@ -2,7 +2,7 @@ import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Informer } from '../../../kube/informer.js';
 import type { Services } from '../../core/services.js';
-import type { StatusWriter } from '../../core/status-writer.js';
+import type { StatusWriter } from '../../core/status/writer.js';
 import { trackLiveExecutions } from '../metrics/live-runs.js';
 import type { CachedExecution } from '../types.js';
 import { listObjectiveEvents } from './events.js';

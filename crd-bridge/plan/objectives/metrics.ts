@@ -3,9 +3,9 @@ import { Counter } from 'prom-client';
 import type { Registry } from 'prom-client';
 import { parseDuration } from '../../../api/core/duration.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { createHistogram } from '../../../runtime/histogram.js';
+import { createHistogram } from '../../../runtime/metrics/histogram.js';
 import { createCallbackGauge } from '../../core/callback-gauge.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { OBJECTIVE_MET } from './projection.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 

@@ -8,7 +8,7 @@ import type {
   StageStatus,
 } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { createInMemoryReplica } from '../testing/replicas.js';
 import { createPlanTestWorld, seedPlanAndExecution } from '../testing/world.js';
 import { createObjectiveTimers } from './controller.js';

@@ -4,8 +4,8 @@ import { measureObjectives } from '../../../api/plan/objectives/measure.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
-import { setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { applyFinish } from '../status/projection.js';
 import { findRecovery } from '../../../api/plan/objectives/recovery.js';
 

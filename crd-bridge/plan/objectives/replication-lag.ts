@@ -1,6 +1,6 @@
 /** Reads how old a plan's last replication is (O6.1). */
 import { errorMessage } from '../../../api/core/errors.js';
-import { formatFieldValue } from '../../../api/core/fields.js';
+import { formatFieldValue } from '../../../api/core/schemas/fields.js';
 import { cutText, printable } from '../../../api/core/text.js';
 import { formatMeasured, isWithinTarget } from '../../../api/plan/objectives/measured.js';
 import type { ObjectivesStatus } from '../../../api/plan/schema/objectives.js';

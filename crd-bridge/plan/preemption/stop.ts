@@ -9,7 +9,7 @@ import { runWorkflowId } from '../../../api/plan/naming.js';
 import { STOP_GRACE_MS } from '../../../api/plan/outage.js';
 import type { DRPlan, DRPlanExecution, ExecutionRecord, Intervention } from '../../../api/plan/types.js';
 import { refOf } from '../../core/object-ref.js';
-import { UNVERIFIED_USER } from '../../core/requests.js';
+import { UNVERIFIED_USER } from '../../core/admission/requests.js';
 import { recordProgressEvents } from '../status/failure-events.js';
 import { withInterventions } from '../steering/projection.js';
 import type { CachedExecution, DrDeps } from '../types.js';

@@ -6,8 +6,8 @@ import { approvalOutcomeOf, formatApprovers } from '../../../api/plan/actions/ap
 import type { ProposalSpec, ProposalStatus } from '../../../api/plan/schema/proposal.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import { proposalTimeoutMs } from '../../../api/plan/validate/proposal.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { withWaitRecords } from '../steering/projection.js';
 
 const APPROVED = 'Approved';

@@ -2,7 +2,7 @@ import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { DRPolicy } from '../../../api/plan/schema/policy.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import type { Cacheable, Change, Informer } from '../../../kube/informer.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { enqueueOn } from '../../core/controller.js';
 import type { Controller } from '../../core/controller.js';
 import { keyOf } from '../../core/object-ref.js';

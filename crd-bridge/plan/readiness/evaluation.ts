@@ -14,7 +14,7 @@ import {
   sealedReadinessResult,
 } from '../../../workflows/plan/contract/readiness.js';
 import type { ReadinessResult } from '../../../workflows/plan/contract/readiness.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { readReplicationLag } from '../objectives/replication-lag.js';
 import type { RpoStatus } from '../objectives/replication-lag.js';
 import { resolvePlanServiceAccount } from '../start/account.js';

@@ -4,7 +4,7 @@ import { findRecoveryReady } from '../../../api/plan/readiness/names.js';
 import type { ReadinessCheck } from '../../../api/plan/schema/readiness.js';
 import { workflowSpecSchema } from '../../../api/plan/schema/workflow.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import type { DrDeps } from '../types.js';
 
 export type NestedReadiness = Omit<ReadinessCheck, 'required'> & { reason: string };

@@ -3,9 +3,9 @@ import { findRecoveryReady, isRoutineFinding, RECOVERY_READY } from '../../../ap
 import { MAX_READINESS_FINDINGS } from '../../../api/plan/schema/readiness.js';
 import type { ReadinessCheck, ReadinessStatus } from '../../../api/plan/schema/readiness.js';
 import type { DRPlan, DRPlanStatus } from '../../../api/plan/types.js';
-import { setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
-import type { EventNote } from '../../core/events.js';
+import { setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
+import type { EventNote } from '../../core/status/events.js';
 import { isPlanExecuted } from '../lock/plan-state.js';
 import { buildReadinessChecks, countSteps, describeStepCounts } from './checks.js';
 import type { ReadinessFacts } from './checks.js';

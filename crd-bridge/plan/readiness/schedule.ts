@@ -4,7 +4,7 @@ import { sha256 } from '../../../api/core/sha256.js';
 import { readinessIntervalMs } from '../../../api/plan/readiness/interval.js';
 import { CHECK_READINESS_ANNOTATION } from '../../../api/plan/readiness/names.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { DrDeps } from '../types.js';
 import { findNewestDrill } from './checks.js';

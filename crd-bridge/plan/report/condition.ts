@@ -1,7 +1,7 @@
 /** The condition `ReportStored`, which is also the record that a report is still owed (O7.5). */
 import { REPORT_STORED } from '../../../api/plan/report/names.js';
 import type { DRPlan, DRPlanExecutionSpec, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import { findCondition, setCondition, type ConditionUpdate } from '../../core/conditions.js';
+import { findCondition, setCondition, type ConditionUpdate } from '../../core/status/conditions.js';
 
 export type ReportState = Pick<ConditionUpdate, 'status' | 'reason' | 'message'>;
 

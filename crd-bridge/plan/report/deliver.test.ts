@@ -7,7 +7,7 @@ import { largeRun, recoveredRun, sampleCondition } from '../../../api/plan/testi
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { findRemovableExecutions } from '../retention/retention.js';
 import { trimExecution } from '../status/stub.js';
 import { createInMemoryReplica } from '../testing/replicas.js';

@@ -1,7 +1,7 @@
 import { API_VERSION } from '../../../api/core/group.js';
 import type { DRPlan } from '../../../api/plan/types.js';
 import { sleepUnlessAborted, addJitter } from '../../../runtime/poll.js';
-import type { EventNote } from '../../core/events.js';
+import type { EventNote } from '../../core/status/events.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { deleteIfUnchanged } from '../../core/delete-if-unchanged.js';
 import { executionLogFields } from '../log-fields.js';

@@ -3,7 +3,7 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { ApprovalState } from '../../../api/plan/actions/approval-answers.js';
 import { parseRecordedAnswers } from '../status/answers.js';
 import { stampAnswer } from './answers.js';
-import type { ReviewRequest } from '../../core/review.js';
+import type { ReviewRequest } from '../../core/admission/review.js';
 
 const { approve, reject, approvals, requestedBy } = ANNOTATIONS;
 

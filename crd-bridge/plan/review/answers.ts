@@ -12,8 +12,8 @@ import { ANNOTATIONS } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution, StageStatus } from '../../../api/plan/types.js';
 import { findProposalAnswers, parseRecordedAnswers } from '../status/answers.js';
-import { forbiddenResponse } from '../../core/review.js';
-import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { forbiddenResponse } from '../../core/admission/review.js';
+import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 
 /** Maximum number of answers stored on one execution. A run needs far fewer. */
 const MAX_ANSWERS = 200;

@@ -4,10 +4,10 @@ import { ACCOUNT_VERBS, PLAN_RESOURCE } from '../../../api/plan/plan-verbs.js';
 import type { PlanVerb } from '../../../api/plan/plan-verbs.js';
 import { PLURALS } from '../../../api/core/group.js';
 import type { KubeClient } from '../../../kube/client.js';
-import { createAccessChecker } from '../../core/access.js';
-import type { Subject } from '../../core/access.js';
-import { forbiddenResponse } from '../../core/review.js';
-import type { ReviewResponse } from '../../core/review.js';
+import { createAccessChecker } from '../../core/admission/access.js';
+import type { Subject } from '../../core/admission/access.js';
+import { forbiddenResponse } from '../../core/admission/review.js';
+import type { ReviewResponse } from '../../core/admission/review.js';
 
 /** How an unauthorized request is handled: rejected, admitted with a warning, or not checked. */
 export type AuthorizationMode = 'Enforce' | 'Warn' | 'Off';

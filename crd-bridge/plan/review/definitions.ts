@@ -6,7 +6,7 @@ import { errorsOf } from '../../../api/core/problem.js';
 import type { Problem } from '../../../api/core/problem.js';
 import { compileRun } from '../../../api/plan/snapshot/compile.js';
 import { takeSnapshot } from '../../../api/plan/snapshot/snapshot.js';
-import type { Shape } from '../../../api/core/shape.js';
+import type { Shape } from '../../../api/core/schemas/shape.js';
 import type { DRPlan, DRWorkflow } from '../../../api/plan/types.js';
 import { validatePlan, validateWorkflow } from '../../../api/plan/validate/index.js';
 import { validateAgainstClusterSchemas } from '../../../temporal/cluster-schemas.js';
@@ -16,13 +16,13 @@ import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { WorkflowKind } from '../kinds/dr-workflow.js';
 import type { DrDeps, DrSettings } from '../types.js';
-import { subjectOf } from '../../core/access.js';
+import { subjectOf } from '../../core/admission/access.js';
 import { applyAuthorization } from './authorizer.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
 import { findOverrideWarnings } from './override-warnings.js';
-import { forbiddenResponse, responseForProblems, warningsOf } from '../../core/review.js';
-import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { forbiddenResponse, responseForProblems, warningsOf } from '../../core/admission/review.js';
+import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 
 export interface DefinitionDeps {

@@ -1,15 +1,15 @@
 /** Admission reviews for deletions: objects that are still in use cannot be deleted (S5.37). */
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { inspectLockHolder } from '../lock/lock-holder.js';
 import { isOpenRevert, listOpenReverts } from '../start/revert-target.js';
 import type { DrDeps } from '../types.js';
 import { listWorkflowRefs } from '../kinds/plan-references.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { ReviewLookups } from './lookups.js';
-import { allowedResponse, forbiddenResponse } from '../../core/review.js';
-import type { ReviewedObject, ReviewResponse } from '../../core/review.js';
+import { allowedResponse, forbiddenResponse } from '../../core/admission/review.js';
+import type { ReviewedObject, ReviewResponse } from '../../core/admission/review.js';
 import { listLockHolders } from '../lock/drill-lock.js';
 
 export interface DeletionDeps {

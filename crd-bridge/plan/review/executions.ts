@@ -28,14 +28,19 @@ import {
 import type { CachedExecution, DrDeps } from '../types.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import { resolveRequiredAccess } from './required-access.js';
-import { subjectOf } from '../../core/access.js';
+import { subjectOf } from '../../core/admission/access.js';
 import { applyAuthorization } from './authorizer.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
 import { warnAboutUnauthorizedNestedPlans } from './nested-authorization.js';
 import { findOverrideWarnings } from './override-warnings.js';
-import { allowedResponse, forbiddenResponse, responseForProblems, warningsOf } from '../../core/review.js';
-import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import {
+  allowedResponse,
+  forbiddenResponse,
+  responseForProblems,
+  warningsOf,
+} from '../../core/admission/review.js';
+import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { resolveRevertChoices } from '../../../api/plan/undo/revert-choices.js';
 import { problemsToRefusal } from '../start/start-rejected.js';
 import { isFencedDrill } from '../drill/result.js';

@@ -2,7 +2,7 @@ import { findNestedPlans } from '../../../api/plan/order/nested-plans.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { DrDeps } from '../types.js';
 import { resolveRequiredAccess } from './required-access.js';
-import type { Subject } from '../../core/access.js';
+import type { Subject } from '../../core/admission/access.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
 

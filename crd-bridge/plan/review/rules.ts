@@ -1,4 +1,4 @@
-import { buildShapes } from '../../../api/core/shape.js';
+import { buildShapes } from '../../../api/core/schemas/shape.js';
 import { createOpenApi } from '../../../kube/openapi.js';
 import type { PlanKind } from '../kinds/dr-plan.js';
 import type { WorkflowKind } from '../kinds/dr-workflow.js';
@@ -7,8 +7,8 @@ import { reviewPlan, reviewWorkflow } from './definitions.js';
 import { reviewExecutionDeletion, reviewPlanDeletion, reviewWorkflowDeletion } from './deletions.js';
 import { reviewExecution } from './executions.js';
 import { createReviewLookups } from './lookups.js';
-import { allowedResponse } from '../../core/review.js';
-import type { ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { allowedResponse } from '../../core/admission/review.js';
+import type { ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import type { KindReview } from '../../core/controller.js';
 import { stampExecution } from './stamp.js';
 import { createPlanAuthorizer } from './authorizer.js';

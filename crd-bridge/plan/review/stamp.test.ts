@@ -6,7 +6,7 @@ import { executionStamps } from '../start/admission-stamp.js';
 import { checkRestored } from '../start/checks.js';
 import { createTestSealer } from '../testing/sealer.js';
 import { createPlanAuthorizer } from './authorizer.js';
-import type { ReviewedObject, ReviewRequest } from '../../core/review.js';
+import type { ReviewedObject, ReviewRequest } from '../../core/admission/review.js';
 import { stampExecution } from './stamp.js';
 import type { ExecutionStampDeps } from './stamp.js';
 

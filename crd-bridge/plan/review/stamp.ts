@@ -3,18 +3,23 @@ import { buildCancelStamp } from '../../../api/core/cancel.js';
 import { ANNOTATIONS, COPY_STAMP, FINALIZERS, LABELS } from '../../../api/core/group.js';
 import { labelValue } from '../../../api/plan/naming.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
-import type { Requester } from '../../core/admission-stamp.js';
+import type { Requester } from '../../core/admission/stamp.js';
 import { executionStamps } from '../start/admission-stamp.js';
 import { checkRestored, UID_PATTERN } from '../start/checks.js';
 import type { DrDeps } from '../types.js';
 import { resolveRequiredAccess } from './required-access.js';
 import { stampAnswer } from './answers.js';
-import { subjectOf } from '../../core/access.js';
+import { subjectOf } from '../../core/admission/access.js';
 import type { PlanAuthorizer } from './authorizer.js';
 import type { ReviewLookups } from './lookups.js';
-import { writeRequester } from '../../core/requester.js';
-import { forbiddenResponse } from '../../core/review.js';
-import type { JsonPatch, ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { writeRequester } from '../../core/admission/requester.js';
+import { forbiddenResponse } from '../../core/admission/review.js';
+import type {
+  JsonPatch,
+  ReviewedObject,
+  ReviewRequest,
+  ReviewResponse,
+} from '../../core/admission/review.js';
 import { stampSteerRequests } from '../steering/review.js';
 
 export interface ExecutionStampDeps {

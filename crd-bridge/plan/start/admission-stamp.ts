@@ -2,8 +2,8 @@
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
 import type { Sealer } from '../../../api/core/seal.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { createAdmissionStamps } from '../../core/admission-stamp.js';
-import type { AdmissionStamps } from '../../core/admission-stamp.js';
+import { createAdmissionStamps } from '../../core/admission/stamp.js';
+import type { AdmissionStamps } from '../../core/admission/stamp.js';
 
 export const executionStamps = (sealer: Pick<Sealer, 'seal' | 'verify'>): AdmissionStamps =>
   createAdmissionStamps(sealer, {

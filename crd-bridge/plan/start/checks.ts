@@ -6,8 +6,8 @@ import { ANNOTATIONS, COPY_STAMP } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlanExecution, DRPlanStatus } from '../../../api/plan/types.js';
-import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../core/foreign-marks.js';
-import { checkRequestTime, requestTooOld } from '../../core/request-time.js';
+import { isGitOps, findRestoreKey, findGitOpsTrackingKey } from '../../core/admission/foreign-marks.js';
+import { checkRequestTime, requestTooOld } from '../../core/admission/request-time.js';
 
 /** The reason for an execution that another controller started but did not finish. */
 export const ABANDONED_REASON = 'AbandonedByPreviousController';

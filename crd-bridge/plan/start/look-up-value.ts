@@ -1,6 +1,6 @@
 /** Reads a parameter value from an object in the cluster (S1.23). */
 import { isObject } from '../../../api/core/json.js';
-import { findByPath, readJsonPath } from '../../../api/core/json-path.js';
+import { findByPath, readJsonPath } from '../../../api/core/expressions/json-path.js';
 import type { ResolvedValue } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { ManifestRef } from '../../../api/plan/template/value-from.js';
 import type { Scalar } from '../../../api/plan/types.js';

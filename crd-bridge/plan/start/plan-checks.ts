@@ -1,7 +1,7 @@
 /** Checks whether a plan allows an execution to start. The admission webhook and the start share these messages. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { findExecutionInEffect, holdsPlanLock } from '../lock/plan-state.js';
 import type { ExecutionIdentity } from '../lock/plan-state.js';
 import { drillSpecOf } from '../../../api/plan/drill/fenced.js';

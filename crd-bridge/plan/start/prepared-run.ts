@@ -7,7 +7,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { RunIdentity, SnapshotRef } from '../../../workflows/plan/contract.js';
 import type { PreparedRun } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
-import type { WriteResult } from '../../core/status-writer.js';
+import type { WriteResult } from '../../core/status/writer.js';
 import { withReportExpected } from '../report/condition.js';
 import { startDeadline } from './checks.js';
 import { startedStatus } from '../status/projection.js';

@@ -4,7 +4,7 @@ import { keyOf } from '../../../kube/client.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { isAlreadyExists, isNotFound, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { OnWrite } from '../../core/status-writer.js';
+import type { OnWrite } from '../../core/status/writer.js';
 
 /** The type of the objects that store snapshots. */
 export const REVISION_TYPE = { apiVersion: 'apps/v1', kind: 'ControllerRevision' } as const;

@@ -6,7 +6,7 @@ import { decodeSnapshot, encodeSnapshot } from '../../../api/plan/snapshot/snaps
 import type { Snapshot } from '../../../api/plan/snapshot/snapshot-types.js';
 import type { KubeClient } from '../../../kube/client.js';
 import type { SnapshotRef } from '../../../workflows/plan/contract.js';
-import type { OnWrite } from '../../core/status-writer.js';
+import type { OnWrite } from '../../core/status/writer.js';
 import { ensureRevision, REVISION_TYPE } from './revisions.js';
 import type { Revision } from './revisions.js';
 

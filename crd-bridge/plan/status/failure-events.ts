@@ -1,6 +1,6 @@
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { Cacheable } from '../../../kube/informer.js';
-import type { EventRecorder } from '../../core/events.js';
+import type { EventRecorder } from '../../core/status/events.js';
 import { findNewFailures } from './projection.js';
 import { listInterventionEvents } from '../steering/projection.js';
 

@@ -1,7 +1,7 @@
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
 import { ANNOTATIONS, FINALIZERS } from '../../../api/core/group.js';
-import type { MetadataFields, StatusWriter } from '../../core/status-writer.js';
+import type { MetadataFields, StatusWriter } from '../../core/status/writer.js';
 import { createFinalizerSweep, holdRevertTarget, releaseFinishedExecution } from './finalizer.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 

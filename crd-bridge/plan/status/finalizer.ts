@@ -9,7 +9,7 @@ import { labelValue } from '../../../api/plan/naming.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { sleepUnlessAborted } from '../../../runtime/poll.js';
-import type { MetadataFields } from '../../core/status-writer.js';
+import type { MetadataFields } from '../../core/status/writer.js';
 import { refOf } from '../../core/object-ref.js';
 import { checkTargetNotTerminating, checkRevertTarget, listOpenReverts } from '../start/revert-target.js';
 import type { CachedExecution, DrDeps } from '../types.js';

@@ -1,6 +1,6 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { RunDescription } from '../../../temporal/runs.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { setProgressing } from './progressing.js';

@@ -4,7 +4,7 @@ import type { MirrorEnvelope } from '../../../workflows/core/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import { buildRunEnvelope } from '../../../workflows/plan/contract/updates.js';
 import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
-import type { MirrorHandler } from '../../core/mirror-endpoint.js';
+import type { MirrorHandler } from '../../core/status/mirror-endpoint.js';
 import type { CallerVerifier } from '../start/caller-verifier.js';
 import type { PlanMirror } from './mirror.js';
 

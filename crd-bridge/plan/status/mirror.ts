@@ -5,7 +5,7 @@ import type { MirrorPace } from '../../../workflows/core/contract.js';
 import { rollbackWorkflowId, stageWorkflowId } from '../../../workflows/plan/contract.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
-import { createWriteBatcher } from '../../core/batches.js';
+import { createWriteBatcher } from '../../core/status/batches.js';
 import { finishRun } from './finish-run.js';
 import type { MirrorDeps } from './mirror-deps.js';
 import { projectRun } from './project-run.js';

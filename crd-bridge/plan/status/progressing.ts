@@ -1,5 +1,5 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
-import { setCondition } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { withWaitingState } from '../steering/projection.js';

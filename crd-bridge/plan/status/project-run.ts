@@ -1,7 +1,7 @@
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlanExecutionStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
-import type { WriteResult } from '../../core/status-writer.js';
+import type { WriteResult } from '../../core/status/writer.js';
 import type { CachedExecution } from '../types.js';
 import { NotRecordedError } from './mirror-deps.js';
 import type { MirrorDeps } from './mirror-deps.js';

@@ -4,7 +4,7 @@ import { isTerminalExecution, isTerminalItem } from '../../../api/core/phase.js'
 import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import {
   applyFinish,
   applyMirror,

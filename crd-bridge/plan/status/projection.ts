@@ -10,8 +10,8 @@ import type { ActionStatus, DRPlanExecutionStatus, StageStatus } from '../../../
 import { positionOf } from '../../../api/plan/undo/undo.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate, MirrorUpdate } from '../../../workflows/plan/contract/updates.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { closeProposal } from '../proposals/status.js';
 import { mergeStages } from './merge-stages.js';
 import { formatUnconfirmedSuffix, buildFullyRevertedCondition } from './revert-end.js';

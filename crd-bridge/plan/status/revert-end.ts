@@ -2,8 +2,8 @@
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import type { RunIdentity } from '../../../workflows/plan/contract.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
-import { setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { listPlacedActions } from '../../../api/plan/undo/revert-choices.js';
 import { withParentCleanUp } from '../drill/result.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
-import { setCondition } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
 import { findChangedStopUnconfirmed, buildStopUnconfirmedCondition } from './stop-unconfirmed.js';
 
 const stages = (...clusters: string[]): StageStatus[] => [

@@ -5,8 +5,8 @@
 import type { Condition } from '../../../api/core/schema.js';
 import { parseUnconfirmedStops } from '../../../api/plan/legacy.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
 
 /** The condition type, and the reason of its Event. */
 export const STOP_UNCONFIRMED = 'StopUnconfirmed';

@@ -7,7 +7,7 @@ import type { DRPlanExecution, DRPlanExecutionStatus, Intervention } from '../..
 import type { CancelRequest } from '../../../workflows/core/contract.js';
 import type { Delivery } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
-import { UNVERIFIED_USER } from '../../core/requests.js';
+import { UNVERIFIED_USER } from '../../core/admission/requests.js';
 import { recordProgressEvents } from '../status/failure-events.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { withInterventions } from './projection.js';

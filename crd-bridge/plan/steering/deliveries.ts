@@ -9,8 +9,8 @@ import type { SignalResult } from '../../../temporal/calls.js';
 import { sealedOverride, sealedSteerRequest } from '../../../workflows/plan/seals/sealed.js';
 import type { Delivery } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
-import { readRequests, withUnverifiedRequest } from '../../core/requests.js';
-import type { RequestRecord } from '../../core/requests.js';
+import { readRequests, withUnverifiedRequest } from '../../core/admission/requests.js';
+import type { RequestRecord } from '../../core/admission/requests.js';
 import type { CachedExecution, DrDeps } from '../types.js';
 import { listOpenRequests, STEERING_RULES, toSteerRequest } from './records.js';
 

@@ -1,12 +1,12 @@
 /** Projects the results of requests, and what a run waits for, onto an execution's status. */
-import { toWaitRecords } from '../../../api/core/view-parts.js';
+import { toWaitRecords } from '../../../api/core/view/parts.js';
 import { describeUnreachable } from '../../../api/plan/outage.js';
 import { MAX_INTERVENTIONS } from '../../../api/plan/schema/steering.js';
 import { deriveWaitingFor, findActivePause } from '../../../api/plan/steering/waiting.js';
 import type { DRPlanExecutionStatus, Intervention } from '../../../api/plan/types.js';
 import { listRunWaits } from '../../../api/plan/view/waits.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
-import type { EventNote } from '../../core/events.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
+import type { EventNote } from '../../core/status/events.js';
 
 /** Adds results to the audit trail. The first result of a request is final. Returns `status` itself if none is new. */
 export function withInterventions(

@@ -10,8 +10,8 @@ import {
 import type { SteerRequest } from '../../../api/plan/steering/request.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import type { FinishUpdate } from '../../../workflows/plan/contract/updates.js';
-import { readRequests, requestIds, UNVERIFIED_USER } from '../../core/requests.js';
-import type { RequestRecord, RequestRules } from '../../core/requests.js';
+import { readRequests, requestIds, UNVERIFIED_USER } from '../../core/admission/requests.js';
+import type { RequestRecord, RequestRules } from '../../core/admission/requests.js';
 import type { DrDeps } from '../types.js';
 
 export const STEERING_RULES: RequestRules = { group: GROUP, verbs: STEER_VERBS };

@@ -16,10 +16,10 @@ import {
 } from '../../../api/plan/steering/targets.js';
 import { findActivePause } from '../../../api/plan/steering/waiting.js';
 import type { DRPlanExecution, DRPlanExecutionStatus } from '../../../api/plan/types.js';
-import type { Subject } from '../../core/access.js';
-import { stampRequests } from '../../core/requests.js';
-import type { RequestedAction, RequestStamps } from '../../core/requests.js';
-import type { ReviewedObject, ReviewRequest } from '../../core/review.js';
+import type { Subject } from '../../core/admission/access.js';
+import { stampRequests } from '../../core/admission/requests.js';
+import type { RequestedAction, RequestStamps } from '../../core/admission/requests.js';
+import type { ReviewedObject, ReviewRequest } from '../../core/admission/review.js';
 import type { PlanAuthorizer } from '../review/authorizer.js';
 import type { DrDeps } from '../types.js';
 import { sealParamChanges } from './deliveries.js';

@@ -7,7 +7,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import { createInformer } from '../../../kube/informer.js';
 import type { KubeObject } from '../../../kube/object.js';
-import type { EventNote } from '../../core/events.js';
+import type { EventNote } from '../../core/status/events.js';
 import { createPlanAuthorizer } from '../review/authorizer.js';
 import type { TriggerDeps } from '../triggers/deps.js';
 import { stampEditor } from '../triggers/editor.js';

@@ -9,7 +9,7 @@ import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
 import type { CancelRequest } from '../../../workflows/core/contract.js';
-import type { PatchOperation } from '../../../api/core/json-diff.js';
+import type { PatchOperation } from '../../../api/core/documents/json-diff.js';
 
 type ObjectKey = Parameters<KubeClient['get']>[0];
 type Request = 'get' | 'patch' | 'start' | 'describe' | 'signal';

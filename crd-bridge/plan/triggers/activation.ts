@@ -9,8 +9,8 @@ import {
   validateTriggerSpec,
 } from '../../../api/plan/triggers/validate.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import type { Subject } from '../../core/access.js';
-import { findRestoreKey } from '../../core/foreign-marks.js';
+import type { Subject } from '../../core/admission/access.js';
+import { findRestoreKey } from '../../core/admission/foreign-marks.js';
 import { findPlan } from '../start/find-plan.js';
 import type { TriggerDeps } from './deps.js';
 import { verifyEditor } from './editor.js';

@@ -1,8 +1,8 @@
 /** Records the user who last changed a trigger's spec. The trigger acts as that user (O8.1). */
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { Sealer } from '../../../api/core/seal.js';
-import type { Subject } from '../../core/access.js';
-import { readRequester, writeRequester } from '../../core/requester.js';
+import type { Subject } from '../../core/admission/access.js';
+import { readRequester, writeRequester } from '../../core/admission/requester.js';
 
 /** A trigger as it is stored or reviewed. */
 interface EditedTrigger {

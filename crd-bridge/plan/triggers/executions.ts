@@ -9,7 +9,7 @@ import type { FiringDetails } from '../../../api/plan/triggers/execution-spec.js
 import { TRIGGER_LABEL } from '../../../api/plan/triggers/names.js';
 import { isAlreadyExists, isRetryable, KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { writeRequester } from '../../core/requester.js';
+import { writeRequester } from '../../core/admission/requester.js';
 import { addAdmissionStamp } from '../start/admission-stamp.js';
 import type { CachedExecution } from '../types.js';
 import type { ActiveTrigger } from './activation.js';

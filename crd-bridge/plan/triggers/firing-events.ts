@@ -1,5 +1,5 @@
 import type { DRTrigger, TriggerFiring } from '../../../api/plan/schema/trigger.js';
-import type { EventRecorder } from '../../core/events.js';
+import type { EventRecorder } from '../../core/status/events.js';
 
 /** Records the Event for a firing that has a result. Repeating the call records nothing new. */
 export function recordFiringEvent(events: EventRecorder, trigger: DRTrigger, firing: TriggerFiring): void {

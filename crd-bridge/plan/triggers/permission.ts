@@ -4,8 +4,8 @@ import { verbsForExecution } from '../../../api/plan/plan-verbs.js';
 import type { DRTriggerSpec } from '../../../api/plan/schema/trigger.js';
 import { buildTriggeredSpec } from '../../../api/plan/triggers/execution-spec.js';
 import type { DRPlan } from '../../../api/plan/types.js';
-import { createAccessChecker } from '../../core/access.js';
-import type { Subject } from '../../core/access.js';
+import { createAccessChecker } from '../../core/admission/access.js';
+import type { Subject } from '../../core/admission/access.js';
 import { resolveRequiredAccess } from '../review/required-access.js';
 import type { TriggerDeps } from './deps.js';
 

@@ -1,8 +1,8 @@
 /** Keeps a trigger's status current, and fires its schedule. */
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import type { DRTrigger, DRTriggerStatus, TriggerFiring } from '../../../api/plan/schema/trigger.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
-import type { ConditionUpdate } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
+import type { ConditionUpdate } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import { evaluateTrigger } from './activation.js';
 import type { Activation } from './activation.js';

@@ -1,18 +1,18 @@
 /** Admission of triggers: records their editor, and checks the spec and the editor's permissions (O8.1). */
-import { error } from '../../../api/core/fields.js';
+import { error } from '../../../api/core/schemas/fields.js';
 import { ANNOTATIONS } from '../../../api/core/group.js';
 import { canonicalJson } from '../../../api/core/json.js';
 import type { DRTrigger } from '../../../api/plan/schema/trigger.js';
 import { triggerPlanNotFound, validateTriggerSpec } from '../../../api/plan/triggers/validate.js';
-import { subjectOf } from '../../core/access.js';
+import { subjectOf } from '../../core/admission/access.js';
 import type { KindReview } from '../../core/controller.js';
 import {
   allowedResponse,
   annotationPatch,
   forbiddenResponse,
   responseForProblems,
-} from '../../core/review.js';
-import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+} from '../../core/admission/review.js';
+import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { findPlan } from '../start/find-plan.js';
 import { checkPrerequisites } from './activation.js';
 import type { TriggerDeps } from './deps.js';

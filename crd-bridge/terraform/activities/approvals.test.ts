@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { KubeClient } from '../../../kube/client.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
-import type { RequestRecord } from '../../core/requests.js';
+import type { RequestRecord } from '../../core/admission/requests.js';
 import {
   listRequiredAcks,
   collectValidApprovals,

@@ -4,8 +4,8 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { Acknowledgement, IacRequest } from '../../../api/terraform/requests.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
-import { UNVERIFIED_USER } from '../../core/requests.js';
-import type { RequestRecord } from '../../core/requests.js';
+import { UNVERIFIED_USER } from '../../core/admission/requests.js';
+import type { RequestRecord } from '../../core/admission/requests.js';
 
 /** A plan that is waiting for approval. */
 export interface PendingPlan {

@@ -1,8 +1,8 @@
 /** The acknowledgments for changes that a user may not have meant (T6.7). Pure. */
-import { countOf } from '../../../api/core/view-parts.js';
-import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
+import { countOf } from '../../../api/core/view/parts.js';
+import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
-import type { SourceNotes } from '../../../api/terraform/source-notes.js';
+import type { SourceNotes } from '../../../api/terraform/source/notes.js';
 import type { PendingPlan } from './approvals.js';
 
 /** @param specs as pinned and as they are now. The lower limit counts. */

@@ -4,13 +4,13 @@
  */
 import { formatDuration } from '../../../api/core/duration.js';
 import type { Refusal } from '../../../api/core/refusal.js';
-import { operationId, parseOperationId } from '../../../api/terraform/operation-terms.js';
+import { operationId, parseOperationId } from '../../../api/terraform/operation/terms.js';
 import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { IacRequest } from '../../../api/terraform/requests.js';
 import type { TaskStageName } from '../../../api/terraform/run-task.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ConfirmedRequest, RequestContext } from '../../../workflows/terraform/contract/bridge.js';
-import type { RequestRecord } from '../../core/requests.js';
+import type { RequestRecord } from '../../core/admission/requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import { getLiveTfRun } from '../start/find-workspace.js';
 import { NO_SERVER } from '../types.js';

@@ -10,8 +10,8 @@ import type { TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import { isAlreadyExists } from '../../../kube/error.js';
 import type { KubeMeta } from '../../../kube/object.js';
 import type { CreatedRun } from '../../../workflows/terraform/contract/bridge.js';
-import type { Subject } from '../../core/access.js';
-import { writeRequester } from '../../core/requester.js';
+import type { Subject } from '../../core/admission/access.js';
+import { writeRequester } from '../../core/admission/requester.js';
 import { createRunStamps } from '../start/run-stamps.js';
 import type { CachedRun, IacDeps } from '../types.js';
 

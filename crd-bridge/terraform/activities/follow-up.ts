@@ -1,9 +1,9 @@
 /** Creates follow-up runs: reconcile runs and runs started by a trigger (T8.8, T12). */
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import type { OperationRecord } from '../../../api/terraform/operation.js';
+import type { OperationRecord } from '../../../api/terraform/operation/operation.js';
 import type { PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
-import { evaluateApplyResult } from '../../../api/terraform/verdict.js';
+import { evaluateApplyResult } from '../../../api/terraform/operation/verdict.js';
 import type { RunTrigger } from '../../../api/terraform/schema/run-trigger.js';
 import type { CreatedRun, CreateRun } from '../../../workflows/terraform/contract/bridge.js';
 import type { IacAuthorizer } from '../review/authority.js';

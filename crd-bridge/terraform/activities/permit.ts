@@ -1,6 +1,6 @@
 /** Decides what stands between a plan and its permit (T6.5, T6.6). */
 import type { Refusal } from '../../../api/core/refusal.js';
-import { findInDoubtCreations } from '../../../api/terraform/plan-facts.js';
+import { findInDoubtCreations } from '../../../api/terraform/plans/facts.js';
 import type { RunPin, StoredPlan } from '../../../api/terraform/run-pin.js';
 import { detectStateRegression } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';

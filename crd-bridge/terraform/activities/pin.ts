@@ -5,14 +5,14 @@
 import { describeProblems } from '../../../api/core/problem.js';
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
-import { selectEngineOptions } from '../../../api/terraform/engine-options.js';
+import { selectEngineOptions } from '../../../api/terraform/engine/options.js';
 import type { PinnedSpecs, PinnedTrigger } from '../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
 import type { NotificationTarget } from '../../../api/terraform/schema/notification-target.js';
 import type { RunTask } from '../../../api/terraform/schema/run-task.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { workspaceProblems } from '../../../api/terraform/validate/spec-problems.js';
-import { normalizeWorkdir } from '../../../api/terraform/workdir.js';
+import { normalizeWorkdir } from '../../../api/terraform/source/workdir.js';
 import type { TfRefusedAnswer } from '../../../workflows/terraform/contract/activities.js';
 import type { PinSummary } from '../../../workflows/terraform/contract/bridge.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';

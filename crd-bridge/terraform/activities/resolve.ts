@@ -3,7 +3,7 @@ import { parseIacRequest } from '../../../api/terraform/requests.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import type { RequestOutcome } from '../../../workflows/terraform/contract.js';
 import { refOf } from '../../core/object-ref.js';
-import { readRequests } from '../../core/requests.js';
+import { readRequests } from '../../core/admission/requests.js';
 import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
 import { detectStateRegression, withSlotStatus } from '../kinds/workspace-sync.js';
 import type { IacServer } from '../server.js';

@@ -1,9 +1,9 @@
 /** The bridge's activities for run workflows. Each one first verifies that the caller is the recorded workflow. */
 import { ApplicationFailure } from '@temporalio/common';
-import { parseOperationId } from '../../../api/terraform/operation-terms.js';
+import { parseOperationId } from '../../../api/terraform/operation/terms.js';
 import type { QueuedRunReview, TfRunBridgeActivities } from '../../../workflows/terraform/contract/bridge.js';
 import type { TerraformRunStatus } from '../../../api/terraform/schema/run.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import type { IacAuthorizer } from '../review/authority.js';
 import { toQueuedRun, listRunsAhead } from '../start/order.js';
 import { signalWorkspace } from '../status/signal-workspace.js';

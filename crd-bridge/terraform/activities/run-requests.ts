@@ -2,8 +2,8 @@
 import type { KubeMeta } from '../../../kube/object.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
 import { refOf } from '../../core/object-ref.js';
-import { readRequests, UNVERIFIED_USER, withUnverifiedRequest } from '../../core/requests.js';
-import type { FoundRequests, RequestRecord, RequestRules } from '../../core/requests.js';
+import { readRequests, UNVERIFIED_USER, withUnverifiedRequest } from '../../core/admission/requests.js';
+import type { FoundRequests, RequestRecord, RequestRules } from '../../core/admission/requests.js';
 import { RUN_REQUESTS } from '../review/run-requests.js';
 import type { IacDeps } from '../types.js';
 

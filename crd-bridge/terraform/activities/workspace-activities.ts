@@ -2,8 +2,8 @@
  * The bridge's activities for workspace workflows. Each one first verifies that the caller is the recorded workflow.
  */
 import { ApplicationFailure } from '@temporalio/common';
-import type { ControlRequest } from '../../../api/terraform/operation.js';
-import { operationId } from '../../../api/terraform/operation-terms.js';
+import type { ControlRequest } from '../../../api/terraform/operation/operation.js';
+import { operationId } from '../../../api/terraform/operation/terms.js';
 import type { RunPin, SlotView } from '../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';

@@ -1,8 +1,8 @@
 /** Shows the progress of inventory deliveries in a workspace's status (T31.6). Pure. */
 import type { Refusal } from '../../../api/core/refusal.js';
-import type { InventoryOutbox } from '../../../api/terraform/inventory.js';
+import type { InventoryOutbox } from '../../../api/terraform/state/inventory.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
-import { setCondition, type ConditionUpdate } from '../../core/conditions.js';
+import { setCondition, type ConditionUpdate } from '../../core/status/conditions.js';
 
 const CONDITION = 'InventorySynced';
 

@@ -1,7 +1,7 @@
 /** Maintains the `Ready` condition, which reports whether an object can be used. */
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { Condition } from '../../../api/core/schema.js';
-import { setCondition } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
 
 /** The reason that an object is not ready, or undefined if it is ready. */
 export type NotReadyReason = Refusal | undefined;

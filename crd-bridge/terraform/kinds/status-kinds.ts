@@ -10,7 +10,7 @@ import { keyOf, refOf } from '../../core/object-ref.js';
 import { enqueueOn } from '../../core/controller.js';
 import type { KindReview, Controller, WatchHandler } from '../../core/controller.js';
 import type { Services } from '../../core/services.js';
-import { createStatusController } from '../../core/status-controller.js';
+import { createStatusController } from '../../core/status/controller.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
 import { PING_WORKFLOW, pingWorkflowId } from '../../../workflows/terraform/contract/ping.js';
 import type { PingAnswer, TfPingInput } from '../../../workflows/terraform/contract/ping.js';

@@ -5,8 +5,8 @@ import { REQUEST_UPDATE, runIdPrefix, TF_WORKFLOWS } from '../../../workflows/te
 import type { ClosedRun } from '../../../workflows/terraform/contract.js';
 import type { RunKind, RunState, RunView } from '../../core/kind.js';
 import { keyOf, refOf } from '../../core/object-ref.js';
-import type { QueueRank } from '../../core/queue.js';
-import { requestDeliveries, requestIds } from '../../core/requests.js';
+import type { QueueRank } from '../../core/queue/queue.js';
+import { requestDeliveries, requestIds } from '../../core/admission/requests.js';
 import { prepareTfRunStart } from '../start/prepare.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import { withFailingActivity } from '../status/waits.js';

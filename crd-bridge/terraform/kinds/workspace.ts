@@ -18,11 +18,11 @@ import {
 } from '../../../workflows/terraform/contract.js';
 import type { WorkspaceDesired } from '../../../workflows/terraform/contract.js';
 import type { TfWorkspaceUpdate } from '../../../workflows/terraform/contract/updates.js';
-import type { EntityProjection } from '../../core/entity-mirror.js';
-import type { EntityKind } from '../../core/entity.js';
+import type { EntityProjection } from '../../core/entity/mirror.js';
+import type { EntityKind } from '../../core/entity/entity.js';
 import { refOf } from '../../core/object-ref.js';
-import { requestDeliveries, requestIds } from '../../core/requests.js';
-import type { RequestRules } from '../../core/requests.js';
+import { requestDeliveries, requestIds } from '../../core/admission/requests.js';
+import type { RequestRules } from '../../core/admission/requests.js';
 import { withFailingActivity, withWaits } from '../status/waits.js';
 import type { IacDeps, IacSettings } from '../types.js';
 

@@ -2,10 +2,10 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import type { WorkspaceVerb } from '../../../api/terraform/workspace-verbs.js';
 import { TERRAFORM_GROUP } from '../../../api/terraform/kind-names.js';
-import { createAccessChecker } from '../../core/access.js';
-import type { AccessAttributes, Subject } from '../../core/access.js';
-import { forbiddenResponse } from '../../core/review.js';
-import type { ReviewResponse } from '../../core/review.js';
+import { createAccessChecker } from '../../core/admission/access.js';
+import type { AccessAttributes, Subject } from '../../core/admission/access.js';
+import { forbiddenResponse } from '../../core/admission/review.js';
+import type { ReviewResponse } from '../../core/admission/review.js';
 import type { IacDeps } from '../types.js';
 
 export interface WorkspaceName {

@@ -6,7 +6,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { verbsForRun } from '../../../api/terraform/workspace-verbs.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import type { Subject } from '../../core/access.js';
+import type { Subject } from '../../core/admission/access.js';
 import { checkPlanOnly } from '../activities/pin.js';
 import { resolveWorkspaceAccount } from '../kinds/account.js';
 import { listUnfinishedRuns } from '../kinds/workspace-sync.js';

@@ -1,10 +1,10 @@
 /** The annotations that admission writes on the Terraform kinds: the requester and the manual requests. */
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
-import { subjectOf } from '../../core/access.js';
-import { writeRequester } from '../../core/requester.js';
-import { stampRequests } from '../../core/requests.js';
-import { allowedResponse, annotationPatch } from '../../core/review.js';
-import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/review.js';
+import { subjectOf } from '../../core/admission/access.js';
+import { writeRequester } from '../../core/admission/requester.js';
+import { stampRequests } from '../../core/admission/requests.js';
+import { allowedResponse, annotationPatch } from '../../core/admission/review.js';
+import type { ReviewedObject, ReviewRequest, ReviewResponse } from '../../core/admission/review.js';
 import { RUN_REQUESTS } from './run-requests.js';
 import { WORKSPACE_REQUESTS } from '../kinds/workspace.js';
 import { createRunStamps } from '../start/run-stamps.js';

@@ -6,7 +6,7 @@ import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { taskQueues } from '../../../workflows/core/contract.js';
 import { TF_WORKFLOWS } from '../../../workflows/terraform/contract.js';
 import type { TfRunInput } from '../../../workflows/terraform/contract.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import type { PreparedRun, StartDecision } from '../../core/kind.js';
 import { refOf } from '../../core/object-ref.js';
 import { writeTfRunEnd, markTfRunWaiting } from '../status/write-run.js';

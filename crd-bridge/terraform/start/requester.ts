@@ -1,6 +1,6 @@
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
-import type { Subject } from '../../core/access.js';
-import { readRequester } from '../../core/requester.js';
+import type { Subject } from '../../core/admission/access.js';
+import { readRequester } from '../../core/admission/requester.js';
 import type { IacDeps } from '../types.js';
 
 interface Annotated {

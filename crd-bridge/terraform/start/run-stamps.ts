@@ -1,8 +1,8 @@
 /** The admission stamp, which proves who requested a run. */
 import { IAC_ANNOTATIONS } from '../../../api/terraform/annotations.js';
 import type { Sealer } from '../../../api/core/seal.js';
-import { createAdmissionStamps } from '../../core/admission-stamp.js';
-import type { AdmissionStamps } from '../../core/admission-stamp.js';
+import { createAdmissionStamps } from '../../core/admission/stamp.js';
+import type { AdmissionStamps } from '../../core/admission/stamp.js';
 
 export const createRunStamps = (sealer: Pick<Sealer, 'seal' | 'verify'>): AdmissionStamps =>
   createAdmissionStamps(sealer, {

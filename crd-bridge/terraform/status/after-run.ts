@@ -2,10 +2,10 @@
  * Follow-up after a run finishes: notifies the server and updates the workspace's drift and in-doubt status.
  * Idempotent.
  */
-import { digestOfDrift } from '../../../api/terraform/plan-facts.js';
+import { digestOfDrift } from '../../../api/terraform/plans/facts.js';
 import type { StoredPlan } from '../../../api/terraform/run-pin.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
-import { setCondition } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
 import { refOf } from '../../core/object-ref.js';
 import type { ObjectRef } from '../../../workflows/core/contract.js';
 import { findWorkspace } from '../start/find-workspace.js';

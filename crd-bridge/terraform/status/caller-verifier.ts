@@ -5,7 +5,7 @@ import type { ObjectRef } from '../../../workflows/core/contract.js';
 import { runWorkflowIdForms } from '../../../workflows/terraform/contract.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { createFirstRunIdResolver } from '../../../runtime/first-runs.js';
+import { createFirstRunIdResolver } from '../../../runtime/temporal/first-runs.js';
 
 export interface TfRunCallerVerifier {
   /**

@@ -9,7 +9,7 @@ import {
 } from '../../../api/terraform/schema/run.js';
 import { describeTfWaits } from '../../../api/terraform/waits.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
-import { setCondition } from '../../core/conditions.js';
+import { setCondition } from '../../core/status/conditions.js';
 import { isTerminalRunPhase, isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
 import { toStoredWait } from './waits.js';
 

@@ -1,7 +1,7 @@
 /** Settles a run that has lost both its workflow and its workspace, since no workflow is left to do so (T16.3). */
-import type { OperationRecord } from '../../../api/terraform/operation.js';
-import { operationId } from '../../../api/terraform/operation-terms.js';
-import { evaluateApplyRecord } from '../../../api/terraform/verdict.js';
+import type { OperationRecord } from '../../../api/terraform/operation/operation.js';
+import { operationId } from '../../../api/terraform/operation/terms.js';
+import { evaluateApplyRecord } from '../../../api/terraform/operation/verdict.js';
 import { ServerRefused } from '../../../runtime/terraform/server-requests.js';
 import type { ClosedRun } from '../../../workflows/terraform/contract.js';
 import { refOf } from '../../core/object-ref.js';

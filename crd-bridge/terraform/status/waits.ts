@@ -8,7 +8,7 @@ import {
   WAIT_REQUESTS,
   type WaitingStatus,
 } from '../../../api/terraform/waits.js';
-import { findCondition, setCondition } from '../../core/conditions.js';
+import { findCondition, setCondition } from '../../core/status/conditions.js';
 
 const FAILING = 'ActivityFailing';
 const MAX_TEXT = 8192;

@@ -1,7 +1,7 @@
 /** Wakes the runs whose wait has lost its cause. Each then asks the bridge, as it also does on a timer. */
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { TF_SIGNALS } from '../../../workflows/terraform/contract.js';
-import { findCondition } from '../../core/conditions.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { enqueueOn, getCachedObject, type Controller } from '../../core/controller.js';
 import { keyOf } from '../../core/object-ref.js';
 import { listUnfinishedRuns } from '../kinds/workspace-sync.js';

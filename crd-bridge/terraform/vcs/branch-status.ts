@@ -5,7 +5,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import { MAX_TRACKED, type Revision, type WorkspaceVcsStatus } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
 import type { BranchCheck, BranchCheckTask } from '../../../workflows/terraform/contract/vcs.js';
-import { setCondition, type ConditionUpdate } from '../../core/conditions.js';
+import { setCondition, type ConditionUpdate } from '../../core/status/conditions.js';
 import { shortHashOfParts } from '../activities/create-run.js';
 import { pathPatternWarnings } from '../../../api/terraform/validate/path-patterns.js';
 

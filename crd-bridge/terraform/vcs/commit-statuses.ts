@@ -3,7 +3,7 @@
  * next one waits for it, so statuses arrive in order whichever replica sends them and whenever it crashes.
  */
 import { cutText } from '../../../api/core/text.js';
-import { formatPlanCounts } from '../../../api/terraform/plan-facts.js';
+import { formatPlanCounts } from '../../../api/terraform/plans/facts.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { CommitStatusRecord, Revision } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
@@ -12,8 +12,8 @@ import { refOf } from '../../core/object-ref.js';
 import { getLiveTfRun } from '../start/find-workspace.js';
 import type { CachedRun, IacDeps } from '../types.js';
 import { buildTaskBase, callGitHost } from './host-calls.js';
-import { toBranchName } from '../../../api/terraform/git-url.js';
-import { findCondition } from '../../core/conditions.js';
+import { toBranchName } from '../../../api/terraform/source/git-url.js';
+import { findCondition } from '../../core/status/conditions.js';
 import { isRunOfCommit, normalizeRunType } from '../status/run-properties.js';
 import { listCommentingRuns, listReportingRuns } from './reporting-runs.js';
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { cutText, printable } from '../../../api/core/text.js';
 import { COMMIT_ID, MAX_BRANCH_NAME } from '../../../api/terraform/schema/vcs.js';
 import type { Revision, VcsDelivery, VcsProvider } from '../../../api/terraform/schema/vcs.js';
-import { toBranchName } from '../../../api/terraform/git-url.js';
+import { toBranchName } from '../../../api/terraform/source/git-url.js';
 
 export type VcsEvent =
   /** `branch` is the branch that was pushed, or the target of the pull request. */

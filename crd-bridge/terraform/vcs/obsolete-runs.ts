@@ -1,6 +1,6 @@
 /** Decides whether the run of a push or a pull request is still wanted when it has not started yet (T24.12). */
 import type { Refusal } from '../../../api/core/refusal.js';
-import { toBranchName } from '../../../api/terraform/git-url.js';
+import { toBranchName } from '../../../api/terraform/source/git-url.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { readRunOrigin } from '../activities/create-run.js';

@@ -11,7 +11,7 @@ import type { Refusal } from '../../../api/core/refusal.js';
 import type { TerraformRunSpec } from '../../../api/terraform/schema/run.js';
 import type { VcsDelivery } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace, WorkspaceStatus } from '../../../api/terraform/schema/workspace.js';
-import { normalizeWorkdir } from '../../../api/terraform/workdir.js';
+import { normalizeWorkdir } from '../../../api/terraform/source/workdir.js';
 import type { BranchCheck, BranchCheckTask, VcsResult } from '../../../workflows/terraform/contract/vcs.js';
 import { refOf } from '../../core/object-ref.js';
 import {

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { parseJson } from '../../../api/core/json.js';
 import { cutText, printable } from '../../../api/core/text.js';
-import { isSameRepository, toBranchName } from '../../../api/terraform/git-url.js';
+import { isSameRepository, toBranchName } from '../../../api/terraform/source/git-url.js';
 import { MAX_PENDING_DELIVERIES, MAX_TRACKED, type VcsDelivery } from '../../../api/terraform/schema/vcs.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
 import { readTextBody, requestUrl } from '../../../runtime/http-server.js';

@@ -1,4 +1,4 @@
-import { EVENT_LOOP_TICK_MS } from '../../../runtime/program-metrics.js';
+import { EVENT_LOOP_TICK_MS } from '../../../runtime/metrics/program-metrics.js';
 import { quantileQueries, rateQuery, scheduleToStartQueries, maxAcrossReplicas } from '../dashboard.js';
 import type { Dashboard } from '../dashboard.js';
 

@@ -1,6 +1,6 @@
 import { Client, Connection } from '@temporalio/client';
 import { readEndpoints } from '../../../local/endpoints.js';
-import { dataPaths } from '../../../local/paths.js';
+import { dataPaths } from '../../../local/data/paths.js';
 import { compressingConverter } from '../../../runtime/compression.js';
 
 export interface WorkflowSummary {

@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import { CertificateAuthority } from '../../../local/certificates.js';
+import { CertificateAuthority } from '../../../local/control-plane/certificates.js';
 
 const CLIENT = { client_id: 'drover-console', client_secret: 'a secret of this test' };
 

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isMigrationEndPhase } from '../../../api/migration/stages.js';
 import { keyOf, type KubeClient } from '../../../kube/client.js';
-import type { ProcessName } from '../../../local/state.js';
+import type { ProcessName } from '../../../local/data/state.js';
 import { group, optional, setting } from '../../../runtime/options/option.js';
 import { count, listOf, oneOf, onOff } from '../../../runtime/options/types.js';
 import {

@@ -6,8 +6,8 @@ import { loadKubeConfig } from '../../../kube/config.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import { down, up } from '../../../local/index.js';
-import { dataPaths } from '../../../local/paths.js';
-import { isRecordedProcessAlive, readState } from '../../../local/state.js';
+import { dataPaths } from '../../../local/data/paths.js';
+import { isRecordedProcessAlive, readState } from '../../../local/data/state.js';
 import { startPostgres } from '../../terraform/support/postgres-server.js';
 import type { Victim } from './cells.js';
 

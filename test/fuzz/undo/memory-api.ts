@@ -4,7 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { applyJsonPatch, mergePatch } from '../../../api/core/json-patch.js';
+import { applyJsonPatch, mergePatch } from '../../../api/core/documents/json-patch.js';
 import { isObject } from '../../../api/core/json.js';
 import type { KubeClient, WriteOptions } from '../../../kube/client.js';
 import { keyOf } from '../../../kube/client.js';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { createKubernetesResourceHandler } from '../../../activities/plan/actions/objects/kubernetes-resource.js';
 import type { AttemptResult } from '../../../activities/plan/attempt/handler.js';
-import { mergePatch } from '../../../api/core/json-patch.js';
+import { mergePatch } from '../../../api/core/documents/json-patch.js';
 import type { KubeObject } from '../../../kube/object.js';
 import { createActionDriver } from '../../support/action-driver.js';
 import type { ActionTestEnvironment, ActionDriver } from '../../support/action-driver.js';

@@ -20,13 +20,13 @@ import { openSimulatedHubs, type HubControl } from '../../../local/hubs/control.
 import { hubPaths } from '../../../local/hubs/records.js';
 import type { DelaySettings } from '../../../local/hubs/simulator/delays.js';
 import { down } from '../../../local/index.js';
-import { dataPaths } from '../../../local/paths.js';
+import { dataPaths } from '../../../local/data/paths.js';
 import {
   isRecordedProcessAlive,
   readState,
   type HubsOptions,
   type ProcessName,
-} from '../../../local/state.js';
+} from '../../../local/data/state.js';
 import { compressingConverter } from '../../../runtime/compression.js';
 import { upWithShippedRbac } from '../../support/shipped-rbac.js';
 import { auditMigration } from './audit.js';

@@ -12,11 +12,11 @@ import {
   ResourcePatternTypes,
   ResourceTypes,
 } from '@platformatic/kafka';
-import { findOnPath } from '../../../local/binaries-lookup.js';
-import { CertificateAuthority } from '../../../local/certificates.js';
+import { findOnPath } from '../../../local/binaries/lookup.js';
+import { CertificateAuthority } from '../../../local/control-plane/certificates.js';
 import { ensureTopics, prepareKafka } from '../../../local/hubs/kafka.js';
-import { choosePorts, isPortFree } from '../../../local/ports.js';
-import { startDetached, stopProcess } from '../../../local/processes.js';
+import { choosePorts, isPortFree } from '../../../local/network/ports.js';
+import { startDetached, stopProcess } from '../../../local/processes/processes.js';
 import { installWithoutServices } from '../../support/database-programs.js';
 import { poll } from '../../support/poll.js';
 

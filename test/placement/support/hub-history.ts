@@ -8,8 +8,8 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Agent, request } from 'undici';
 import type { KubeObject } from '../../../kube/object.js';
-import { dataPaths } from '../../../local/paths.js';
-import { readState } from '../../../local/state.js';
+import { dataPaths } from '../../../local/data/paths.js';
+import { readState } from '../../../local/data/state.js';
 import { poll } from '../../support/poll.js';
 
 /** One write. */

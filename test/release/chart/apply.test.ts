@@ -11,7 +11,7 @@ import { isAlreadyExists } from '../../../kube/error.js';
 import { loadKubeConfig } from '../../../kube/config.js';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { findPrograms } from '../../../local/binaries.js';
+import { findPrograms } from '../../../local/binaries/binaries.js';
 import { HELM_INSTALL_TIMEOUT_MS, openHelm } from '../../../scripts/chart/helm.js';
 import type { Helm } from '../../../scripts/chart/helm.js';
 import {

@@ -3,9 +3,14 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
-import { startDetached, stopProcess, waitReady, type ProcessSpec } from '../../../local/processes.js';
-import { respondsOk } from '../../../local/responds-ok.js';
-import type { ProcessRecord } from '../../../local/state.js';
+import {
+  startDetached,
+  stopProcess,
+  waitReady,
+  type ProcessSpec,
+} from '../../../local/processes/processes.js';
+import { respondsOk } from '../../../local/network/responds-ok.js';
+import type { ProcessRecord } from '../../../local/data/state.js';
 import { freePort } from '../../../runtime/free-port.js';
 import { recordServer } from '../../support/leftovers.js';
 import type { ChartCluster } from './cluster.js';

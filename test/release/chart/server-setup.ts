@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { LABELS } from '../../../api/core/group.js';
-import { CertificateAuthority } from '../../../local/certificates.js';
+import { CertificateAuthority } from '../../../local/control-plane/certificates.js';
 import { createAccount } from '../../support/accounts.js';
 import type { ChartCluster } from './cluster.js';
 

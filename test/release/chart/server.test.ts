@@ -5,7 +5,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Agent, fetch } from 'undici';
 import { expect, it, onTestFinished } from 'vitest';
-import { jobName } from '../../../api/terraform/operation-terms.js';
+import { jobName } from '../../../api/terraform/operation/terms.js';
 import { parseKubeconfig } from '../../../local/kubeconfig.js';
 import { freePort } from '../../../runtime/free-port.js';
 import { startJobKubelet } from '../../terraform/support/job-kubelet.js';

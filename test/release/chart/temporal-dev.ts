@@ -2,9 +2,9 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeClient } from '../../../kube/client.js';
-import { findPrograms } from '../../../local/binaries.js';
-import { startDetached, stopProcess, waitReady } from '../../../local/processes.js';
-import type { ProcessSpec } from '../../../local/processes.js';
+import { findPrograms } from '../../../local/binaries/binaries.js';
+import { startDetached, stopProcess, waitReady } from '../../../local/processes/processes.js';
+import type { ProcessSpec } from '../../../local/processes/processes.js';
 import { checkTemporal } from '../../../local/temporal-server.js';
 import { recordServer } from '../../support/leftovers.js';
 import { poll } from '../../support/poll.js';

@@ -7,7 +7,7 @@ import { API_VERSION } from '../../../api/core/group.js';
 import { isTerminalExecution } from '../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution } from '../../../api/plan/types.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { CertificateAuthority } from '../../../local/certificates.js';
+import { CertificateAuthority } from '../../../local/control-plane/certificates.js';
 import { grant } from '../../support/accounts.js';
 import type { RbacRule } from '../../support/accounts.js';
 import { ensureImages } from '../../support/image/images.js';

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
+import { ENGINE_NAMES } from '../../../api/terraform/engine/engine.js';
 import { startCounter, thing, type Counter } from '../../iac/counter.js';
 import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';

@@ -5,7 +5,7 @@ import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheDir } from '../../../local/paths.js';
+import { cacheDir } from '../../../local/data/paths.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 import { packageVersion } from '../../../runtime/package-version.js';

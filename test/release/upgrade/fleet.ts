@@ -1,11 +1,11 @@
 /** Runs bridges and workers of several builds together, and replaces them one at a time like a rolling update. */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { choosePorts } from '../../../local/ports.js';
-import { dataPaths } from '../../../local/paths.js';
-import { startDetached, stopProcess, waitReady } from '../../../local/processes.js';
-import type { ProcessSpec } from '../../../local/processes.js';
-import type { ProcessRecord } from '../../../local/state.js';
+import { choosePorts } from '../../../local/network/ports.js';
+import { dataPaths } from '../../../local/data/paths.js';
+import { startDetached, stopProcess, waitReady } from '../../../local/processes/processes.js';
+import type { ProcessSpec } from '../../../local/processes/processes.js';
+import type { ProcessRecord } from '../../../local/data/state.js';
 import { recordServer } from '../../support/leftovers.js';
 import { servers } from '../../support/servers.js';
 import { unique } from '../../support/stack.js';

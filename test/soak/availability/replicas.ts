@@ -1,10 +1,10 @@
 /** Runs bridges and workers as processes, and restarts them when they exit, as a Deployment would. */
 import { join } from 'node:path';
-import { childSpec } from '../../../local/children.js';
+import { childSpec } from '../../../local/processes/children.js';
 import { down, up } from '../../../local/index.js';
-import { dataPaths } from '../../../local/paths.js';
-import { choosePorts } from '../../../local/ports.js';
-import type { PortName } from '../../../local/state.js';
+import { dataPaths } from '../../../local/data/paths.js';
+import { choosePorts } from '../../../local/network/ports.js';
+import type { PortName } from '../../../local/data/state.js';
 import { superviseProcess } from '../../faults/supervised.js';
 import type { SupervisedProcess } from '../../faults/supervised.js';
 import { recordServer } from '../../support/leftovers.js';

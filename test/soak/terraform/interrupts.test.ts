@@ -3,7 +3,7 @@
  * links to.
  */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { ENGINE_NAMES } from '../../../api/terraform/engine.js';
+import { ENGINE_NAMES } from '../../../api/terraform/engine/engine.js';
 import { startCounter, thing, type Counter } from '../../iac/counter.js';
 import { prepareEngines } from '../../iac/prepare.js';
 import { drover } from '../../support/drover.js';

@@ -5,9 +5,9 @@
 import { z } from 'zod';
 import type { KindDescriptor } from '../../../api/core/kind-descriptor.js';
 import type { Cacheable, Informer } from '../../../kube/informer.js';
-import { createEntityController } from '../../../crd-bridge/core/create-entity-controller.js';
-import type { UpdateMark } from '../../../crd-bridge/core/entity-mirror.js';
-import type { EntityKind, RecordedEpoch } from '../../../crd-bridge/core/entity.js';
+import { createEntityController } from '../../../crd-bridge/core/entity/controller.js';
+import type { UpdateMark } from '../../../crd-bridge/core/entity/mirror.js';
+import type { EntityKind, RecordedEpoch } from '../../../crd-bridge/core/entity/entity.js';
 import { enqueueOn } from '../../../crd-bridge/core/controller.js';
 import type { Controller } from '../../../crd-bridge/core/controller.js';
 import type { Services } from '../../../crd-bridge/core/services.js';

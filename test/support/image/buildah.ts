@@ -1,8 +1,8 @@
 /** Builds and runs images with buildah, which needs no container engine in this configuration. */
 import { chmod, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isRecordedProcessAlive } from '../../../local/state.js';
-import type { ProcessRecord } from '../../../local/state.js';
+import { isRecordedProcessAlive } from '../../../local/data/state.js';
+import type { ProcessRecord } from '../../../local/data/state.js';
 import type { Launch } from '../../release/chart/components.js';
 import { poll } from '../poll.js';
 import { ensureDebianTool, run } from './tools.js';

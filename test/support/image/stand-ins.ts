@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { cp, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { cacheDir } from '../../../local/paths.js';
+import { cacheDir } from '../../../local/data/paths.js';
 import type { Buildah } from './buildah.js';
 import { ensureDebianTool, run, withProgress } from './tools.js';
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findOnPath } from '../../../local/binaries-lookup.js';
+import { findOnPath } from '../../../local/binaries/lookup.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { ensureCondaPackage } from '../conda.js';
 

@@ -1,7 +1,7 @@
 /** The configuration and command line of each process of the cluster. Relative paths are in the sandbox's folder. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { SERVICE_RANGE } from '../../../local/control-plane-credentials.js';
+import { SERVICE_RANGE } from '../../../local/control-plane/credentials.js';
 import { PAUSE_IMAGE } from './images.js';
 import { DNS_FOLDER, NODE_ADDRESS, NODE_NAME, POD_RANGE } from './network.js';
 import type { NodePrograms } from './programs.js';

@@ -1,8 +1,8 @@
 /** The images of other projects that the node needs, made from static binaries because no registry is reachable. */
 import { cp, realpath, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findOnPath } from '../../../local/binaries-lookup.js';
-import { versions } from '../../../local/versions.js';
+import { findOnPath } from '../../../local/binaries/lookup.js';
+import { versions } from '../../../local/binaries/versions.js';
 import { openBuildah } from '../image/buildah.js';
 import { ensureCached, withProgress } from '../image/tools.js';
 import { nameCacheFolder } from './programs.js';

@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeClient } from '../../../kube/client.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { SERVICE_RANGE } from '../../../local/control-plane-credentials.js';
+import { SERVICE_RANGE } from '../../../local/control-plane/credentials.js';
 import type { Sandbox } from './sandbox.js';
 
 export const NODE_NAME = 'real-node';

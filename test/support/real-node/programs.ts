@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { mkdir, readdir, symlink } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
-import { findPrograms } from '../../../local/binaries.js';
-import { cacheDir } from '../../../local/paths.js';
+import { findPrograms } from '../../../local/binaries/binaries.js';
+import { cacheDir } from '../../../local/data/paths.js';
 import { ensureCondaPackage } from '../conda.js';
 import { ensureCached, run, withProgress } from '../image/tools.js';
 

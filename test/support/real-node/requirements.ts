@@ -2,8 +2,8 @@
 import { constants, existsSync } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
 import { errorMessage } from '../../../api/core/errors.js';
-import { findCondaClient } from '../../../local/binaries-conda.js';
-import { findOnPath } from '../../../local/binaries-lookup.js';
+import { findCondaClient } from '../../../local/binaries/conda.js';
+import { findOnPath } from '../../../local/binaries/lookup.js';
 import { run } from '../image/tools.js';
 import { listMissingControllers, readCgroupLayout } from './cgroups.js';
 import { NAMESPACE_FLAGS } from './sandbox.js';

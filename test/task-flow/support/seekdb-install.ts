@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fillCacheFolder, withCacheLock } from '../../../local/binaries-cache.js';
-import { downloadWheel } from '../../../local/binaries-wheel.js';
-import { cacheDir } from '../../../local/paths.js';
-import type { Wheel, WheelPackage } from '../../../local/versions.js';
+import { fillCacheFolder, withCacheLock } from '../../../local/binaries/cache.js';
+import { downloadWheel } from '../../../local/binaries/wheel.js';
+import { cacheDir } from '../../../local/data/paths.js';
+import type { Wheel, WheelPackage } from '../../../local/binaries/versions.js';
 import { createDownloader } from '../../../runtime/download.js';
 import { unzipEntry } from '../../../runtime/zip.js';
 

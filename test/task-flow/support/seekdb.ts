@@ -12,8 +12,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { createConnection } from 'mysql2/promise';
-import { startDetached, stopProcess, waitReady, type ProcessSpec } from '../../../local/processes.js';
-import type { ProcessRecord } from '../../../local/state.js';
+import {
+  startDetached,
+  stopProcess,
+  waitReady,
+  type ProcessSpec,
+} from '../../../local/processes/processes.js';
+import type { ProcessRecord } from '../../../local/data/state.js';
 import { ensureSeekdb } from './seekdb-install.js';
 
 const HOST = '127.0.0.1';

@@ -6,7 +6,7 @@ import { clusterId } from '../../../api/core/cluster-id.js';
 import { mintServerToken } from '../../../runtime/terraform/server-tokens.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { readClusterUid } from '../../../kube/cluster-id.js';
-import { dataPaths } from '../../../local/paths.js';
+import { dataPaths } from '../../../local/data/paths.js';
 import { packageRoot } from '../../../runtime/package-root.js';
 import { servers } from '../../support/servers.js';
 import { openTestKeyring } from './state-server.js';

@@ -3,7 +3,7 @@ import { TERRAFORM_KINDS } from '../../../api/terraform/kinds.js';
 import type { KubeClient } from '../../../kube/client.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
-import { buildCrd } from '../../../api/core/crd.js';
+import { buildCrd } from '../../../api/core/schemas/crd.js';
 import { poll } from '../../support/poll.js';
 
 /**

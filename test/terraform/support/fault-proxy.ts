@@ -1,7 +1,7 @@
 /** A proxy between runners and the server. It records requests, and can drop, hang or fail individual ones. */
 import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { SyncRequest } from '../../../api/terraform/operation.js';
+import type { SyncRequest } from '../../../api/terraform/operation/operation.js';
 
 /**
  * Returns the fault to inject (hang, cut the connection, or respond with an HTTP status), or `undefined` to pass the

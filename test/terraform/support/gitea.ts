@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Agent, request } from 'undici';
 import { freePort } from '../../../runtime/free-port.js';
-import { createCertificateAuthority, issueCertificate, validFor } from '../../../runtime/x509.js';
+import { createCertificateAuthority, issueCertificate, validFor } from '../../../runtime/keys/x509.js';
 import { ensureCondaPackage } from '../../support/conda.js';
 import { poll } from '../../support/poll.js';
 

@@ -1,5 +1,5 @@
 /** Hand-written plans, for tests of the steps that follow planning. */
-import type { OperationResult } from '../../../api/terraform/operation-result.js';
+import type { OperationResult } from '../../../api/terraform/operation/result.js';
 import type { PrebuiltPlan } from './runs.js';
 
 export const RUNNER = { hostId: 'host-1', bootId: 'b', pid: 1, startTime: '1' };

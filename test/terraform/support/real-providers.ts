@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { link, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { sha256 } from '../../../api/core/sha256.js';
-import type { EngineName, FoundEngine } from '../../../api/terraform/engine.js';
-import { cacheDir } from '../../../local/paths.js';
+import type { EngineName, FoundEngine } from '../../../api/terraform/engine/engine.js';
+import { cacheDir } from '../../../local/data/paths.js';
 import { withLock } from '../../../runtime/file-lock.js';
 import { ensureCondaPackage } from '../../support/conda.js';
 

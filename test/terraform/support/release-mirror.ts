@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from 'node:zlib';
-import type { EngineName } from '../../../api/terraform/engine.js';
+import type { EngineName } from '../../../api/terraform/engine/engine.js';
 import { goTarget } from '../../../runtime/go-target.js';
 
 export type ReleaseMirror = Awaited<ReturnType<typeof startReleaseMirror>>;

@@ -13,17 +13,17 @@ import {
   evaluatePlanResult,
   type ApplyVerdict,
   type PlanVerdict,
-} from '../../../api/terraform/verdict.js';
+} from '../../../api/terraform/operation/verdict.js';
 import type {
   ControlRequest,
   Operation,
   OperationRecord,
   PreparedOperation,
-} from '../../../api/terraform/operation.js';
-import type { Variable } from '../../../api/terraform/operation-terms.js';
-import type { OperationResult } from '../../../api/terraform/operation-result.js';
+} from '../../../api/terraform/operation/operation.js';
+import type { Variable } from '../../../api/terraform/operation/terms.js';
+import type { OperationResult } from '../../../api/terraform/operation/result.js';
 import type { RunPin } from '../../../api/terraform/run-pin.js';
-import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/runner-order.js';
+import type { RunnerOrder, RunnerTimes } from '../../../api/terraform/operation/runner-order.js';
 import { createLog } from '../../../runtime/log.js';
 import { findEngines } from '../../../runtime/terraform/engines.js';
 import { processStart } from '../../../runtime/process-identity.js';

@@ -1,8 +1,8 @@
 /** Sets up runs on the server as the bridge and the worker do: pinned, fetched, planned and permitted. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { PLAN_ARTIFACTS, operationId } from '../../../api/terraform/operation-terms.js';
-import type { PreparedOperation } from '../../../api/terraform/operation.js';
-import type { OperationResult } from '../../../api/terraform/operation-result.js';
+import { PLAN_ARTIFACTS, operationId } from '../../../api/terraform/operation/terms.js';
+import type { PreparedOperation } from '../../../api/terraform/operation/operation.js';
+import type { OperationResult } from '../../../api/terraform/operation/result.js';
 import type { RunPin, SlotView } from '../../../api/terraform/run-pin.js';
 import { digestOf, expectOk, type TestStateServer } from './state-server.js';
 

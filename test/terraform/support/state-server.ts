@@ -7,7 +7,7 @@ import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Registry } from 'prom-client';
-import { DIGEST_HEADER } from '../../../api/terraform/operation.js';
+import { DIGEST_HEADER } from '../../../api/terraform/operation/operation.js';
 import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
 import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.js';
 import { createLog } from '../../../runtime/log.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerraformRun, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
 import type { Workspace, WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
-import { dataPaths } from '../../../local/paths.js';
+import { dataPaths } from '../../../local/data/paths.js';
 import { servers } from '../../support/servers.js';
 import { condition, poll, unique, type Stack } from '../../support/stack.js';
 import { iacObjects, type IacObjects } from './iac-objects.js';

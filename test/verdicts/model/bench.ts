@@ -9,7 +9,7 @@ import type { DRReport } from '../../../api/plan/schema/report.js';
 import type { DRPlanExecution } from '../../../api/plan/types.js';
 import { streamObjects } from '../../../activities/plan/objects/observe.js';
 import { restoreObjects } from '../../../client/cli/plan/backup/restore-objects.js';
-import { startRelay } from '../../../local/relay.js';
+import { startRelay } from '../../../local/network/relay.js';
 import { grant } from '../../support/accounts.js';
 import { servers } from '../../support/servers.js';
 import { openStack, poll } from '../../support/stack.js';

@@ -2,13 +2,13 @@
  * The activities of Terraform runs on workers and hosts (T17.1). Expected outcomes are returned as values. Thrown
  * errors are retried.
  */
-import type { EngineIdentity } from '../../../api/terraform/engine.js';
-import type { OperationRecord } from '../../../api/terraform/operation.js';
-import type { ResourceMove } from '../../../api/terraform/operation-result.js';
-import type { OperationId, OperationStep } from '../../../api/terraform/operation-terms.js';
-import type { PlanFacts, WithheldOutput } from '../../../api/terraform/plan-facts.js';
-import type { ApplyVerdict, PlanVerdict } from '../../../api/terraform/verdict.js';
-import type { InDoubt } from '../../../api/terraform/operation-result.js';
+import type { EngineIdentity } from '../../../api/terraform/engine/engine.js';
+import type { OperationRecord } from '../../../api/terraform/operation/operation.js';
+import type { ResourceMove } from '../../../api/terraform/operation/result.js';
+import type { OperationId, OperationStep } from '../../../api/terraform/operation/terms.js';
+import type { PlanFacts, WithheldOutput } from '../../../api/terraform/plans/facts.js';
+import type { ApplyVerdict, PlanVerdict } from '../../../api/terraform/operation/verdict.js';
+import type { InDoubt } from '../../../api/terraform/operation/result.js';
 import type { ExecutionPlace, RunEvent, TaskResult, TaskStage, WaitingReason } from '../contract.js';
 import type { TfRunUpdate } from './updates.js';
 

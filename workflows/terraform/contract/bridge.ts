@@ -2,8 +2,8 @@
  * The activities that the bridge runs for Terraform runs, on its own task queue. Each first verifies that the calling
  * workflow is the one that the bridge has recorded for the object. All are idempotent.
  */
-import type { EngineName } from '../../../api/terraform/engine.js';
-import type { OperationId } from '../../../api/terraform/operation-terms.js';
+import type { EngineName } from '../../../api/terraform/engine/engine.js';
+import type { OperationId } from '../../../api/terraform/operation/terms.js';
 import type { MirrorEnvelope, ObjectRef } from '../../core/contract.js';
 import type { EntityMessage } from '../../core/contract-entity.js';
 import type {

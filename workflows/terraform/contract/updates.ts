@@ -3,13 +3,13 @@
  * previous value.
  */
 import type { WaitRecord } from '../../../api/core/wait.js';
-import type { InDoubt } from '../../../api/terraform/operation-result.js';
+import type { InDoubt } from '../../../api/terraform/operation/result.js';
 import type {
   PlanCounts,
   ResourceAction,
   StateChange,
   WithheldOutput,
-} from '../../../api/terraform/plan-facts.js';
+} from '../../../api/terraform/plans/facts.js';
 import type { TaskResult } from '../contract.js';
 
 /** A run's update. Absent sections are left unchanged. */

@@ -1,5 +1,5 @@
 import { CancellationScope, condition, continueAsNew, patched } from '@temporalio/workflow';
-import { parseOperationId } from '../../../api/terraform/operation-terms.js';
+import { parseOperationId } from '../../../api/terraform/operation/terms.js';
 import { startActivities, startQueue } from '../activities.js';
 import type { TfOperationInput } from '../contract.js';
 import type { OperationEndUpdate, TfRefusedAnswer } from '../contract/activities.js';

@@ -1,6 +1,6 @@
 import { patched, type CancellationScope } from '@temporalio/workflow';
-import type { OperationKind, OperationId } from '../../../api/terraform/operation-terms.js';
-import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
+import type { OperationKind, OperationId } from '../../../api/terraform/operation/terms.js';
+import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import type { CancelRecord } from '../../core/contract.js';
 import type {
   QueuedRun,

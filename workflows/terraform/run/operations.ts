@@ -1,5 +1,5 @@
 import { CancellationScope, condition, isCancellation, workflowInfo } from '@temporalio/workflow';
-import { operationId } from '../../../api/terraform/operation-terms.js';
+import { operationId } from '../../../api/terraform/operation/terms.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { serverActivities } from '../activities.js';
 import { runChildWorkflowIds } from '../contract.js';

@@ -1,7 +1,7 @@
 /** The phases and stages of a run, and their transitions (T4.1). Pure: no clock and no Temporal calls. */
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import type { OperationStep } from '../../../api/terraform/operation-terms.js';
+import type { OperationStep } from '../../../api/terraform/operation/terms.js';
 import type { RunType, TaskStage } from '../contract.js';
 
 /** The non-terminal phases. */

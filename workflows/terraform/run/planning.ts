@@ -1,6 +1,6 @@
 import { ActivityFailure, isCancellation } from '@temporalio/workflow';
-import { digestOfDrift, findInDoubtCreations } from '../../../api/terraform/plan-facts.js';
-import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
+import { digestOfDrift, findInDoubtCreations } from '../../../api/terraform/plans/facts.js';
+import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import { rootCauseMessage } from '../../core/failure.js';
 import { fetchActivities } from '../activities.js';
 import type { OperationEndUpdate } from '../contract/activities.js';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { findInDoubtCreations, shortenAddress } from '../../../api/terraform/plan-facts.js';
-import type { PlanFacts, PlannedResource } from '../../../api/terraform/plan-facts.js';
+import { findInDoubtCreations, shortenAddress } from '../../../api/terraform/plans/facts.js';
+import type { PlanFacts, PlannedResource } from '../../../api/terraform/plans/facts.js';
 import { applyMovesToRows, buildPlannedRows, finalizeResourceRows } from './resources.js';
 
 const resource = (address: string, action: PlannedResource['action']): PlannedResource => ({

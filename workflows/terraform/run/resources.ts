@@ -1,7 +1,7 @@
 /** Pure functions that maintain the status rows of a plan's resources during an apply (T4.4). */
-import type { InDoubt, ResourceMove } from '../../../api/terraform/operation-result.js';
-import { countPlanChanges, shortenAddress } from '../../../api/terraform/plan-facts.js';
-import type { PlanFacts } from '../../../api/terraform/plan-facts.js';
+import type { InDoubt, ResourceMove } from '../../../api/terraform/operation/result.js';
+import { countPlanChanges, shortenAddress } from '../../../api/terraform/plans/facts.js';
+import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import type { TfRunUpdate } from '../contract/updates.js';
 
 /** The resource rows in a run's status. */

@@ -1,5 +1,5 @@
 import { CancellationScope, workflowInfo } from '@temporalio/workflow';
-import { operationId } from '../../../api/terraform/operation-terms.js';
+import { operationId } from '../../../api/terraform/operation/terms.js';
 import { recordActivities, serverActivities } from '../activities.js';
 import { summarizeInDoubt } from '../run/resources.js';
 import { releaseWorkspaceSlot } from '../run/turn.js';

@@ -1,6 +1,6 @@
 import { isObject } from '../../../../api/core/json.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
-import { readYaml } from '../../../../api/core/yaml.js';
+import { readYaml } from '../../../../api/core/documents/yaml.js';
 
 /** The required shape of the value for each override type. The Field… types exist only in newer Clusternet versions. */
 const SHAPES: Record<string, 'operations' | 'map'> = {

@@ -1,5 +1,5 @@
 /** Evaluates `http.until`, `http.retryWhen` and `http.failWhen` (S8.6, S8.8). */
-import { quoteCondition } from '../../../../api/core/cel.js';
+import { quoteCondition } from '../../../../api/core/expressions/cel.js';
 import { evaluateResultExpression } from '../../../../api/plan/when/result-expression.js';
 import type { Attempt, AttemptResult, OutputSource } from '../../attempt/handler.js';
 import { retryResponse } from './http-response.js';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { isMissingFieldError, quoteCondition } from '../../../../api/core/cel.js';
+import { isMissingFieldError, quoteCondition } from '../../../../api/core/expressions/cel.js';
 import { formatDuration, parseDuration } from '../../../../api/core/duration.js';
 import { DEFAULT_POLL_INTERVAL_MS } from '../../../../api/plan/actions/http.js';
 import type { ActionOutputs, HTTPAction } from '../../../../api/plan/types.js';

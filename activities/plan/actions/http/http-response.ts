@@ -1,5 +1,5 @@
 /** Turns the response to an HTTP request into the result of an attempt. */
-import { parseJsonForCel } from '../../../../api/core/cel-json.js';
+import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { redactSecretFields } from '../../../../api/core/redact.js';
 import type { Redactor } from '../../../../api/core/redact.js';
 import { cutText, printable, withoutControls } from '../../../../api/core/text.js';

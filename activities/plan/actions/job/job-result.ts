@@ -1,5 +1,5 @@
 /** Reads the termination message of a completed Job, from which its declared outputs are computed (S8.2). */
-import { parseJsonForCel } from '../../../../api/core/cel-json.js';
+import { parseJsonForCel } from '../../../../api/core/expressions/cel-json.js';
 import { isRetryable, KubeError } from '../../../../kube/error.js';
 import type { PermanentFailure, RetryableFailure } from '../../../core/attempt-failure.js';
 import type { Attempt, OutputSource } from '../../attempt/handler.js';

@@ -1,5 +1,5 @@
 import { isObject } from '../../../../api/core/json.js';
-import { flattenManifests } from '../../../../api/core/manifest.js';
+import { flattenManifests } from '../../../../api/core/documents/manifest.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { renderDocuments } from '../../../../api/plan/template/render.js';
 import type { RenderScope } from '../../../../api/plan/template/render.js';

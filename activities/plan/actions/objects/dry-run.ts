@@ -2,7 +2,7 @@
  * Tests one write with a server-side dry run. Nothing is stored, but admission runs as it would for a real write. The
  * findings match what the action itself would report.
  */
-import { findLostItems } from '../../../../api/core/named-lists.js';
+import { findLostItems } from '../../../../api/core/documents/named-lists.js';
 import { adviseOnServerFields } from '../../../../api/plan/validate/manifest-advice.js';
 import { keyOf } from '../../../../kube/client.js';
 import type { KubeClient } from '../../../../kube/client.js';

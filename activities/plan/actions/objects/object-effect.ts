@@ -1,6 +1,10 @@
 /** The results of an operation on one object, and their messages. */
 import { ANNOTATIONS, LABELS } from '../../../../api/core/group.js';
-import { describeLosses, KEEP_OMITTED_ITEMS_HINT, type LostItems } from '../../../../api/core/named-lists.js';
+import {
+  describeLosses,
+  KEEP_OMITTED_ITEMS_HINT,
+  type LostItems,
+} from '../../../../api/core/documents/named-lists.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import { keyOf } from '../../../../kube/client.js';
 import { describeKey, type KubeObject, type ObjectKey } from '../../../../kube/object.js';

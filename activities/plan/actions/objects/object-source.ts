@@ -1,4 +1,4 @@
-import { toCel } from '../../../../api/core/cel.js';
+import { toCel } from '../../../../api/core/expressions/cel.js';
 import type { ObjectReference } from '../../../../api/core/schema.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { declaresOutputs } from '../../attempt/handler.js';

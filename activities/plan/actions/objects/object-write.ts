@@ -2,7 +2,7 @@
  * The five operations on one object: Create, Apply, Patch, Replace and Delete. Each is safe to retry after a lost
  * response, and reports what it created so that an undo removes only that (S3.9, S3.11).
  */
-import { findLostItems } from '../../../../api/core/named-lists.js';
+import { findLostItems } from '../../../../api/core/documents/named-lists.js';
 import type { ObjectTask } from '../../objects/object-task.js';
 import type { FieldValidation } from '../../../../kube/client.js';
 import { isAlreadyExists, isConflict, isNotFound, isRetryable, KubeError } from '../../../../kube/error.js';

@@ -3,9 +3,9 @@
  * that an apply replaces as a whole (S3.64, S3.65). Actions and preflight report the same findings.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { childPath } from '../../../../api/core/fields.js';
+import { childPath } from '../../../../api/core/schemas/fields.js';
 import { isObject } from '../../../../api/core/json.js';
-import { isNamedList } from '../../../../api/core/named-lists.js';
+import { isNamedList } from '../../../../api/core/documents/named-lists.js';
 import type { Refusal } from '../../../../api/core/refusal.js';
 import { cutText } from '../../../../api/core/text.js';
 import { SECRET_NAME } from '../../../../api/plan/template/secret-names.js';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { readJsonPath } from '../../../../api/core/json-path.js';
+import { readJsonPath } from '../../../../api/core/expressions/json-path.js';
 import type { WaitAction } from '../../../../api/plan/types.js';
 import { createConditionEvaluator, createPathEvaluator } from './wait-condition.js';
 

@@ -1,7 +1,7 @@
 /** Evaluates a Wait's condition or JSONPath, and rejects status that describes an older spec (S3.62, S3.63). */
 import { isObject } from '../../../../api/core/json.js';
-import { findByPath, toComparableText } from '../../../../api/core/json-path.js';
-import type { JsonPathStep } from '../../../../api/core/json-path.js';
+import { findByPath, toComparableText } from '../../../../api/core/expressions/json-path.js';
+import type { JsonPathStep } from '../../../../api/core/expressions/json-path.js';
 import { evaluateObjectCondition } from '../../../../api/core/object-condition.js';
 import type { ConditionResult } from '../../../../api/core/object-condition.js';
 import { cutText, printable } from '../../../../api/core/text.js';

@@ -1,6 +1,6 @@
 /** Decides, from the objects that a Wait watches, whether it ends or continues. */
-import { isMissingFieldError } from '../../../../api/core/cel.js';
-import { readJsonPath } from '../../../../api/core/json-path.js';
+import { isMissingFieldError } from '../../../../api/core/expressions/cel.js';
+import { readJsonPath } from '../../../../api/core/expressions/json-path.js';
 import { isObject } from '../../../../api/core/json.js';
 import { readsObjectList } from '../../../../api/core/object-condition.js';
 import { renderString } from '../../../../api/plan/template/render.js';

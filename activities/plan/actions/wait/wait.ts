@@ -1,4 +1,4 @@
-import { toCel } from '../../../../api/core/cel.js';
+import { toCel } from '../../../../api/core/expressions/cel.js';
 import { formatDuration } from '../../../../api/core/duration.js';
 import { errorMessage } from '../../../../api/core/errors.js';
 import { renderSelector } from '../../../../api/plan/template/render-selector.js';

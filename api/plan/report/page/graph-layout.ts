@@ -1,6 +1,6 @@
 /** The geometry of a graph of steps, in layers: a step comes after every step that it depends on. */
 import { computeGraphLayers } from '../../../core/graph.js';
-import type { ViewStep } from '../../../core/view-model.js';
+import type { ViewStep } from '../../../core/view/model.js';
 
 export interface Point {
   x: number;

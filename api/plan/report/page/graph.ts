@@ -1,5 +1,5 @@
 /** The graph of a run's stages, in layers: a stage comes after every stage that it depends on. */
-import type { ViewStep } from '../../../core/view-model.js';
+import type { ViewStep } from '../../../core/view/model.js';
 import { formatSpan, toMs } from './format.js';
 import { markup, shorten, type Html } from './html.js';
 import { computeLayers, describeEdge, listDirectEdges, measureGraph, placeAcross } from './graph-layout.js';

@@ -1,6 +1,6 @@
 /** The first screen of a report: the verdict, the objectives, and what needs attention. */
 import { parseDuration } from '../../../core/duration.js';
-import type { Tone, ViewProblem } from '../../../core/view-model.js';
+import type { Tone, ViewProblem } from '../../../core/view/model.js';
 import { findReason } from '../../reasons.js';
 import type { ReportedDrill, RunReport } from '../document.js';
 import { describeAuditUser } from '../../view/audit.js';

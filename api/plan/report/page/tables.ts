@@ -1,5 +1,5 @@
 /** The detailed sections of a report. */
-import type { AuditEntry, ViewStep } from '../../../core/view-model.js';
+import type { AuditEntry, ViewStep } from '../../../core/view/model.js';
 import type { RunReport } from '../document.js';
 import { describeAuditParams, describeAuditUser } from '../../view/audit.js';
 import { toUntriedTables } from '../../view/untried.js';

@@ -2,7 +2,7 @@
  * The timeline of a run. Each row is an SVG whose coordinates are percentages, next to a label in HTML, so the text keeps
  * its size at any width and a printer can break the page between rows.
  */
-import type { Tone, ViewStep } from '../../../core/view-model.js';
+import type { Tone, ViewStep } from '../../../core/view/model.js';
 import type { ReportedSegment, RunReport } from '../document.js';
 import { countOf, endOf, formatCount, formatSpan, originOf, toMs } from './format.js';
 import { markup, shorten, type Content, type Html } from './html.js';

@@ -1,6 +1,6 @@
 /** Turns the steps of a view model into a tree. */
-import type { ViewStep, Tone } from '../../../../api/core/view-model.js';
-import { joinParts } from '../../../../api/core/view-parts.js';
+import type { ViewStep, Tone } from '../../../../api/core/view/model.js';
+import { joinParts } from '../../../../api/core/view/parts.js';
 import { withoutRepeats } from './repeats.js';
 import { elapsed } from './time.js';
 import type { TreeNode } from './tree.js';

@@ -1,4 +1,4 @@
-import type { ViewTable } from '../../../../api/core/view-model.js';
+import type { ViewTable } from '../../../../api/core/view/model.js';
 import { withoutRepeats } from './repeats.js';
 import { padTo, visibleWidth, oneLine } from './text.js';
 

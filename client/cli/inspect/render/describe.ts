@@ -1,8 +1,8 @@
 /** Renders everything in a view model, for an object of any kind (O12.1). */
 import type { ObjectMeta } from '../../../../api/core/schema.js';
-import type { AuditEntry, ViewModel } from '../../../../api/core/view-model.js';
-import { toFacts } from '../../../../api/core/view-model.js';
-import { joinParts } from '../../../../api/core/view-parts.js';
+import type { AuditEntry, ViewModel } from '../../../../api/core/view/model.js';
+import { toFacts } from '../../../../api/core/view/model.js';
+import { joinParts } from '../../../../api/core/view/parts.js';
 import { describeAuditParams, describeAuditUser } from '../../../../api/plan/view/audit.js';
 import type { KindDetails } from '../../core/kind-support.js';
 import { fieldLines, type Field, timeWithAge } from '../../core/render/fields.js';

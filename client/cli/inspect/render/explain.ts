@@ -1,7 +1,7 @@
 /** Renders a view model as an explanation: the state, each problem with its cause and fix, and what to do next (O9.2). */
 import { formatDuration } from '../../../../api/core/duration.js';
 import { cutText } from '../../../../api/core/text.js';
-import type { Tone, ViewClock, ViewModel, ViewProblem, ViewWait } from '../../../../api/core/view-model.js';
+import type { Tone, ViewClock, ViewModel, ViewProblem, ViewWait } from '../../../../api/core/view/model.js';
 import { fieldLines } from '../../core/render/fields.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine, wrapText } from '../../core/render/text.js';

@@ -1,5 +1,5 @@
-import { toConditionTables, readConditions } from '../../../../api/core/conditions-view.js';
-import { toFacts } from '../../../../api/core/view-model.js';
+import { toConditionTables, readConditions } from '../../../../api/core/view/conditions.js';
+import { toFacts } from '../../../../api/core/view/model.js';
 import { CHANGE_CAUSE } from '../../core/change-cause.js';
 import type { CommandContext } from '../../core/context.js';
 import type { Subject, KindDetails } from '../../core/kind-support.js';

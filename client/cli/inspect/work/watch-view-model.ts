@@ -1,5 +1,5 @@
-import type { ViewModel } from '../../../../api/core/view-model.js';
-import { joinParts } from '../../../../api/core/view-parts.js';
+import type { ViewModel } from '../../../../api/core/view/model.js';
+import { joinParts } from '../../../../api/core/view/parts.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { followObject } from '../../../shared/follow.js';
 import { EXIT } from '../../core/exit-codes.js';

@@ -3,7 +3,7 @@ import { errorMessage } from '../../../../api/core/errors.js';
 import { serveLocalConsole } from '../../../../components/console/server/local.js';
 import { CONSOLE } from '../../../../components/console/server/options.js';
 import { createLocalSignInLink } from '../../../../local/console.js';
-import { readState } from '../../../../local/state.js';
+import { readState } from '../../../../local/data/state.js';
 import type { Option } from '../../../../runtime/options/option.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import { chooseKubeconfig, loadKubeconfig, type ClusterConnection } from '../../core/cluster.js';

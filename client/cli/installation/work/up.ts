@@ -10,9 +10,9 @@ import {
   type UpOptions,
   type UpResult,
 } from '../../../../local/index.js';
-import { buildNodeCommand } from '../../../../local/node-program.js';
+import { buildNodeCommand } from '../../../../local/processes/node-program.js';
 import { oceanbaseOperator } from '../../../../local/operator.js';
-import { dataPaths } from '../../../../local/paths.js';
+import { dataPaths } from '../../../../local/data/paths.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import { confirmAction } from '../../core/confirm.js';

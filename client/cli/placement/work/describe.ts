@@ -1,7 +1,7 @@
 import { errorMessage } from '../../../../api/core/errors.js';
 import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
-import { toFacts } from '../../../../api/core/view-model.js';
-import { toPlainTables } from '../../../../api/core/view-parts.js';
+import { toFacts } from '../../../../api/core/view/model.js';
+import { toPlainTables } from '../../../../api/core/view/parts.js';
 import { RAMEN_API } from '../../../../api/placement/names.js';
 import { isMetro } from '../../../../api/placement/policy.js';
 import type { DRPolicy } from '../../../../api/placement/types.js';

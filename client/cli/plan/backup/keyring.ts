@@ -4,7 +4,7 @@ import type { KubeClient } from '../../../../kube/client.js';
 import { isAlreadyExists, isConflict } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import { SEAL_SECRET } from '../../../../kube/seal-secret.js';
-import { writeJson } from '../../../../local/state.js';
+import { writeJson } from '../../../../local/data/state.js';
 import { readEntriesFile } from '../../../../runtime/entries-file.js';
 import { CliError } from '../../core/cli-error.js';
 import type { ClusterConnection } from '../../core/cluster.js';

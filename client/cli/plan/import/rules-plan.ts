@@ -1,6 +1,6 @@
 import { ANNOTATIONS } from '../../../../api/core/group.js';
 import { isObject } from '../../../../api/core/json.js';
-import { formatFieldValue } from '../../../../api/core/fields.js';
+import { formatFieldValue } from '../../../../api/core/schemas/fields.js';
 import type { ImportEffect, ImportRuleInput, ImportRuleOutput } from './finding.js';
 
 type UntypedObject = Record<string, unknown>;

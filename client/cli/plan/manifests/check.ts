@@ -1,4 +1,4 @@
-import { findUnknownFields } from '../../../../api/core/unknown-fields.js';
+import { findUnknownFields } from '../../../../api/core/schemas/unknown-fields.js';
 import type { Problem } from '../../../../api/core/problem.js';
 import { unknownFields } from '../../../../api/plan/validate/index.js';
 import { createFileSet } from './file-set.js';

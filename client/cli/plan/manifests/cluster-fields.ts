@@ -1,7 +1,7 @@
 import { isObject } from '../../../../api/core/json.js';
 import { errorsOf } from '../../../../api/core/problem.js';
 import type { Problem } from '../../../../api/core/problem.js';
-import { buildShapes } from '../../../../api/core/shape.js';
+import { buildShapes } from '../../../../api/core/schemas/shape.js';
 import { isAccountName } from '../../../../api/core/service-account.js';
 import type { DRWorkflow } from '../../../../api/plan/types.js';
 import { validateWorkflow } from '../../../../api/plan/validate/index.js';

@@ -5,7 +5,7 @@ import {
   findUnsafeNesting,
   KUBECTL_YAML,
   MAX_YAML_ALIASES,
-} from '../../../../api/core/yaml.js';
+} from '../../../../api/core/documents/yaml.js';
 import { splitJsonStream } from './json-stream.js';
 import { locateField, type FilePosition, type OffsetToPosition, splitFieldPath } from './locate.js';
 import type { SourceFault, SourceText } from './sources.js';

@@ -1,7 +1,7 @@
 /** Validation rules for each kind. They use the same functions as the admission webhook and the bridge. */
 import { isObject } from '../../../../api/core/json.js';
 import { errorsOf, type Problem } from '../../../../api/core/problem.js';
-import { validateSpecSchema } from '../../../../api/core/spec-problems.js';
+import { validateSpecSchema } from '../../../../api/core/schemas/spec-problems.js';
 import type { DrKind } from '../../../../api/plan/kind-names.js';
 import { modeWarnings } from '../../../../api/plan/order/mode-warnings.js';
 import { compileRun } from '../../../../api/plan/snapshot/compile.js';

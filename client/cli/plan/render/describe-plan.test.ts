@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildConditionsView } from '../../../../api/core/conditions-view.js';
+import { buildConditionsView } from '../../../../api/core/view/conditions.js';
 import type { DRPlan, DRPlanStatus, DRWorkflow } from '../../../../api/plan/types.js';
 import {
   buildPlanDetails,

@@ -1,7 +1,7 @@
 /** Pure logic that decides whether an upgrade or downgrade is safe now, given the components, CRDs and runs. */
-import type { CrdDifference } from '../../../../api/core/crd-diff.js';
-import { compareVersions, parseVersion } from '../../../../local/program-version.js';
-import type { Version } from '../../../../local/program-version.js';
+import type { CrdDifference } from '../../../../api/core/schemas/crd-diff.js';
+import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
+import type { Version } from '../../../../local/binaries/program-version.js';
 import type { LiveRun } from './live-runs.js';
 import type { FoundComponent } from './components.js';
 import { breakingChangesAfter } from './steps.js';

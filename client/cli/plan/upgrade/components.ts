@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../../../kube/client.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';
-import { formatVersion, parseVersion } from '../../../../local/program-version.js';
+import { formatVersion, parseVersion } from '../../../../local/binaries/program-version.js';
 import type { Pollers } from '../../../../temporal/runs.js';
 
 /** A group of bridge or worker processes, or a Deployment. */

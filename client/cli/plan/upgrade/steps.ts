@@ -2,7 +2,7 @@
  * Changes between releases that block a downgrade while a run is active, because an older build cannot resume what the
  * newer one started. The changelog refers to each one by ID in its downgrade notes.
  */
-import { compareVersions, parseVersion } from '../../../../local/program-version.js';
+import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
 import type { LiveRun } from './live-runs.js';
 
 export interface BreakingChange {

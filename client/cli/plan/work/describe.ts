@@ -1,5 +1,5 @@
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { ViewDetails } from '../../../../api/core/view-model.js';
+import type { ViewDetails } from '../../../../api/core/view/model.js';
 import type { DRPolicy } from '../../../../api/plan/schema/policy.js';
 import { isTerminalExecution } from '../../../../api/core/phase.js';
 import type { DRPlan, DRPlanExecution, DRWorkflow } from '../../../../api/plan/types.js';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { API_VERSION } from '../../../../api/core/group.js';
-import { schemaFileOf } from '../../../../api/core/json-schema.js';
+import { schemaFileOf } from '../../../../api/core/schemas/json-schema.js';
 import { packageRoot } from '../../../../runtime/package-root.js';
 import { type CommandContext, quoteShellWord } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';

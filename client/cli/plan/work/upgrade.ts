@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { clusterId } from '../../../../api/core/cluster-id.js';
 import { readClusterUid } from '../../../../kube/cluster-id.js';
-import { compareVersions, parseVersion } from '../../../../local/program-version.js';
+import { compareVersions, parseVersion } from '../../../../local/binaries/program-version.js';
 import { defaultBuildName } from '../../../../runtime/build-name.js';
 import { bundlePath } from '../../../../runtime/bundle-path.js';
 import { packageVersion } from '../../../../runtime/package-version.js';

@@ -1,8 +1,8 @@
 import { createSimulatorClient } from '../../../../local/oceanbase/client.js';
 import { FAULT_MODES, faultSchema } from '../../../../local/oceanbase/faults.js';
 import type { FaultOptions } from '../../../../local/oceanbase/faults.js';
-import { dataPaths } from '../../../../local/paths.js';
-import { isRecordedProcessAlive, readState } from '../../../../local/state.js';
+import { dataPaths } from '../../../../local/data/paths.js';
+import { isRecordedProcessAlive, readState } from '../../../../local/data/state.js';
 import { CliError, usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';

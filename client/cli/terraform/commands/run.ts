@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { ENGINE_LOG_LEVELS } from '../../../../api/terraform/log-levels.js';
+import { ENGINE_LOG_LEVELS } from '../../../../api/terraform/engine/log-levels.js';
 import {
   addExamples,
   addReasonAlias,

@@ -1,6 +1,6 @@
 /** Parses saved REST API responses from the source IaC platform and classifies each object by its model. */
 import { isObject, parseJson } from '../../../../api/core/json.js';
-import { createJsonPathReader } from '../../../../api/terraform/json-paths.js';
+import { createJsonPathReader } from '../../../../api/terraform/json/paths.js';
 
 /** The models that can be imported. */
 export type ImportModel =

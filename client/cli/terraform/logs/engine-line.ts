@@ -1,4 +1,4 @@
-import { parseEngineLine } from '../../../../api/terraform/engine-log.js';
+import { parseEngineLine } from '../../../../api/terraform/engine/log.js';
 import type { Style } from '../../core/render/style.js';
 import { oneLine } from '../../core/render/text.js';
 

@@ -1,4 +1,4 @@
-import { createLogReader } from '../../../../api/terraform/engine-log.js';
+import { createLogReader } from '../../../../api/terraform/engine/log.js';
 import { requireServerSuccess, type TfServerClient } from '../server/client.js';
 
 /** Reads the logs of the run with the given uid from drover-server. */

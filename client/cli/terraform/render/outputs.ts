@@ -1,4 +1,4 @@
-import type { WithheldOutput } from '../../../../api/terraform/plan-facts.js';
+import type { WithheldOutput } from '../../../../api/terraform/plans/facts.js';
 
 /** Why the value of an output is not shown. */
 export const WITHHELD_REASONS: Readonly<Record<WithheldOutput['reason'], string>> = {

@@ -1,4 +1,4 @@
-import { escapeControls } from '../../../../api/terraform/plan-text.js';
+import { escapeControls } from '../../../../api/terraform/plans/text.js';
 import type { Style } from '../../core/render/style.js';
 
 /** Splits plan text into lines and colors its changes. Control characters never reach the terminal (T30.3). */

@@ -1,5 +1,5 @@
 /** Turns the wait in a run's view model into the commands that end it. */
-import { joinParts } from '../../../../api/core/view-parts.js';
+import { joinParts } from '../../../../api/core/view/parts.js';
 import type { WaitRecord } from '../../../../api/core/wait.js';
 import { SHORT_DIGEST_LENGTH } from '../../../../api/terraform/run-summary.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';

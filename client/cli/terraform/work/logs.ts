@@ -3,7 +3,7 @@ import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
 import { EXIT } from '../../core/exit-codes.js';
 import { onInterrupt } from '../../core/interrupt.js';
-import { OPERATION_NAMES, type LogPart } from '../../../../api/terraform/engine-log.js';
+import { OPERATION_NAMES, type LogPart } from '../../../../api/terraform/engine/log.js';
 import { createServerLogReader } from '../logs/log-reader.js';
 import { formatEngineLine } from '../logs/engine-line.js';
 import { getTf, parseTfName } from '../objects.js';

@@ -1,5 +1,5 @@
-import { JSON_STRING, parseJsonExactly } from '../../../../api/terraform/json-values.js';
-import { escapeControls } from '../../../../api/terraform/plan-text.js';
+import { JSON_STRING, parseJsonExactly } from '../../../../api/terraform/json/values.js';
+import { escapeControls } from '../../../../api/terraform/plans/text.js';
 import type { StateOutput, WorkspaceOutputs } from '../../../../api/terraform/review.js';
 import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
 import { CliError, usageError } from '../../core/cli-error.js';

@@ -1,5 +1,5 @@
-import type { InventoryResource, WorkspaceInventory } from '../../../../api/terraform/inventory.js';
-import { listScalarTexts } from '../../../../api/terraform/json-values.js';
+import type { InventoryResource, WorkspaceInventory } from '../../../../api/terraform/state/inventory.js';
+import { listScalarTexts } from '../../../../api/terraform/json/values.js';
 import { STATES_PATH } from '../../../../api/terraform/run-pin.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';
 import { CliError } from '../../core/cli-error.js';

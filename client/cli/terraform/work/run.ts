@@ -1,5 +1,5 @@
 import { FIELD_MANAGER } from '../../../../api/core/group.js';
-import type { EngineLogLevel } from '../../../../api/terraform/log-levels.js';
+import type { EngineLogLevel } from '../../../../api/terraform/engine/log-levels.js';
 import type { VariableSpec } from '../../../../api/terraform/schema/common.js';
 import type { TerraformRun, TerraformRunSpec } from '../../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../../api/terraform/schema/workspace.js';

@@ -1,4 +1,4 @@
-import type { ViewModel } from '../../../../api/core/view-model.js';
+import type { ViewModel } from '../../../../api/core/view/model.js';
 import { buildView, findResultConfigMapName } from '../../../../api/view-models.js';
 import { KubeError } from '../../../../kube/error.js';
 import type { KubeObject } from '../../../../kube/object.js';

@@ -1,5 +1,5 @@
 /** The view of one object. The server computes it, so the browser receives only what the page shows (O10.7). */
-import { diffFields } from '../../../../api/core/json-diff.js';
+import { diffFields } from '../../../../api/core/documents/json-diff.js';
 import type { KubeObject } from '../../../../kube/object.js';
 import type { ObjectState, TopicMessage } from '../../protocol.js';
 import { followObject } from '../cluster/follow.js';

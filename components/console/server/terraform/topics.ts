@@ -1,9 +1,9 @@
 /** The readable plan and the log of a Terraform run, from drover-server, which authorizes the user itself (O10.12). */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../../../api/core/errors.js';
-import { createLogReader, parseEngineLine, type LogPart } from '../../../../api/terraform/engine-log.js';
+import { createLogReader, parseEngineLine, type LogPart } from '../../../../api/terraform/engine/log.js';
 import { TERRAFORM_GROUP } from '../../../../api/terraform/kind-names.js';
-import { escapeControls } from '../../../../api/terraform/plan-text.js';
+import { escapeControls } from '../../../../api/terraform/plans/text.js';
 import { isTerminalRunPhase } from '../../../../api/terraform/run-ends.js';
 import { RUNS_PATH } from '../../../../api/terraform/run-pin.js';
 import type { TerraformRun } from '../../../../api/terraform/schema/run.js';

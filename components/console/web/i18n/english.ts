@@ -1,4 +1,4 @@
-import type { Tone } from '../../../../api/core/view-model.js';
+import type { Tone } from '../../../../api/core/view/model.js';
 import type { Problem } from '../../protocol.js';
 
 /** Reads only own entries, because the key can be a user's text, such as "constructor". */

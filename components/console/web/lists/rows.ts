@@ -1,6 +1,6 @@
 /** Derives the state of an object from its printer columns, so that lists need not read whole objects (O10.5). */
 import { consolePath } from '../../../../api/core/console-path.js';
-import type { Tone } from '../../../../api/core/view-model.js';
+import type { Tone } from '../../../../api/core/view/model.js';
 import { HOLDS } from '../../../../api/task-flow/holds.js';
 import type { ConsoleKind, ListRow, ListState } from '../../protocol.js';
 

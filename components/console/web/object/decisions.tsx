@@ -1,6 +1,6 @@
 /** What the user should look at first: the decisions that the object waits for, and its problems. */
 import { useState, type ReactNode } from 'react';
-import type { ViewProblem, ViewWait } from '../../../../api/core/view-model.js';
+import type { ViewProblem, ViewWait } from '../../../../api/core/view/model.js';
 import { toMs } from '../../../../api/plan/report/page/format.js';
 import type { ObjectState, OfferedOperation } from '../../protocol.js';
 import { useText } from '../i18n/language.js';

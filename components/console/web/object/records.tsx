@@ -1,6 +1,6 @@
 /** The tabs that are tables. */
 import type { ReactNode } from 'react';
-import type { AuditEntry, ViewTable } from '../../../../api/core/view-model.js';
+import type { AuditEntry, ViewTable } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
 import { compare } from '../lists/rows.js';
 import { useLive } from '../state/live.js';

@@ -1,7 +1,7 @@
 /** The RTO clock, the facts and the related objects. */
 import type { ReactNode } from 'react';
 import { parseDuration } from '../../../../api/core/duration.js';
-import type { Tone, ViewClock } from '../../../../api/core/view-model.js';
+import type { Tone, ViewClock } from '../../../../api/core/view/model.js';
 import { formatGoDuration, toMs } from '../../../../api/plan/report/page/format.js';
 import { useText } from '../i18n/language.js';
 import { useNow } from '../state/clock.js';

@@ -1,6 +1,6 @@
 /** The readable plan and the log of a Terraform run (O10.12). */
 import { useEffect, useMemo, useRef, type ReactNode } from 'react';
-import type { Tone } from '../../../../api/core/view-model.js';
+import type { Tone } from '../../../../api/core/view/model.js';
 import type { LogLine, PlanTextState } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import { useLive } from '../state/live.js';

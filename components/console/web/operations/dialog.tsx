@@ -1,6 +1,6 @@
 /** Confirms an operation, collects its inputs and sends it at most once (O10.8). */
 import { useEffect, useRef, useState, type ReactNode } from 'react';
-import { sameJson } from '../../../../api/core/json-diff.js';
+import { sameJson } from '../../../../api/core/documents/json-diff.js';
 import { findInvalidInput } from '../../inputs.js';
 import type { OfferedOperation, OperationRequest, OperationResult, Problem } from '../../protocol.js';
 import { useText } from '../i18n/language.js';

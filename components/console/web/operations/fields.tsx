@@ -1,6 +1,6 @@
 /** The form fields for the inputs of an operation. */
 import { useId, type ReactNode } from 'react';
-import type { ViewInput, ViewInputs } from '../../../../api/core/view-model.js';
+import type { ViewInput, ViewInputs } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
 
 type Pair = readonly [name: string, value: string];

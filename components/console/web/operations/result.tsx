@@ -1,7 +1,7 @@
 /** The result of a request, where the user made it. Admission can accept a request that is then refused (O1.5). */
 import type { ReactNode } from 'react';
 import type { ObjectAddress } from '../../../../api/core/console-path.js';
-import type { Tone } from '../../../../api/core/view-model.js';
+import type { Tone } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
 import { describeOutcome } from '../object/records.js';

@@ -1,5 +1,5 @@
 import { useEffect, useRef, type ReactNode } from 'react';
-import type { ViewStep } from '../../../../api/core/view-model.js';
+import type { ViewStep } from '../../../../api/core/view/model.js';
 import { formatSpan, toMs } from '../../../../api/plan/report/page/format.js';
 import {
   computeLayers,

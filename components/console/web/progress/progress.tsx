@@ -1,5 +1,5 @@
 import { useState, type ReactNode } from 'react';
-import type { ViewStep } from '../../../../api/core/view-model.js';
+import type { ViewStep } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
 import { useObject } from '../object/context.js';
 import { OperationButtons } from '../operations/buttons.js';

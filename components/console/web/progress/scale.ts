@@ -1,4 +1,4 @@
-import type { ViewStep } from '../../../../api/core/view-model.js';
+import type { ViewStep } from '../../../../api/core/view/model.js';
 import { toMs } from '../../../../api/plan/report/page/format.js';
 
 /** Times are Unix milliseconds. */

@@ -1,5 +1,5 @@
 /** Turns the steps of a view into the rows of the timeline. */
-import type { ViewStep } from '../../../../api/core/view-model.js';
+import type { ViewStep } from '../../../../api/core/view/model.js';
 
 export interface TreeRow {
   step: ViewStep;

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { diffFields } from '../../../../api/core/json-diff.js';
+import { diffFields } from '../../../../api/core/documents/json-diff.js';
 import { applyPatch } from './apply-patch.js';
 
 it('turns one state into the next, and leaves the first unchanged [O10.6]', () => {

@@ -1,4 +1,4 @@
-import type { PatchOperation } from '../../../../api/core/json-diff.js';
+import type { PatchOperation } from '../../../../api/core/documents/json-diff.js';
 
 type Container = Record<string, unknown>;
 

@@ -1,6 +1,6 @@
 /** The loading, empty and error states, which look the same everywhere. */
 import type { ReactNode } from 'react';
-import type { Tone } from '../../../../api/core/view-model.js';
+import type { Tone } from '../../../../api/core/view/model.js';
 import type { Problem } from '../../protocol.js';
 import { useText } from '../i18n/language.js';
 import type { Live } from '../state/live.js';

@@ -1,6 +1,6 @@
 /** A state is always a shape and a word as well as a color. */
 import type { ReactNode } from 'react';
-import type { Tone } from '../../../../api/core/view-model.js';
+import type { Tone } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
 
 const CIRCLE = 'M8 1.5a6.5 6.5 0 1 0 0 13a6.5 6.5 0 1 0 0-13';

@@ -3,7 +3,7 @@ import { useState, type ReactNode } from 'react';
 import { Link } from 'wouter';
 import { consolePath } from '../../../../api/core/console-path.js';
 import { cutText } from '../../../../api/core/text.js';
-import type { ViewLink } from '../../../../api/core/view-model.js';
+import type { ViewLink } from '../../../../api/core/view/model.js';
 import { useText } from '../i18n/language.js';
 import { useSession } from '../state/session.js';
 import { Time } from './time.js';

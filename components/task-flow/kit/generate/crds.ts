@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { buildCrd } from '../../../../api/core/crd.js';
+import { buildCrd } from '../../../../api/core/schemas/crd.js';
 import type { KindDescriptor, PrinterColumn } from '../../../../api/core/kind-descriptor.js';
 import { cel } from '../../../../api/core/schema.js';
 import type { Kind } from '../../../../api/task-flow/kind.js';

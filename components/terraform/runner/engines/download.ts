@@ -8,9 +8,9 @@ import {
   describeVersionRequest,
   EXACT_VERSION,
   pickVersion,
-} from '../../../../api/terraform/engine.js';
-import type { EngineName, FoundEngine, VersionRequest } from '../../../../api/terraform/engine.js';
-import type { EngineDownloads } from '../../../../api/terraform/runner-order.js';
+} from '../../../../api/terraform/engine/engine.js';
+import type { EngineName, FoundEngine, VersionRequest } from '../../../../api/terraform/engine/engine.js';
+import type { EngineDownloads } from '../../../../api/terraform/operation/runner-order.js';
 import {
   checkDigest,
   createDownloader,

@@ -1,6 +1,6 @@
 /** How the vendors publish their releases. A mirror has the same files under one base URL. */
 import { isObject } from '../../../../api/core/json.js';
-import type { EngineName } from '../../../../api/terraform/engine.js';
+import type { EngineName } from '../../../../api/terraform/engine/engine.js';
 
 export interface ReleaseChannel {
   /** The name of the binary, and the prefix of the release's files. */

@@ -2,15 +2,15 @@
 import { appendFile, readdir, realpath } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { ConfigFile } from '../../../../api/terraform/config-scan.js';
+import type { ConfigFile } from '../../../../api/terraform/source/config-scan.js';
 import {
   chooseEngine,
   ENGINE_NAMES,
   EXACT_VERSION,
   requestVersion,
-} from '../../../../api/terraform/engine.js';
-import type { EngineIdentity, FoundEngine, VersionRequest } from '../../../../api/terraform/engine.js';
-import { deriveVersionRequest, VERSION_FILES } from '../../../../api/terraform/version-request.js';
+} from '../../../../api/terraform/engine/engine.js';
+import type { EngineIdentity, FoundEngine, VersionRequest } from '../../../../api/terraform/engine/engine.js';
+import { deriveVersionRequest, VERSION_FILES } from '../../../../api/terraform/engine/version-request.js';
 import { PRIVATE_FILE } from '../../../../runtime/terraform/durable-files.js';
 import { fileDigest, findEngines } from '../../../../runtime/terraform/engines.js';
 import type { OperationContext } from '../context.js';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { accountUser } from '../../../../api/core/service-account.js';
-import { jobName } from '../../../../api/terraform/operation-terms.js';
+import { jobName } from '../../../../api/terraform/operation/terms.js';
 import { getRunServiceAccount } from '../../../../api/terraform/pinned-specs.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { TokenPod } from '../../../../kube/caller.js';

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { z } from 'zod';
 import { parseJson } from '../../../../api/core/json.js';
-import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
+import { DIGEST_HEADER } from '../../../../api/terraform/operation/operation.js';
 import { streamRequestBody } from '../../../../runtime/http-server.js';
 import { RequestRefused } from './refusal.js';
 

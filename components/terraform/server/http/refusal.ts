@@ -1,5 +1,8 @@
 /** Maps errors to HTTP responses. */
-import { OPERATION_ERRORS, type OperationErrorReason } from '../../../../api/terraform/operation.js';
+import {
+  OPERATION_ERRORS,
+  type OperationErrorReason,
+} from '../../../../api/terraform/operation/operation.js';
 import { BlobMissing, StoreDamaged, StoreUnavailable } from '../../store/backend.js';
 import { StoreRefused } from '../../store/refused.js';
 

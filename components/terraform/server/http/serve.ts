@@ -3,7 +3,7 @@ import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'n
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Logger } from 'pino';
-import { DIGEST_HEADER } from '../../../../api/terraform/operation.js';
+import { DIGEST_HEADER } from '../../../../api/terraform/operation/operation.js';
 import { requestUrl, createHttpServer } from '../../../../runtime/http-server.js';
 import type { ServerCaller } from '../auth/callers.js';
 import type { ServerMetrics } from '../metrics.js';

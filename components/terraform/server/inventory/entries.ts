@@ -1,10 +1,10 @@
-import { toInventoryEntry, type InventoryEntry } from '../../../../api/terraform/inventory-entries.js';
-import { instanceKey } from '../../../../api/terraform/state.js';
+import { toInventoryEntry, type InventoryEntry } from '../../../../api/terraform/state/inventory-entries.js';
+import { instanceKey } from '../../../../api/terraform/state/state.js';
 import {
   readPlannedSensitivePaths,
   readStateResources,
   type AttributePath,
-} from '../../../../api/terraform/state-resources.js';
+} from '../../../../api/terraform/state/resources.js';
 import type { StateStore } from '../../store/state-store.js';
 import { buildSecretMask } from '../review/secrets.js';
 import { findRunArtefact } from '../runs/plans.js';

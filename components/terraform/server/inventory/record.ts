@@ -9,11 +9,14 @@
  */
 import { randomUUID } from 'node:crypto';
 import { errorMessage } from '../../../../api/core/errors.js';
-import type { InventoryEvent } from '../../../../api/terraform/inventory.js';
-import { compareInventories, type InventoryEntry } from '../../../../api/terraform/inventory-entries.js';
-import type { OperationRecord } from '../../../../api/terraform/operation.js';
+import type { InventoryEvent } from '../../../../api/terraform/state/inventory.js';
+import {
+  compareInventories,
+  type InventoryEntry,
+} from '../../../../api/terraform/state/inventory-entries.js';
+import type { OperationRecord } from '../../../../api/terraform/operation/operation.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
-import { evaluateApplyRecord } from '../../../../api/terraform/verdict.js';
+import { evaluateApplyRecord } from '../../../../api/terraform/operation/verdict.js';
 import { StoreUnavailable } from '../../store/backend.js';
 import { StoreRefused } from '../../store/refused.js';
 import type { OperationRow } from '../../store/rows.js';

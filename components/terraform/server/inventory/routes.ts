@@ -1,11 +1,11 @@
-/** The routes for a workspace's inventory (T31). The protocol is defined in `api/terraform/inventory.ts`. */
+/** The routes for a workspace's inventory (T31). The protocol is defined in `api/terraform/state/inventory.ts`. */
 import { z } from 'zod';
 import type {
   InventoryAttempt,
   InventoryOutbox,
   InventorySettings,
   WorkspaceInventory,
-} from '../../../../api/terraform/inventory.js';
+} from '../../../../api/terraform/state/inventory.js';
 import type { InventoryState } from '../../store/inventory.js';
 import { requirePurpose } from '../auth/callers.js';
 import { requireWorkspaceUser } from '../auth/users.js';

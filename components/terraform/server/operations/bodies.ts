@@ -3,7 +3,7 @@
  */
 import { z } from 'zod';
 import { MAX_DIAGNOSTICS, MAX_RESOURCE_ROWS } from '../../../../api/terraform/bounds.js';
-import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
+import { ENGINE_NAMES } from '../../../../api/terraform/engine/engine.js';
 import type {
   BeginRequest,
   ControlRequest,
@@ -11,9 +11,9 @@ import type {
   PrepareRequest,
   RevokeRequest,
   SyncRequest,
-} from '../../../../api/terraform/operation.js';
-import type { OperationResult, ResourceMove } from '../../../../api/terraform/operation-result.js';
-import { OPERATION_STEPS, type RunnerIdentity } from '../../../../api/terraform/operation-terms.js';
+} from '../../../../api/terraform/operation/operation.js';
+import type { OperationResult, ResourceMove } from '../../../../api/terraform/operation/result.js';
+import { OPERATION_STEPS, type RunnerIdentity } from '../../../../api/terraform/operation/terms.js';
 
 // Limited only by the body size, because a runner whose text was rejected would retry forever.
 const text = z.string();

@@ -1,22 +1,22 @@
 /**
  * The routes under `/ops/v1/<operation>/…` (T7.1, T7.3, T8.2, T8.4, T8.6). The protocol is defined in
- * `api/terraform/operation.ts`.
+ * `api/terraform/operation/operation.ts`.
  */
 import { MAX_PLANS, MAX_RESULT_BYTES, MAX_STATE_BYTES } from '../../../../api/terraform/bounds.js';
-import { describeUnsupportedOptions } from '../../../../api/terraform/engine-options.js';
+import { describeUnsupportedOptions } from '../../../../api/terraform/engine/options.js';
 import {
   OPERATIONS_PATH,
   type KillOrder,
   type Operation,
   type PreparedOperation,
-} from '../../../../api/terraform/operation.js';
-import type { OperationResult } from '../../../../api/terraform/operation-result.js';
+} from '../../../../api/terraform/operation/operation.js';
+import type { OperationResult } from '../../../../api/terraform/operation/result.js';
 import {
   LOG_STREAMS,
   PLAN_ARTIFACTS,
   operationId,
   parseOperationId,
-} from '../../../../api/terraform/operation-terms.js';
+} from '../../../../api/terraform/operation/terms.js';
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
 import type { OperationRow } from '../../store/rows.js';
 import { mintServerToken } from '../../../../runtime/terraform/server-tokens.js';

@@ -4,9 +4,9 @@ import type {
   OperationRecord,
   OperationView,
   StateAnswer,
-} from '../../../../api/terraform/operation.js';
-import type { ResourceMove } from '../../../../api/terraform/operation-result.js';
-import type { OperationStep } from '../../../../api/terraform/operation-terms.js';
+} from '../../../../api/terraform/operation/operation.js';
+import type { ResourceMove } from '../../../../api/terraform/operation/result.js';
+import type { OperationStep } from '../../../../api/terraform/operation/terms.js';
 import type { OperationState } from '../../store/operations.js';
 import type { VersionRow } from '../../store/rows.js';
 

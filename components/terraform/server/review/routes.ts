@@ -1,6 +1,6 @@
 /** The routes with which users review runs (T30). The protocol is defined in `api/terraform/review.ts`. */
 import type { RunTaskOutcomes, TaskOutcome, WorkspaceOutputs } from '../../../../api/terraform/review.js';
-import { readStateOutputs } from '../../../../api/terraform/state-outputs.js';
+import { readStateOutputs } from '../../../../api/terraform/state/outputs.js';
 import type { StateStore } from '../../store/state-store.js';
 import type { ReviewUser } from '../auth/callers.js';
 import { createLogReviewer, requireLogReader, requireWorkspaceUser } from '../auth/users.js';

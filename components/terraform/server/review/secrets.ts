@@ -1,13 +1,13 @@
 /** Collects the values that plan text, outputs and inventories must not contain (T30.2). */
-import { listScalarTexts } from '../../../../api/terraform/json-values.js';
-import { parseOperationId, type Variable } from '../../../../api/terraform/operation-terms.js';
+import { listScalarTexts } from '../../../../api/terraform/json/values.js';
+import { parseOperationId, type Variable } from '../../../../api/terraform/operation/terms.js';
 import { createSecretMask, type SecretMask } from '../../../../api/terraform/secret-mask.js';
-import { readOutputSecrets } from '../../../../api/terraform/state-outputs.js';
+import { readOutputSecrets } from '../../../../api/terraform/state/outputs.js';
 import {
   listSensitiveTexts,
   readStateResources,
   type StateResource,
-} from '../../../../api/terraform/state-resources.js';
+} from '../../../../api/terraform/state/resources.js';
 import { collectSecretValues, toMaskedEntries } from '../../../../api/terraform/sensitive-values.js';
 import type { StateStore } from '../../store/state-store.js';
 import { readJsonContent } from '../json-contents.js';

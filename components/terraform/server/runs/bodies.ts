@@ -5,8 +5,8 @@ import {
   targetEmailSchema,
 } from '../../../../api/terraform/schema/notification-target.js';
 import { isObject } from '../../../../api/core/json.js';
-import { ENGINE_NAMES } from '../../../../api/terraform/engine.js';
-import type { EngineOptions } from '../../../../api/terraform/engine-options.js';
+import { ENGINE_NAMES } from '../../../../api/terraform/engine/engine.js';
+import type { EngineOptions } from '../../../../api/terraform/engine/options.js';
 import type { PinnedSpecs } from '../../../../api/terraform/pinned-specs.js';
 import { ENFORCEMENT_LEVELS, TASK_STAGES } from '../../../../api/terraform/schema/common.js';
 import type {
@@ -17,7 +17,7 @@ import type {
   SnapshotRequest,
   WorkspaceFacts,
 } from '../../../../api/terraform/run-pin.js';
-import type { SourceNotes } from '../../../../api/terraform/source-notes.js';
+import type { SourceNotes } from '../../../../api/terraform/source/notes.js';
 import { runTaskSpecSchema } from '../../../../api/terraform/schema/run-task.js';
 
 const MAX_NAME = 253;

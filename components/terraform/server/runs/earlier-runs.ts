@@ -1,6 +1,6 @@
 /** Records which commits the state has reached, and tells a fetch about the runs before it (T24.11). */
 import type { RunPin } from '../../../../api/terraform/run-pin.js';
-import type { EarlierRuns, ReachedCommit } from '../../../../api/terraform/source-notes.js';
+import type { EarlierRuns, ReachedCommit } from '../../../../api/terraform/source/notes.js';
 import { isSuccessfulRunPhase } from '../../../../api/terraform/run-ends.js';
 import type { StateStore } from '../../store/state-store.js';
 import { findRunOutcome } from '../inventory/record.js';

@@ -1,16 +1,16 @@
 /** Builds a run's operations from its pin and stored artifacts (T5.1, T6.3). */
 import { sha256 } from '../../../../api/core/sha256.js';
-import type { EngineIdentity } from '../../../../api/terraform/engine.js';
-import type { Operation } from '../../../../api/terraform/operation.js';
-import type { OperationResult } from '../../../../api/terraform/operation-result.js';
+import type { EngineIdentity } from '../../../../api/terraform/engine/engine.js';
+import type { Operation } from '../../../../api/terraform/operation/operation.js';
+import type { OperationResult } from '../../../../api/terraform/operation/result.js';
 import type {
   ArtifactName,
   Digest,
   OperationId,
   OperationKind,
-} from '../../../../api/terraform/operation-terms.js';
-import { planDigest } from '../../../../api/terraform/plan-digest.js';
-import type { PlanFacts } from '../../../../api/terraform/plan-facts.js';
+} from '../../../../api/terraform/operation/terms.js';
+import { planDigest } from '../../../../api/terraform/plans/digest.js';
+import type { PlanFacts } from '../../../../api/terraform/plans/facts.js';
 import type { RunPin, RunSnapshot } from '../../../../api/terraform/run-pin.js';
 import type { ArtifactRow, OperationRow } from '../../store/rows.js';
 import type { StateStore } from '../../store/state-store.js';

@@ -2,9 +2,9 @@
  * Decides what happens to a slot that a run releases. The server decides this itself, regardless of the caller (T3.4,
  * T8.8). An apply that may still be running keeps the slot, and an apply with an unknown outcome holds it for recovery.
  */
-import type { OperationRecord } from '../../../../api/terraform/operation.js';
-import type { OperationResult } from '../../../../api/terraform/operation-result.js';
-import { evaluateApplyRecord, evaluatePlanResult } from '../../../../api/terraform/verdict.js';
+import type { OperationRecord } from '../../../../api/terraform/operation/operation.js';
+import type { OperationResult } from '../../../../api/terraform/operation/result.js';
+import { evaluateApplyRecord, evaluatePlanResult } from '../../../../api/terraform/operation/verdict.js';
 import type { OperationRow, RecoveryHolding } from '../../store/rows.js';
 import type { SlotEnd } from '../../store/slots.js';
 

@@ -3,7 +3,7 @@ import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
-import { REMOTE_DATA_FOLDER } from '../../../../api/terraform/archive.js';
+import { REMOTE_DATA_FOLDER } from '../../../../api/terraform/source/archive.js';
 import { queueTarEntry } from '../../../../runtime/tar-entry.js';
 
 /** Compresses a run's archive, and omits the outputs of other workspaces, which are not shared with the task. */

@@ -1,0 +1,104 @@
+/** Creates, recreates and waits for ManagedClusterViews of VRGs (P3.4, P3.6). */
+import { backoffMs } from '../../../api/core/backoff.js';
+import { viewState } from '../../../api/placement/managed-objects.js';
+import { OCM_APIS, RAMEN_GROUP, RAMEN_LABELS } from '../../../api/placement/names.js';
+import type { ManagedClusterView } from '../../../api/placement/types.js';
+import { isAlreadyExists } from '../../../kube/error.js';
+import type { KubeObject } from '../../../kube/object.js';
+import { sleepUnlessAborted } from '../../../runtime/poll.js';
+import { HUB_OBJECT_KEYS, type PlacementHubClient, type DrpcObjectNames } from '../hub.js';
+import { drpcOwnerAnnotations } from '../owner-annotations.js';
+
+/** Backoff for polling a new view. A healthy agent responds within the first interval. */
+const POLL_BACKOFF = { minMs: 40, maxMs: 500 };
+const UPDATE_SECONDS = { fast: 1, slow: 30 } as const;
+
+/** How often the agent refreshes a view: `fast` while a step is waiting, otherwise `slow`. */
+export type ViewUpdateRate = keyof typeof UPDATE_SECONDS;
+
+export const buildVrgView = (cluster: string, names: DrpcObjectNames, pace: ViewUpdateRate): KubeObject => ({
+  apiVersion: OCM_APIS.view,
+  kind: 'ManagedClusterView',
+  metadata: {
+    name: names.view,
+    namespace: cluster,
+    annotations: drpcOwnerAnnotations(names.drpc),
+    labels: { [RAMEN_LABELS.createdByRamen]: 'true', [RAMEN_LABELS.excludeFromBackup]: 'true' },
+  },
+  spec: {
+    scope: {
+      apiGroup: RAMEN_GROUP,
+      version: 'v1alpha1',
+      kind: 'VolumeReplicationGroup',
+      name: names.drpc.name,
+      namespace: names.vrgNamespace,
+      updateIntervalSeconds: UPDATE_SECONDS[pace],
+    },
+  },
+});
+
+/** Ensures that a view exists with the given update interval, and returns its current state. */
+export async function ensureView(
+  hub: PlacementHubClient,
+  view: KubeObject,
+): Promise<ManagedClusterView | undefined> {
+  const { namespace = '', name } = view.metadata;
+  return reconcileView(hub, view, await hub.view(namespace, name));
+}
+
+/** Like {@link ensureView}, for a view that the caller has just read. */
+export async function reconcileView(
+  hub: PlacementHubClient,
+  view: KubeObject & { spec?: unknown },
+  found: ManagedClusterView | undefined,
+): Promise<ManagedClusterView | undefined> {
+  const { namespace = '', name } = view.metadata;
+  if (found === undefined) return create(hub, view);
+  if (found.metadata.deletionTimestamp !== undefined) return found;
+  const scope = (view.spec as ManagedClusterView['spec']).scope;
+  const isAsWanted = Object.entries(scope).every(
+    ([key, value]) => found.spec.scope[key as keyof typeof scope] === value,
+  );
+  if (isAsWanted) return found;
+  // No resourceVersion precondition: a conflict with the agent's status update would leave the view fast for as long as
+  // the placement is idle.
+  return hub.kube.patch(HUB_OBJECT_KEYS.view(namespace, name), { spec: { scope } }, { kind: 'merge' });
+}
+
+async function create(hub: PlacementHubClient, view: KubeObject): Promise<ManagedClusterView | undefined> {
+  try {
+    return await hub.kube.create<ManagedClusterView>(view);
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    return hub.view(view.metadata.namespace ?? '', view.metadata.name);
+  }
+}
+
+/**
+ * Recreates a view and waits for the agent's result. Returns the new view, or undefined if the old one could not be
+ * replaced in time.
+ */
+export async function recreateView(
+  hub: PlacementHubClient,
+  view: KubeObject,
+  { waitMs, signal }: { waitMs: number; signal: AbortSignal },
+): Promise<ManagedClusterView | undefined> {
+  const { namespace = '', name } = view.metadata;
+  const end = Date.now() + waitMs;
+  await hub.kube.delete(HUB_OBJECT_KEYS.view(namespace, name));
+  let uid: string | undefined;
+  let newest: ManagedClusterView | undefined;
+  for (let polls = 1; !signal.aborted; polls += 1) {
+    // A third-party finalizer can keep the old view around, and its result proves nothing.
+    const current = uid === undefined ? await create(hub, view) : await hub.view(namespace, name);
+    if (current !== undefined && current.metadata.deletionTimestamp === undefined) {
+      uid ??= current.metadata.uid;
+      // If another writer has replaced the view in the meantime, that one is also newer than this call.
+      newest = current;
+      if (viewState(current) !== 'processing') return current;
+    } else uid = undefined;
+    if (Date.now() >= end) return newest;
+    await sleepUnlessAborted(backoffMs(POLL_BACKOFF, polls), signal);
+  }
+  return newest;
+}
