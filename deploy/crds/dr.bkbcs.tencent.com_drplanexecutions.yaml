@@ -1757,6 +1757,42 @@ spec:
                 waitingFor:
                   description: "What the run waits for: Proposal, Failure, Approval, Pause, Hold or Nested."
                   type: string
+                waits:
+                  description: What the object waits for. Lists the first 20 waits.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      reason:
+                        description: Stable CamelCase reason.
+                        type: string
+                      step:
+                        description: The step that waits. Absent if the whole object does.
+                        type: string
+                      since:
+                        description: When the wait began.
+                        type: string
+                      until:
+                        description: When the wait ends by itself.
+                        type: string
+                      subjects:
+                        description: Names of what is awaited, at most 20.
+                        type: array
+                        items:
+                          type: string
+                      requests:
+                        description: The requests that end the wait.
+                        type: array
+                        items:
+                          type: string
+                      message:
+                        description: The wait in words, which may change in any release.
+                        type: string
+                      cause:
+                        description: Why it became necessary, in words.
+                        type: string
+                    required:
+                      - reason
                 changeableParams:
                   description: Parameters that a user may change when retrying a failed action.
                   maxItems: 50
@@ -1845,6 +1881,21 @@ spec:
                     - ran
                     - dryRun
                     - skipped
+                stopUnconfirmed:
+                  description: Where a workload that the run removed may still be running.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      location:
+                        description: A cluster, pod or Job.
+                        type: string
+                      by:
+                        description: What removed the workload.
+                        type: string
+                    required:
+                      - location
+                      - by
                 unreachable:
                   description: The 20 targets for which running actions have waited longest.
                   maxItems: 20

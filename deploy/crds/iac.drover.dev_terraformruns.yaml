@@ -1065,6 +1065,42 @@ spec:
                   description: Generation of the spec that this status reflects.
                   type: integer
                   format: int64
+                waits:
+                  description: What the object waits for. Lists the first 20 waits.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      reason:
+                        description: Stable CamelCase reason.
+                        type: string
+                      step:
+                        description: The step that waits. Absent if the whole object does.
+                        type: string
+                      since:
+                        description: When the wait began.
+                        type: string
+                      until:
+                        description: When the wait ends by itself.
+                        type: string
+                      subjects:
+                        description: Names of what is awaited, at most 20.
+                        type: array
+                        items:
+                          type: string
+                      requests:
+                        description: The requests that end the wait.
+                        type: array
+                        items:
+                          type: string
+                      message:
+                        description: The wait in words, which may change in any release.
+                        type: string
+                      cause:
+                        description: Why it became necessary, in words.
+                        type: string
+                    required:
+                      - reason
                 conditions:
                   description: Conditions of the object.
                   x-kubernetes-list-type: map

@@ -42,7 +42,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'the workload is placed before its target is Ready',
     edits: [
       {
-        file: 'workflows/placement/moves/checks.ts',
+        file: 'workflows/placement/moves/proofs.ts',
         from: 'isOurs && isVrgReady(clusterAnswerOf(context.obs, target))',
         to: 'isOurs',
       },
@@ -87,7 +87,7 @@ export const PLACEMENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'the retained decision is removed although the target is not currently Ready',
     edits: [
       {
-        file: 'workflows/placement/moves/checks.ts',
+        file: 'workflows/placement/moves/gates.ts',
         from: 'isVrgReady(target, without) && isVrgPrimary(target)',
         to: 'true',
       },

@@ -1,8 +1,13 @@
 /**
  * An end-to-end placement test on a real hub with two simulated clusters. `waitUntilIdleOn` checks invariants and data.
  */
+import { readFileSync } from 'node:fs';
+import { Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { buildPlacementView } from '../../api/placement/view-model.js';
+import { bundlePath } from '../../runtime/bundle-path.js';
+import { compressingConverter } from '../../runtime/compression.js';
+import { rewordBundle } from '../compat/reworded.js';
 import { TestApplication } from '../placement/support/application.js';
 import { startPlacementTestEnv, type PlacementTestEnv } from '../placement/support/environment.js';
 
@@ -33,3 +38,16 @@ it(
     expect(await app.decisions()).toEqual(['east']);
   },
 );
+
+it('replays those histories with every sentence reworded [P10.8]', async () => {
+  const code = rewordBundle(readFileSync(bundlePath({ encrypted: false, of: 'workflow' }), 'utf8'));
+  const options = { workflowBundle: { code }, dataConverter: compressingConverter() };
+  const errors = [];
+  for await (const { error } of Worker.runReplayHistories(
+    options,
+    env.temporal.workflow.list().intoHistories(),
+  ))
+    errors.push(error);
+  expect(errors.length).toBeGreaterThan(4);
+  expect(errors.filter(Boolean)).toEqual([]);
+});

@@ -9,7 +9,7 @@
  * | bridge | `drPlacement`, `drCluster` | signals `desired`, `retire`, `look` of every entity; signal `resolve` |
  * | client | `drPlacement`              | query `progress`                                                      |
  *
- * The activities are declared in `contract-activities.ts`.
+ * The activities are declared in `contract/activities.ts`.
  */
 import type { WaitRecord } from '../../api/core/wait.js';
 import type {

@@ -1,7 +1,7 @@
 /**
  * The contract between components for plan runs: names and IDs, a run's identity, and workflow inputs and results. It
- * must run in Temporal's sandbox, as must its other parts: `contract-tasks.ts` (worker activities),
- * `contract-updates.ts` (status updates) and `contract-bridge.ts` (bridge activities).
+ * must run in Temporal's sandbox, as must its other parts: `contract/tasks.ts` (worker activities),
+ * `contract/updates.ts` (status updates) and `contract/bridge.ts` (bridge activities).
  */
 import type { Nesting } from '../../api/plan/order/nesting.js';
 import type { StageInput, UndoStageInput } from '../../api/plan/snapshot/run.js';

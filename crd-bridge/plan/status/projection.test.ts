@@ -285,13 +285,15 @@ describe('mirrored progress', () => {
     let status = started(stage('a', 'Running'), stage('b', 'Running'));
     const report = (from: number, sequence: number, paused?: MirrorUpdate['paused']): void => {
       const name = from === 0 ? 'a' : 'b';
+      const actionStatuses = [{ name, phase: paused ? 'Failed' : 'Running' }];
+      const workflowExecutions = [{ workflowRef: { name }, phase: 'Running', actionStatuses }];
       status =
         applyMirror(
           status,
           mirror({
             from,
             sequence,
-            stages: [{ index: from, status: stage(name, 'Running') }],
+            stages: [{ index: from, status: { ...stage(name, 'Running'), workflowExecutions } }],
             ...(paused && { paused }),
           }),
           t(sequence),
@@ -302,6 +304,9 @@ describe('mirrored progress', () => {
     expect(progressing()).toMatchObject({ status: 'False', reason: 'Paused' });
     report(1, 1);
     expect(progressing()).toMatchObject({ reason: 'Paused' });
+    report(1, 2, { stage: 'b', message: 'no', reminder: 0 });
+    report(1, 3);
+    expect(progressing().message).toContain('stage "a" is waiting');
     report(0, 2);
     expect(progressing()).toMatchObject({ status: 'True', reason: 'Running' });
   });

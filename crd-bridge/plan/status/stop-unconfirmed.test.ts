@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
-import { setCondition } from '../../core/status/conditions.js';
-import { findChangedStopUnconfirmed, buildStopUnconfirmedCondition } from './stop-unconfirmed.js';
+import { findChangedStopUnconfirmed, withUnconfirmedStops } from './stop-unconfirmed.js';
 
 const stages = (...clusters: string[]): StageStatus[] => [
   {
@@ -21,20 +20,12 @@ const stages = (...clusters: string[]): StageStatus[] => [
 ];
 const now = '2026-01-01T00:00:00Z';
 
-/** Returns the status with the resulting condition applied. */
-function withCondition(
-  status: DRPlanExecutionStatus,
-  ...args: [StageStatus[], string[]?]
-): DRPlanExecutionStatus {
-  const update = buildStopUnconfirmedCondition(status, ...args);
-  return update === undefined
-    ? status
-    : { ...status, conditions: setCondition(status.conditions, update, now) };
-}
+const withCondition = (status: DRPlanExecutionStatus, list: StageStatus[], alsoIn?: string[]) =>
+  withUnconfirmedStops(status, list, now, alsoIn);
 
 describe('StopUnconfirmed', () => {
   it('names the cluster, the action and the stage, and what to do', () => {
-    expect(buildStopUnconfirmedCondition({}, stages('ns-b/site-b'))).toEqual({
+    expect(withCondition({}, stages('ns-b/site-b')).conditions[0]).toMatchObject({
       type: 'StopUnconfirmed',
       status: 'True',
       reason: 'ClusterDidNotConfirm',
@@ -44,16 +35,20 @@ describe('StopUnconfirmed', () => {
   });
 
   it('is absent if everything stopped', () => {
-    expect(buildStopUnconfirmedCondition({}, stages())).toBeUndefined();
+    expect(withCondition({}, stages())).toEqual({});
     expect(findChangedStopUnconfirmed(undefined, {})).toBeUndefined();
   });
 
   it('keeps every cluster that it ever listed, even if a later attempt omits it', () => {
     const first = withCondition({}, stages('ns-b/site-b'));
-    expect(buildStopUnconfirmedCondition(first, stages())).toBeUndefined();
+    expect(withCondition(first, stages())).toBe(first);
     const second = withCondition(first, stages('ns-b/site'), ['ns-c/site-c']);
     expect(second.conditions?.[0]?.message).toMatch(
       /in "ns-b\/site-b" \(removed by action "move" in stage "switch"\), "ns-b\/site" \(.*\), "ns-c\/site-c" \(removed by the rollback\); make sure/,
+    );
+    // Release 0.2.0 stored only the condition.
+    expect(withCondition({ conditions: second.conditions }, stages('d'))).toEqual(
+      withCondition(second, stages('d')),
     );
     expect(findChangedStopUnconfirmed(first, second)).toBe(second.conditions?.[0]);
     expect(

@@ -1,7 +1,8 @@
 /**
  * The messages in carried state that releases have reworded. `upgrade-messages.ts` applies them.
  *
- * To reword such a message, append a new entry to `REWORDINGS`, with rules for the message and for every message that
+ * Only the workflow runs of releases up to 0.2.0 need them. If rewording a message breaks their replay,
+ * append a new entry to `REWORDINGS`, with rules for the message and for every message that
  * embeds it. Never edit an entry that has been released, and never reuse an old text as a new one.
  */
 

@@ -43,10 +43,7 @@ export type PlacementCheckResult =
     };
 
 export interface PlacementCheck {
-  /**
-   * The awaited condition, with the placeholders `{home}`, `{target}` and `{old}`. Stored in carried state: see
-   * `upgrade-messages.ts`.
-   */
+  /** The awaited condition, with the placeholders `{home}`, `{target}` and `{old}`. */
   description: string;
   /** Clusters whose existing view is read. A result that carries the plan's own token counts as fresh. */
   reads: readonly PlanClusterRole[];

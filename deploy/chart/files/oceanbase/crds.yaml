@@ -454,6 +454,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -953,6 +989,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -1330,6 +1402,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -1610,6 +1718,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -2083,6 +2227,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -2461,6 +2641,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -2797,6 +3013,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -3074,6 +3326,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
@@ -3414,6 +3702,42 @@ spec:
                     message:
                       description: What the task is waiting for, or the last error.
                       type: string
+                    waits:
+                      description: What the object waits for. Lists the first 20 waits.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          reason:
+                            description: Stable CamelCase reason.
+                            type: string
+                          step:
+                            description: The step that waits. Absent if the whole object does.
+                            type: string
+                          since:
+                            description: When the wait began.
+                            type: string
+                          until:
+                            description: When the wait ends by itself.
+                            type: string
+                          subjects:
+                            description: Names of what is awaited, at most 20.
+                            type: array
+                            items:
+                              type: string
+                          requests:
+                            description: The requests that end the wait.
+                            type: array
+                            items:
+                              type: string
+                          message:
+                            description: The wait in words, which may change in any release.
+                            type: string
+                          cause:
+                            description: Why it became necessary, in words.
+                            type: string
+                        required:
+                          - reason
                 observedGeneration:
                   description: The last generation that was fully reconciled.
                   type: integer
