@@ -224,11 +224,13 @@ const TEXT = `The admission webhook applies further [input limits](../plans/admi
 
 - **An HTTP call happens at least once.** It takes effect exactly once only if the endpoint honors \`Idempotency-Key\`. An email may arrive
   twice. [Guarantees](../plans/guarantees.md#what-is-not-guaranteed) has the full list.
-- **A revert is not a restore.** It undoes the run's changes, and only those that have not been modified since. An HTTP action is undone
+- **A revert is not a restore.** It undoes the run's changes, and only those that have not been modified since, unless you ask it to
+  overwrite them. An HTTP action is undone
   only by the \`rollback\` that you write, and deleting a Job does not undo its work. Drover does not back up data or compare replicas.
 - **Executions are not queued.** An execution fails if its plan is in use or its start deadline has passed. Create a new one to try again.
-- **Plans have no schedules.** The \`trigger\` annotation of bcs-drplan-controller starts nothing, and Drover emits an Event when it is set.
-- **Drover does not monitor sites.** It does not detect an outage or decide to fail over. A user or a pipeline creates the execution.
+- **Schedules need a [DRTrigger](../plans/triggers.md).** The \`trigger\` annotation of bcs-drplan-controller starts nothing, and Drover emits an Event when it is set.
+- **Drover does not monitor sites.** It does not detect an outage or decide to fail over. A user or a pipeline creates the execution,
+  or an alert proposes it.
 - **Drover does not survive the loss of its own cluster.** Run the bridge, the worker, Temporal and its database outside the site that
   they protect. You can [restore from a backup](../operate/backup.md), but there is no automatic takeover by a second region.
 - **Payloads are readable in Temporal** unless you enable [encryption](../operate/encryption.md). See
@@ -242,6 +244,5 @@ const TEXT = `The admission webhook applies further [input limits](../plans/admi
 - **JSON Patch.** \`Patch\` is a merge patch. Use \`patchType: strategic\` to merge lists of named items.
 - **Secrets as parameters.** \`valueFrom\` rejects Secrets, because parameters are stored in snapshots and workflow histories. Headers and
   URLs can reference Secrets.
-- **A web console.** Use \`kubectl\`, \`drover\`, the Temporal Web UI and the Grafana dashboards.
 - **Windows.** \`drover up\` needs Linux or macOS.
 `;
