@@ -1,4 +1,4 @@
-/** Placement metrics (P10.6). The `ramen_…` metrics keep Ramen's names so that existing alerts keep working. */
+/** Placement metrics (P10.6). The `ramen_…` metrics keep Ramen's names, which existing alerts and dashboards use. */
 import type { Histogram, Registry } from 'prom-client';
 import { parseDuration } from '../../api/core/duration.js';
 import { findRamenCondition } from '../../api/placement/control.js';
