@@ -72,7 +72,7 @@ function formatDuration(ms: number): string {
     ['minutes', 60_000],
   ] as const;
   const [name, size] = units.find(([, each]) => ms % each === 0) ?? ['s', 1000];
-  return `${ms / size} ${name}`;
+  return `${ms / size} ${ms === size && name !== 's' ? name.slice(0, -1) : name}`;
 }
 
 const RUN: readonly Row[] = [

@@ -163,7 +163,7 @@ describe.each(CASES)('the $title', ({ type, rbac, subresource, body, part, path,
   });
   const selected = (operation: string, value: number) =>
     fields(operation, value, { selector: { matchLabels: { group: name } } });
-  /** The permissions that docs/plans/runbooks.md lists. */
+  /** The permissions that docs/plans/outputs-and-loops.md lists. */
   const rules = (): RbacRule[] => [
     { apiGroups: [rbac.group], resources: [rbac.plural], verbs: ['get'] },
     {
