@@ -23,3 +23,6 @@ export function cutText(text: string, characters: number, end = ''): string {
   const all = [...text.slice(0, (characters + 1) * 2)];
   return all.length <= characters ? text : all.slice(0, characters).join('') + end;
 }
+
+/** For example `1 resource` or `3 resources`. */
+export const countOf = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`;

@@ -17,7 +17,8 @@ import {
 } from '../testing/view-checks.js';
 import { IAC_ANNOTATIONS } from './annotations.js';
 import { parseIacRequest } from './requests.js';
-import type { RunStage, TerraformRunStatus } from './schema/run.js';
+import type { RunStage } from './run-stages.js';
+import type { TerraformRunStatus } from './schema/run.js';
 import type { WorkspaceStatus } from './schema/workspace.js';
 import { buildTerraformRunView, buildWorkspaceView } from './view-model.js';
 

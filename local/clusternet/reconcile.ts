@@ -3,7 +3,7 @@ import type { TypedObject } from '../../kube/object.js';
 import { currentBase, jsonDigest, newBases, newDescription } from './bases.js';
 import { clusternetNames, simulatorAnnotations } from './labels.js';
 import { findFeedSource, isApplyNow, renderDescription, type RenderResult } from './render.js';
-import { matchesClusterSelector } from './selector.js';
+import { matchesSimSelector } from '../label-selector.js';
 import { manifestNamespace } from './sites.js';
 import type {
   Base,
@@ -48,9 +48,7 @@ export function reconcileClusternet(world: ClusternetSnapshot, now: Date): Simul
 export function listBoundClusters(world: ClusternetSnapshot, subscription: Subscription): string[] {
   const affinities = (subscription.spec.subscribers ?? []).map((s) => s.clusterAffinity ?? {});
   return world.managedclusters
-    .filter((cluster) =>
-      affinities.some((affinity) => matchesClusterSelector(affinity, cluster.metadata.labels)),
-    )
+    .filter((cluster) => affinities.some((affinity) => matchesSimSelector(affinity, cluster.metadata.labels)))
     .filter((cluster) => isReady(cluster) || tolerates(subscription))
     .map(key)
     .sort();

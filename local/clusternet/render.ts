@@ -9,7 +9,7 @@ import {
   type PatchOperation,
 } from './json-patch.js';
 import { clusternetNames } from './labels.js';
-import { matchesClusterSelector } from './selector.js';
+import { matchesSimSelector } from '../label-selector.js';
 import type {
   Base,
   Feed,
@@ -135,8 +135,7 @@ function overridesFor(world: ClusternetSnapshot, source: FeedSource, cluster: Ma
     secondOf(a) - secondOf(b) ||
     a.metadata.name.localeCompare(b.metadata.name);
   const global = world.globalizations.filter(
-    (o) =>
-      appliesTo(o, source) && matchesClusterSelector(o.spec.clusterAffinity ?? {}, cluster.metadata.labels),
+    (o) => appliesTo(o, source) && matchesSimSelector(o.spec.clusterAffinity ?? {}, cluster.metadata.labels),
   );
   const local = world.localizations.filter(
     (o) => appliesTo(o, source) && o.metadata.namespace === cluster.metadata.namespace,

@@ -1,5 +1,5 @@
 import type { TypedObject } from '../../kube/object.js';
-import type { LabelSelector } from './selector.js';
+import type { LabelSelector } from '../label-selector.js';
 
 /** The resources that the simulator watches, by plural name. */
 export const clusternetResources = {

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../kube/object.js';
+import type { LabelSelector } from '../label-selector.js';
 
 /** The kinds that the simulated agents use, with their upstream names. */
 export const SIM_KINDS = {
@@ -141,7 +142,7 @@ export interface SimVolSyncEntry {
 export interface SimVrg extends KubeObject {
   spec: {
     replicationState: 'primary' | 'secondary';
-    pvcSelector?: SimLabelSelector;
+    pvcSelector?: LabelSelector;
     s3Profiles?: string[];
     action?: string;
     dryRun?: boolean;
@@ -171,36 +172,6 @@ export interface SimVrgStatus {
   lastGroupSyncDuration?: string;
   lastGroupSyncBytes?: number;
   kubeObjectProtection?: object;
-}
-
-export interface SimLabelSelector {
-  matchLabels?: Record<string, string>;
-  matchExpressions?: { key: string; operator: string; values?: string[] }[];
-}
-
-export function matchesSimSelector(
-  selector: SimLabelSelector | undefined,
-  labels: Record<string, string> = {},
-): boolean {
-  const equal = Object.entries(selector?.matchLabels ?? {}).every(([key, value]) => labels[key] === value);
-  return (
-    equal &&
-    (selector?.matchExpressions ?? []).every(({ key, operator, values = [] }) => {
-      const value = labels[key];
-      switch (operator) {
-        case 'In':
-          return value !== undefined && values.includes(value);
-        case 'NotIn':
-          return value === undefined || !values.includes(value);
-        case 'Exists':
-          return value !== undefined;
-        case 'DoesNotExist':
-          return value === undefined;
-        default:
-          return false;
-      }
-    })
-  );
 }
 
 /** A PersistentVolumeClaim. */

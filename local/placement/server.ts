@@ -1,6 +1,8 @@
 /** The HTTP server of a simulator process. It serves the settings to tests and the storage to the peer. */
 import { createServer, type IncomingMessage, type Server } from 'node:http';
+import { buffer, json } from 'node:stream/consumers';
 import { errorMessage } from '../../api/core/errors.js';
+import { listen } from '../../runtime/http-server.js';
 import type { SimMover, SimTransfer } from './volsync/mover.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
@@ -30,10 +32,7 @@ export async function startSimServer(
         response.end(Buffer.isBuffer(body) ? body : JSON.stringify(body ?? {}));
       });
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, '127.0.0.1', resolve);
-  });
+  await listen(server, { host: '127.0.0.1', port, setting: 'the simulator' });
   return server;
 }
 
@@ -43,13 +42,12 @@ async function handle(request: IncomingMessage, settings: SimSettingsHolder, api
   if (area === 'healthz') return { status: 200 };
   if (area === 'knobs') {
     if (request.method === 'GET') return { status: 200, body: settings.now };
-    const text = (await readBody(request)).toString('utf8');
-    return { status: 200, body: settings.change(JSON.parse(text) as Record<string, unknown>) };
+    return { status: 200, body: settings.change((await json(request)) as Record<string, unknown>) };
   }
   if (!['storage', 'volsync'].includes(area) || api === undefined) return { status: 404 };
   if (settings.now.storagePartition) return { status: 503 };
   if (area === 'volsync') {
-    const transfer = JSON.parse((await readBody(request)).toString('utf8')) as SimTransfer;
+    const transfer = (await json(request)) as SimTransfer;
     return { status: (await api.mover.receive(transfer)) ? 200 : 409 };
   }
   return handleStorage(api.storage, request, { id, part, from: Number(searchParams.get('from')) });
@@ -61,7 +59,7 @@ async function handleStorage(
   { id, part, from }: { id: string; part: string | undefined; from: number },
 ): Promise<Reply> {
   if (request.method === 'POST')
-    return { status: (await storage.receive(id, from, await readBody(request))) ? 200 : 409 };
+    return { status: (await storage.receive(id, from, await buffer(request))) ? 200 : 409 };
   if (request.method === 'DELETE') {
     await storage.removeReplica(id);
     return { status: 200 };
@@ -69,10 +67,4 @@ async function handleStorage(
   const state = await storage.describeForPeer(id);
   if (state === undefined) return { status: 404 };
   return { status: 200, body: part === 'content' ? await storage.content(id) : state };
-}
-
-async function readBody(request: IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of request) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks);
 }

@@ -105,9 +105,6 @@ export const chainSteps = (steps: readonly SequenceStep[]): ViewStep[] =>
     dependsOn: steps.slice(Math.max(0, index - 1), index).map(({ id }) => id),
   }));
 
-/** For example `1 resource` or `3 resources`. */
-export const countOf = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`;
-
 /** The form in which the bridge stores waits that follow from other fields of a status. */
 export const toWaitRecords = (waits: readonly ViewWait[]): WaitRecord[] =>
   waits.slice(0, MAX_WAITS).map(({ kind, message: _, subjects, ...wait }) => ({

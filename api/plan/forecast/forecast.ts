@@ -1,6 +1,6 @@
 /** Sums up whether an Emergency run recovers without some of its targets, and in time (O5.8). */
 import { formatDuration, parseDuration } from '../../core/duration.js';
-import { countOf } from '../../core/view/parts.js';
+import { countOf } from '../../core/text.js';
 import { MAX_FORECAST_STEPS } from '../schema/outage.js';
 import type { OutageForecast } from '../schema/outage.js';
 import { isOwnStep, predictSteps, stopsRun } from './steps.js';

@@ -1,5 +1,6 @@
+import { countOf } from '../../core/text.js';
 import type { ViewTable } from '../../core/view/model.js';
-import { countOf, toTables } from '../../core/view/parts.js';
+import { toTables } from '../../core/view/parts.js';
 import type { PreflightReport } from '../schema/preflight.js';
 
 /** Names the actions that a preflight could not check, because a clean result says nothing about them (O4.9). */

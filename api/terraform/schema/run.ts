@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { cel, conditionsSchema, time, waitsSchema } from '../../core/schema.js';
 import type { KubernetesObject } from '../../core/schema.js';
+import { RUN_STAGES } from '../run-stages.js';
 import { configurationSchema, objectName, TASK_STAGES, variableSchema } from './common.js';
 import { logLevelField } from './engine-options.js';
 import { reviewStatusFields } from './review.js';
@@ -21,26 +22,6 @@ export const RUN_PHASES = [
 ] as const;
 /** One of {@link RUN_PHASES}. */
 export type RunPhase = (typeof RUN_PHASES)[number];
-
-/** The stages of a run, in order (T4.1). */
-export const RUN_STAGES = [
-  'pending',
-  'fetching',
-  'pre_plan_run_tasks',
-  'init',
-  'planning',
-  'saving_plan',
-  'post_plan_run_tasks',
-  'apply_pending',
-  'pre_apply_run_tasks',
-  'restoring_plan',
-  'applying',
-  'saving_state',
-  'post_apply_run_tasks',
-  'completed',
-] as const;
-/** One of {@link RUN_STAGES}. */
-export type RunStage = (typeof RUN_STAGES)[number];
 
 /** The statuses of a task (T10.6). */
 export const TASK_STATUSES = [

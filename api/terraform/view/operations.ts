@@ -1,9 +1,8 @@
 /** The manual requests on a Terraform run (T1.8), with the verbs that admission checks (T1.5). */
 import { parseRequestRecords } from '../../core/request-records.js';
-import { printable } from '../../core/text.js';
+import { printable, countOf } from '../../core/text.js';
 import type { ViewInput, ViewInputs, ViewOperation, ViewWait } from '../../core/view/model.js';
 import {
-  countOf,
   optionalText,
   readListInput,
   readTextInput,
@@ -15,8 +14,9 @@ import type { ViewerOptions } from '../../core/view/parts.js';
 import { IAC_ANNOTATIONS, type RunRequestVerb } from '../annotations.js';
 import { TERRAFORM_GROUP, TERRAFORM_KIND_NAMES } from '../kind-names.js';
 import { isTerminalRunPhase } from '../run-ends.js';
+import type { RunStage } from '../run-stages.js';
 import { formatChangeCounts, SHORT_DIGEST_LENGTH } from '../run-summary.js';
-import type { RunStage, TerraformRun } from '../schema/run.js';
+import type { TerraformRun } from '../schema/run.js';
 import type { WorkspaceVerb } from '../workspace-verbs.js';
 
 interface RunRequest extends Pick<ViewOperation, 'id' | 'label' | 'description' | 'step' | 'inputs'> {

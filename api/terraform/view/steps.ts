@@ -2,8 +2,9 @@
 import type { Tone, ViewStep, ViewWait } from '../../core/view/model.js';
 import { chainSteps, type SequenceStep } from '../../core/view/parts.js';
 import { isSuccessfulRunPhase, isTerminalRunPhase } from '../run-ends.js';
+import type { RunStage } from '../run-stages.js';
 import { hasTaskFailed, type RunTaskResult } from '../run-summary.js';
-import type { RunStage, TerraformRun } from '../schema/run.js';
+import type { TerraformRun } from '../schema/run.js';
 
 type ShownStage = Exclude<RunStage, 'completed'>;
 

@@ -1,8 +1,9 @@
 /** The tables of a Terraform run. */
 import { parseRequestRecords } from '../../core/request-records.js';
 import type { ObjectMeta } from '../../core/schema.js';
+import { countOf } from '../../core/text.js';
 import type { Tone, ViewTable } from '../../core/view/model.js';
-import { countOf, toTables } from '../../core/view/parts.js';
+import { toTables } from '../../core/view/parts.js';
 import { IAC_ANNOTATIONS } from '../annotations.js';
 import { formatChangeCounts, listChangeRows, type ChangeRow } from '../run-summary.js';
 import type { TerraformRun, TerraformRunStatus } from '../schema/run.js';

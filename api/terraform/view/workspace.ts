@@ -1,3 +1,4 @@
+import { countOf } from '../../core/text.js';
 import { toConditionTables } from '../../core/view/conditions.js';
 import { toFacts, toLinks } from '../../core/view/model.js';
 import type {
@@ -11,7 +12,6 @@ import type {
 } from '../../core/view/model.js';
 import {
   conditionProblem,
-  countOf,
   failuresFirst,
   findViewedCondition,
   requiredText,

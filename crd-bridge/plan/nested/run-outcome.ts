@@ -2,9 +2,9 @@
 import type { Refusal } from '../../../api/core/refusal.js';
 import { TERRAFORM_API } from '../../../api/terraform/annotations.js';
 import { isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
+import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
 import type { TerraformRun } from '../../../api/terraform/schema/run.js';
 import type { Workspace } from '../../../api/terraform/schema/workspace.js';
-import { RUN_STAGES } from '../../../api/terraform/schema/run.js';
 import type { ActionOutputs } from '../../../api/plan/types.js';
 import { parseJson } from '../../../api/core/json.js';
 import type { NestedOutcome, NestedRun, NestedState } from '../../../workflows/plan/contract/bridge.js';

@@ -1,5 +1,5 @@
 /** The acknowledgments for changes that a user may not have meant (T6.7). Pure. */
-import { countOf } from '../../../api/core/view/parts.js';
+import { countOf } from '../../../api/core/text.js';
 import type { PlanFacts } from '../../../api/terraform/plans/facts.js';
 import type { WorkspaceSpec } from '../../../api/terraform/schema/workspace.js';
 import type { SourceNotes } from '../../../api/terraform/source/notes.js';

@@ -1,12 +1,9 @@
 /** Merges workflow updates into a run's status (T4.1, T4.2). Pure. */
 import type { Condition } from '../../../api/core/schema.js';
-import type { RunPhase, RunStage, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
-import {
-  MAX_OUTPUT_BYTES,
-  MAX_STAGE_HISTORY,
-  RUN_PHASES,
-  RUN_STAGES,
-} from '../../../api/terraform/schema/run.js';
+import type { RunStage } from '../../../api/terraform/run-stages.js';
+import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
+import type { RunPhase, TerraformRunStatus } from '../../../api/terraform/schema/run.js';
+import { MAX_OUTPUT_BYTES, MAX_STAGE_HISTORY, RUN_PHASES } from '../../../api/terraform/schema/run.js';
 import { describeTfWaits } from '../../../api/terraform/waits.js';
 import type { TfRunUpdate } from '../../../workflows/terraform/contract/updates.js';
 import { setCondition } from '../../core/status/conditions.js';

@@ -3,9 +3,10 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { errorMessage } from '../../../api/core/errors.js';
 import { KubeError } from '../../../kube/error.js';
 import type { KubeObject } from '../../../kube/object.js';
+import { matchesSimSelector } from '../../label-selector.js';
 import type { SimAgentContext } from '../agent.js';
 import { removeStorageFinalizer } from '../claims.js';
-import { SIM_KINDS, matchesSimSelector, type SimClaim, type SimVolume, type SimVrg } from '../kinds.js';
+import { SIM_KINDS, type SimClaim, type SimVolume, type SimVrg } from '../kinds.js';
 import {
   deleteSimS3Prefix,
   getSimS3Object,
@@ -54,7 +55,7 @@ export async function listSelectedClaims(context: SimAgentContext, vrg: SimVrg):
   );
   const claims = lists
     .flatMap(({ items }) => items)
-    .filter(({ metadata }) => matchesSimSelector(pvcSelector, metadata.labels));
+    .filter(({ metadata }) => matchesSimSelector(pvcSelector ?? {}, metadata.labels));
   return Promise.all(claims.map((claim) => withVolume(context, claim)));
 }
 

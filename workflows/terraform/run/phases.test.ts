@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { RUN_PHASES, RUN_STAGES } from '../../../api/terraform/schema/run.js';
+import { RUN_STAGES, type RunStage } from '../../../api/terraform/run-stages.js';
+import { RUN_PHASES } from '../../../api/terraform/schema/run.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import {
   nextStepAfterPlan,
@@ -10,20 +11,18 @@ import {
   INITIAL_RUN_POSITION,
   stageOfStep,
   stageOfTasks,
-  TF_RUN_STAGES,
 } from './phases.js';
-import type { RunPosition, TfRunStage } from './phases.js';
+import type { RunPosition } from './phases.js';
 
-const walk = (...stages: TfRunStage[]): RunPosition[] => {
+const walk = (...stages: RunStage[]): RunPosition[] => {
   const places: RunPosition[] = [INITIAL_RUN_POSITION];
   for (const stage of stages) places.push(enterRunStage(places.at(-1) ?? INITIAL_RUN_POSITION, stage));
   return places;
 };
-const at = (stage: TfRunStage): RunPosition => enterRunStage(INITIAL_RUN_POSITION, stage);
+const at = (stage: RunStage): RunPosition => enterRunStage(INITIAL_RUN_POSITION, stage);
 
 describe('phases and stages', () => {
   it('match the CRD [T4.1]', () => {
-    expect([...TF_RUN_STAGES]).toEqual([...RUN_STAGES]);
     expect(RUN_PHASES.filter(isTerminalRunPhase)).toEqual([
       'success',
       'planned_and_finished',
@@ -35,7 +34,7 @@ describe('phases and stages', () => {
   });
 
   it('advance in order from the queue to the saved state [T4.1]', () => {
-    const whole = TF_RUN_STAGES.slice(1, -1);
+    const whole = RUN_STAGES.slice(1, -1);
     expect(walk(...whole).map(({ stage }) => stage)).toEqual(['pending', ...whole]);
     expect(at('apply_pending').phase).toBe('apply_pending');
     expect(at('planning').phase).toBe('running');
@@ -100,7 +99,7 @@ it('a plan needs a decision only if there is something to apply [T4.1] [T6.1]', 
 });
 
 it('tasks have their own stages and are not called for drift checks [T4.1]', () => {
-  expect(TF_RUN_STAGES).toContain(stageOfTasks('pre_apply'));
+  expect(RUN_STAGES).toContain(stageOfTasks('pre_apply'));
   expect(callsRunTasks('plan_only')).toBe(true);
   expect(callsRunTasks('drift_check')).toBe(false);
 });

@@ -2,34 +2,15 @@
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { TerminalRunPhase } from '../../../api/terraform/run-ends.js';
 import type { OperationStep } from '../../../api/terraform/operation/terms.js';
+import { RUN_STAGES, type RunStage } from '../../../api/terraform/run-stages.js';
 import type { RunType, TaskStage } from '../contract.js';
 
 /** The non-terminal phases. */
 export type LivePhase = 'pending' | 'running' | 'apply_pending';
-/** The stages in order. */
-export const TF_RUN_STAGES = [
-  'pending',
-  'fetching',
-  'pre_plan_run_tasks',
-  'init',
-  'planning',
-  'saving_plan',
-  'post_plan_run_tasks',
-  'apply_pending',
-  'pre_apply_run_tasks',
-  'restoring_plan',
-  'applying',
-  'saving_state',
-  'post_apply_run_tasks',
-  'completed',
-] as const;
-/** One of {@link TF_RUN_STAGES}. */
-export type TfRunStage = (typeof TF_RUN_STAGES)[number];
-
 /** A run's current phase and stage. */
 export interface RunPosition {
   phase: LivePhase | TerminalRunPhase;
-  stage: TfRunStage;
+  stage: RunStage;
 }
 
 /** How a run ends. */
@@ -45,7 +26,7 @@ export interface RunEnd {
 export const INITIAL_RUN_POSITION: RunPosition = { phase: 'pending', stage: 'pending' };
 
 /** The stages from which an apply may go back to prepare its directory again, if it cannot reuse the plan's. */
-const AFTER_PLAN_MADE: readonly TfRunStage[] = ['pre_apply_run_tasks', 'restoring_plan'];
+const AFTER_PLAN_MADE: readonly RunStage[] = ['pre_apply_run_tasks', 'restoring_plan'];
 
 /**
  * Returns the position after entering a stage. Late updates are ignored: earlier stages, and any stage after the run
@@ -53,9 +34,9 @@ const AFTER_PLAN_MADE: readonly TfRunStage[] = ['pre_apply_run_tasks', 'restorin
  *
  * @returns the same object if nothing changes
  */
-export function enterRunStage(position: RunPosition, stage: TfRunStage): RunPosition {
+export function enterRunStage(position: RunPosition, stage: RunStage): RunPosition {
   if (isTerminalRunPhase(position.phase) || position.stage === stage) return position;
-  const goesBack = TF_RUN_STAGES.indexOf(stage) < TF_RUN_STAGES.indexOf(position.stage);
+  const goesBack = RUN_STAGES.indexOf(stage) < RUN_STAGES.indexOf(position.stage);
   const isPlanAgain = PLAN_STAGES.includes(stage) && PLAN_STAGES.includes(position.stage);
   const isPreparing = (stage === 'fetching' || stage === 'init') && AFTER_PLAN_MADE.includes(position.stage);
   // An apply prepares its directory in stages that the plan has already passed.
@@ -65,9 +46,9 @@ export function enterRunStage(position: RunPosition, stage: TfRunStage): RunPosi
   return { phase: livePhaseOf(stage), stage };
 }
 
-const PLAN_STAGES: readonly TfRunStage[] = ['init', 'planning', 'saving_plan'];
+const PLAN_STAGES: readonly RunStage[] = ['init', 'planning', 'saving_plan'];
 
-function livePhaseOf(stage: TfRunStage): LivePhase {
+function livePhaseOf(stage: RunStage): LivePhase {
   return stage === 'pending' || stage === 'apply_pending' ? stage : 'running';
 }
 
@@ -78,13 +59,13 @@ export function finalRunPosition(position: RunPosition, { phase }: Pick<RunEnd, 
 }
 
 /** Maps an operation's step to the run's stage. */
-export function stageOfStep(kind: 'plan' | 'apply', step: OperationStep): TfRunStage {
+export function stageOfStep(kind: 'plan' | 'apply', step: OperationStep): RunStage {
   // The run has already fetched its inputs, so the plan only unpacks them.
   return kind === 'plan' && step === 'fetching' ? 'init' : step;
 }
 
 /** Maps a task stage to the run's stage. */
-export const stageOfTasks = (stage: TaskStage): TfRunStage => `${stage}_run_tasks`;
+export const stageOfTasks = (stage: TaskStage): RunStage => `${stage}_run_tasks`;
 
 /** The effect of cancelling a run (T15). */
 export type CancelEffect =

@@ -1,5 +1,6 @@
 import { CancellationScope, defineUpdate, setHandler } from '@temporalio/workflow';
 import { isObject } from '../../../api/core/json.js';
+import { RUN_STAGES } from '../../../api/terraform/run-stages.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import { REQUEST_UPDATE } from '../contract.js';
 import type { RequestNotice, RequestOutcome } from '../contract.js';
@@ -7,7 +8,6 @@ import type { ConfirmedRequest, RequestContext, TfRunBridgeActivities } from '..
 import { cancelRun } from './cancel.js';
 import type { TfRunContext } from './context.js';
 import { isTerminalRunPhase } from '../../../api/terraform/run-ends.js';
-import { TF_RUN_STAGES } from './phases.js';
 import { overridableTasks, overrideTask } from './tasks.js';
 
 const requestUpdate = defineUpdate<RequestOutcome, [RequestNotice]>(REQUEST_UPDATE);
@@ -138,7 +138,7 @@ function toggleTrigger(
   const triggers = run.status.get('triggers') ?? [];
   if (!triggers.some((trigger) => trigger.name === name))
     return refuse('UnknownTrigger', `the run has no trigger "${name}"`);
-  if (isTerminalRunPhase(phase) || TF_RUN_STAGES.indexOf(stage) > TF_RUN_STAGES.indexOf('saving_state'))
+  if (isTerminalRunPhase(phase) || RUN_STAGES.indexOf(stage) > RUN_STAGES.indexOf('saving_state'))
     return refuse('TooLate', 'the triggers have already fired');
   run.status.set(
     'triggers',

@@ -1,5 +1,6 @@
 import { defineQuery, setCurrentDetails, setHandler } from '@temporalio/workflow';
 import { isSuccessfulRunPhase } from '../../../api/terraform/run-ends.js';
+import type { RunStage } from '../../../api/terraform/run-stages.js';
 import { bridgeActivities } from '../../core/bridge-activities.js';
 import type { MirrorEnvelope, SharedBridgeActivities } from '../../core/contract.js';
 import { startMirror } from '../../core/mirror.js';
@@ -8,7 +9,7 @@ import { PROGRESS_QUERY } from '../contract.js';
 import type { TfRunInput, WaitingReason } from '../contract.js';
 import type { TfRunUpdate } from '../contract/updates.js';
 import { finalRunPosition, enterRunStage, INITIAL_RUN_POSITION } from './phases.js';
-import type { RunPosition, RunEnd, TfRunStage } from './phases.js';
+import type { RunPosition, RunEnd } from './phases.js';
 
 /** The `progress` query, which returns the run's own view of its status. */
 const progressQuery = defineQuery<TfRunUpdate>(PROGRESS_QUERY);
@@ -25,7 +26,7 @@ const MAX_NOTES = 50;
 export interface RunStatus {
   place: () => RunPosition;
   /** Enters a stage. An earlier stage is ignored. */
-  enter: (stage: TfRunStage) => void;
+  enter: (stage: RunStage) => void;
   /** Sets or clears the reason why the run is blocked on a user or another system. */
   setWaiting: (waiting: WaitingReason | undefined) => void;
   waitingReason: () => string | undefined;

@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../../api/core/errors.js';
+import { countOf } from '../../../../api/core/text.js';
 import type { KubeClient } from '../../../../kube/client.js';
 import type { ObjectKey } from '../../../../kube/object.js';
 import { CliError } from '../../core/cli-error.js';
@@ -58,7 +59,7 @@ export async function runUninstallCommand(
   if (options.ignoreBridge !== true) await ensureNoBridgeRunning(context, kube, { found, embedded: local });
   await remove(context, kube, found.webhooks, 'webhooks');
   const released = await removeExecutionFinalizers(kube);
-  if (released > 0) terminal.note(`finalizers: removed from ${pluralize(released, 'execution')}`);
+  if (released > 0) terminal.note(`finalizers: removed from ${countOf(released, 'execution')}`);
   // Minutes may have passed since the first read. A workspace created since then must not be deleted with its CRD.
   const now = await findInstallation(kube);
   if (options.keepKinds !== true) {
@@ -118,10 +119,10 @@ function summarizeInstallation(found: Installation, keepKinds: boolean): [string
   const named = (keys: readonly ObjectKey[]): string =>
     keys.length === 0 ? 'none' : keys.map(({ name }) => name).join(', ');
   const objects = [
-    pluralize(workflows, 'workflow'),
-    pluralize(plans, 'plan'),
-    pluralize(executions.length, 'execution'),
-    ...(found.reports > 0 ? [pluralize(found.reports, 'signed report')] : []),
+    countOf(workflows, 'workflow'),
+    countOf(plans, 'plan'),
+    countOf(executions.length, 'execution'),
+    ...(found.reports > 0 ? [countOf(found.reports, 'signed report')] : []),
   ].join(', ');
   return [
     ['deployments', named(deployments)],
@@ -143,8 +144,6 @@ function buildWarnings(live: readonly FoundExecution[], options: UninstallOption
 
 const describeUnfinished = ({ length }: readonly FoundExecution[]): string =>
   length === 1 ? '1 execution has not finished' : `${length} executions have not finished`;
-
-const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 function formatNames(executions: readonly FoundExecution[]): string {
   const shown = executions.slice(0, MAX_NAMED).map(({ namespace, name }) => `${namespace}/${name}`);

@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { countOf } from '../../../../api/core/text.js';
 import type { DRPlan, DRWorkflow } from '../../../../api/plan/types.js';
 import type { ActionPreflight, PreflightFinding } from '../../../../activities/plan/preflight/preflight.js';
 import { CliError, usageError } from '../../core/cli-error.js';
@@ -159,6 +160,5 @@ export function formatPreflightSummary({
   warnings,
   untried,
 }: PreflightReport): string {
-  const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
-  return `${count(actions.length, 'action')} as ${identity}: ${count(problems, 'problem')}, ${count(warnings, 'warning')}, ${untried} not tried; nothing was changed`;
+  return `${countOf(actions.length, 'action')} as ${identity}: ${countOf(problems, 'problem')}, ${countOf(warnings, 'warning')}, ${untried} not tried; nothing was changed`;
 }

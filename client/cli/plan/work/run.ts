@@ -1,4 +1,5 @@
 import { isAccountName } from '../../../../api/core/service-account.js';
+import { countOf } from '../../../../api/core/text.js';
 import type { Mode } from '../../../../api/plan/order/hooks.js';
 import type { DRPlan, DRPlanExecutionSpec, DRWorkflow, Parameter } from '../../../../api/plan/types.js';
 import { describeFence } from '../../../../api/plan/view/facts.js';
@@ -224,9 +225,8 @@ function assertPlanCanStart(plan: DRPlan, options: RunOptions, context: CommandC
 }
 
 function describeSize({ spec, status }: DRPlan): string {
-  const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
   const workflows = spec.stages.reduce((sum, stage) => sum + stage.workflows.length, 0);
-  return `${count(spec.stages.length, 'stage')}, ${count(workflows, 'workflow')} (${status?.phase ?? 'not checked yet'})`;
+  return `${countOf(spec.stages.length, 'stage')}, ${countOf(workflows, 'workflow')} (${status?.phase ?? 'not checked yet'})`;
 }
 
 /** Lists the warnings to show in the confirmation prompt, such as unused parameters. */

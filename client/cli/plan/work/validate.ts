@@ -1,4 +1,5 @@
 import { isObject } from '../../../../api/core/json.js';
+import { countOf } from '../../../../api/core/text.js';
 import { KINDS } from '../../../../api/kinds.js';
 import { usageError } from '../../core/cli-error.js';
 import type { CommandContext } from '../../core/context.js';
@@ -132,7 +133,6 @@ function describeOthers(others: ReadonlyMap<string, number>): string {
 }
 
 function formatSummary(checked: readonly CheckedObject[], errors: number, warnings: number): string {
-  const count = (number: number, word: string): string => `${number} ${word}${number === 1 ? '' : 's'}`;
   const what = KINDS.map(({ kind, word, words }) => {
     const found = checked.filter((object) => object.kind === kind).length;
     return { kind, found, text: `${found} ${found === 1 ? word : words}` };
@@ -141,5 +141,5 @@ function formatSummary(checked: readonly CheckedObject[], errors: number, warnin
     .map(({ text }) => text)
     .join(', ');
   if (checked.length === 0 && errors === 0) return 'no workflows, plans or executions found in the input';
-  return `${what}: ${count(errors, 'error')}, ${count(warnings, 'warning')}`;
+  return `${what}: ${countOf(errors, 'error')}, ${countOf(warnings, 'warning')}`;
 }

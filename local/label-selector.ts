@@ -4,10 +4,7 @@ export interface LabelSelector {
 }
 
 /** Whether labels match a selector. An empty selector matches everything, and an unknown operator matches nothing. */
-export function matchesClusterSelector(
-  selector: LabelSelector,
-  labels: Record<string, string> = {},
-): boolean {
+export function matchesSimSelector(selector: LabelSelector, labels: Record<string, string> = {}): boolean {
   for (const [key, value] of Object.entries(selector.matchLabels ?? {})) {
     if (labels[key] !== value) return false;
   }
