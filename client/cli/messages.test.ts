@@ -7,7 +7,8 @@ import { programName } from './core/program-name.js';
 import { createTestCli } from './testing/command-line.js';
 
 /** Not `workflows`: running workflows compare their messages with earlier ones, so a new wording can break a replay. */
-const SHIPPED_CODE = 'activities api client components crd-bridge demo kube local runtime worker'.split(' ');
+const SHIPPED_CODE =
+  'activities api client components crd-bridge demo kube local runtime temporal worker'.split(' ');
 
 /** Non-comment lines, as `file:line: text`. */
 const lines = SHIPPED_CODE.flatMap((dir) =>

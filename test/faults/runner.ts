@@ -20,13 +20,16 @@ export interface FaultVerdict {
   isConclusive: boolean;
 }
 
-/** An interrupted session may use this long to finish its scenarios and report. */
-const STOP_MS = 30_000;
-
 /** The harness returns its exit code: 1 for a violation, 2 for invalid options, and 3 for too few faults. */
 export const defineFaultHarness =
   <T extends OptionTable>(
-    definition: Omit<ComponentDefinition<T>, 'prefix'>,
+    {
+      isAbrupt = false,
+      ...definition
+    }: Omit<ComponentDefinition<T>, 'prefix'> & {
+      /** Whether an interrupt exits at once, because the session does not watch the signal. */
+      isAbrupt?: boolean;
+    },
     run: (values: OptionValues<T>, session: FaultSession) => Promise<FaultVerdict>,
   ) =>
   async (argv: readonly string[]): Promise<number> => {
@@ -44,7 +47,7 @@ export const defineFaultHarness =
     for (const name of ['SIGINT', 'SIGTERM'] as const)
       process.once(name, () => {
         abort.abort();
-        setTimeout(() => void removeTestRoot(root).then(() => process.exit(130)), STOP_MS).unref();
+        if (isAbrupt) void removeTestRoot(root).then(() => process.exit(130));
       });
     const { 'data-dir': dataDir = join(root, 'data') } = read.values as { 'data-dir'?: string };
     await mkdir(dataDir, { recursive: true });

@@ -61,7 +61,7 @@ describe('drover tf', () => {
   it('plans, waits for an approval with code 5, and applies exactly what was approved', async () => {
     const planned = await tf('run', 'network', '--name', 'first', '--yes');
     expect(planned.code, planned.err).toBe(5);
-    expect(planned.err).toContain('the run needs user action: its plan needs approval');
+    expect(planned.err).toContain('the run needs user action: waiting for approval');
     expect(planned.out).toContain('2 to create, 0 to change, 0 to destroy');
 
     const shown = await expectExit(0, 'describe', 'first');

@@ -55,8 +55,16 @@ export function buildTfRunDetails(
       ]),
       ...toPlainTables(
         'Deliveries',
-        ['Target', 'Event', 'Status', 'Message'],
-        notifications.map(({ name, event, status, errorMessage }) => [name, event, status, errorMessage]),
+        ['Target', 'Event', 'Status', 'HTTP', 'Retries', 'Ended', 'Message'],
+        notifications.map((one) => [
+          one.name,
+          one.event,
+          one.status,
+          one.responseStatusCode?.toString(),
+          String(one.retryCount ?? 0),
+          one.completedAt,
+          one.errorMessage,
+        ]),
       ),
       ...toLines('Approval', describeApproval(run, workspace)),
     ],

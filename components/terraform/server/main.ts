@@ -1,7 +1,6 @@
 /** The entry point of drover-server: reads the options, opens the store and serves requests until it is stopped. */
 import { readFile } from 'node:fs/promises';
 import type { Server } from 'node:http';
-import type { Server as TlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Logger } from 'pino';
 import { createKubeClient } from '../../../kube/kubeconfig-client.js';
@@ -11,7 +10,7 @@ import { loadKubeConfig } from '../../../kube/config.js';
 import { createDirectoryKeySource } from '../../../runtime/encryption/key-folder.js';
 import { openKeyring, type Keyring } from '../../../runtime/encryption/keyring.js';
 import { serveHealth } from '../../../runtime/health-server.js';
-import { listen as listenOn, closeServer } from '../../../runtime/http-server.js';
+import { listen as listenOn, closeServer, replaceCertificate } from '../../../runtime/http-server.js';
 import { openProfiles } from '../../../runtime/profiles/open-profiles.js';
 import { createComponentMetrics } from '../../../runtime/metrics/program-metrics.js';
 import { runComponent, type ComponentContext } from '../../../runtime/run-program.js';
@@ -185,7 +184,7 @@ async function listenAt(
     server,
     port,
     tls: tls !== undefined,
-    ...(tls !== undefined && { timer: startCertificateReload(server as TlsServer, listenerConfig, log) }),
+    ...(tls !== undefined && { timer: startCertificateReload(server, listenerConfig, log) }),
   };
 }
 
@@ -198,15 +197,11 @@ async function readCertificate({
 }
 
 /** Reloads the certificate periodically, because it can be renewed while the server runs. */
-function startCertificateReload(
-  server: TlsServer,
-  listenerConfig: ListenerConfig,
-  log: Logger,
-): NodeJS.Timeout {
+function startCertificateReload(server: Server, listenerConfig: ListenerConfig, log: Logger): NodeJS.Timeout {
   return setInterval(() => {
     readCertificate(listenerConfig)
       .then((pair) => {
-        if (pair !== undefined) server.setSecureContext(pair);
+        if (pair !== undefined) replaceCertificate(server, pair);
       })
       .catch((error: unknown) => {
         log.warn({ err: error }, 'cannot reload the certificate; continuing with the previous one');
@@ -218,3 +213,5 @@ async function listen(server: Server, { host, port }: ListenerConfig): Promise<n
   await listenOn(server, { host, port, setting: '--host and --port, or their --public- forms' });
   return (server.address() as AddressInfo).port;
 }
+
+await runComponent({ program: SERVER, component: 'server', run });

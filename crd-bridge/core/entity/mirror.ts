@@ -90,18 +90,25 @@ export function createEntityMirror<T extends Cacheable>(
     return current === object ? undefined : current.status;
   }
 
+  async function annotateWaits(envelope: MirrorEnvelope): Promise<void> {
+    if (projection.waits === undefined) return;
+    const waits = projection.waits(envelope.update) ?? [];
+    const change = { [ANNOTATIONS.waits]: waits.length === 0 ? null : JSON.stringify(waits) };
+    await writer.metadata(cache, envelope.object, (object) =>
+      // This update may be in the status already. Only a later one outdates its waits.
+      isOutdated(object, { ...envelope, sequence: envelope.sequence + 1 })
+        ? undefined
+        : { annotations: mergeRecordable(object.metadata.annotations, change, projection) },
+    );
+  }
+
   async function write(updates: readonly MirrorEnvelope[], how?: { confirm: true }): Promise<void> {
     const last = updates.at(-1);
-    if (last !== undefined && projection.waits !== undefined) {
-      const waits = projection.waits(last.update) ?? [];
-      const change = { [ANNOTATIONS.waits]: waits.length === 0 ? null : JSON.stringify(waits) };
-      await writer.metadata(cache, last.object, (object) =>
-        isOutdated(object, last)
-          ? undefined
-          : { annotations: mergeRecordable(object.metadata.annotations, change, projection) },
-      );
-    }
+    if (last === undefined) return;
+    await annotateWaits(last);
     await writeStatus(options, updates, project, how);
+    // The status write has refreshed the cache, which may have lacked the annotation of another bridge.
+    await annotateWaits(last);
   }
   const batch = createWriteBatcher<MirrorEnvelope>({ mutex, write });
   const inOrder = async (updates: readonly MirrorEnvelope[]): Promise<void> => {

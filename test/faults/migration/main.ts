@@ -54,7 +54,7 @@ interface Round {
 }
 
 export const injectMigrationFaults = defineFaultHarness(
-  { name: 'faults migration', summary, options: OPTIONS },
+  { name: 'faults migration', summary, options: OPTIONS, isAbrupt: true },
   async (values, { log, dataDir }) => {
     const components = values.kafka ? WITH_KAFKA : NATIVE;
     const findings: string[] = [];

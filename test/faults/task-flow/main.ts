@@ -30,7 +30,7 @@ At boundaries: a flow is held at each of ${BOUNDARIES.length} points. The worker
 The bridge is killed during its writes.`;
 
 export const injectFlowFaults = defineFaultHarness(
-  { name: 'faults flow', summary, options: OPTIONS },
+  { name: 'faults flow', summary, options: OPTIONS, isAbrupt: true },
   async ({ at, only = '', ...sizes }) => {
     const results: FaultSessionResult[] = [];
     for (const name of at)

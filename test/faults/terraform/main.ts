@@ -18,7 +18,7 @@ const OPTIONS = group('Faults', {
     description: 'where drover-server stores states',
   }),
   'data-dir': optional(path, {
-    description: 'data directory for the session',
+    description: 'data directory, removed at the end',
     otherwise: 'a temporary directory',
   }),
 });

@@ -13,6 +13,7 @@ it('prints the later messages of a step only if it takes long, and prints each l
   lines.show('R5', 'R5: waiting; last seen: claim data is in use');
   vi.advanceTimersByTime(60_000);
   lines.show('R5', 'VolumesInUse: R5: waiting; last seen: claim data is in use', (text) => `! ${text}`);
+  lines.show('R5', 'VolumesInUse: R5: waiting; last seen: two pods', (text) => `! ${text}`);
   vi.advanceTimersByTime(60_000);
   lines.stop();
   expect(printed).toEqual([

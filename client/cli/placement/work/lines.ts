@@ -16,18 +16,19 @@ export function startPlacementProgressPrinter(
   now: () => number,
 ): PlacementProgressPrinter {
   const shown = new Set<string>();
-  let current: { step: string; message: string; since: number } | undefined;
+  let current: { step: string; message: string; isWarning: boolean; since: number } | undefined;
   const once = (message: string, text = message): void => {
     if (!shown.has(message)) print(text);
     shown.add(message);
   };
   const timer = setInterval(() => {
-    if (current !== undefined && now() - current.since >= QUIET_MS) once(current.message);
+    if (current?.isWarning === false && now() - current.since >= QUIET_MS) once(current.message);
   }, 1000);
   return {
     show(step, message, warn) {
-      if (step !== current?.step || warn !== undefined) once(message, warn?.(message));
-      current = { step, message, since: step === current?.step ? current.since : now() };
+      const isWarning = warn !== undefined;
+      if (step !== current?.step || isWarning !== current.isWarning) once(message, warn?.(message));
+      current = { step, message, isWarning, since: step === current?.step ? current.since : now() };
     },
     stop: () => clearInterval(timer),
   };

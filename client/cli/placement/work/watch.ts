@@ -55,7 +55,7 @@ export async function watchLoadedDrpc(
       const step = findRamenCondition(object, 'Progressing')?.reason ?? '';
       const state = moveStateOf(object, move, until);
       if (state.kind === 'failed' && state.reason === 'WaitForUser' && untilEnd) {
-        lines.show(step, oneLine(state.message), style.warn);
+        lines.show(state.reason, oneLine(state.message), style.warn);
         continue;
       }
       if (state.kind === 'failed') {

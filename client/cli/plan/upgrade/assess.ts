@@ -8,7 +8,7 @@ import { breakingChangesAfter } from './steps.js';
 import { shippedArgument } from '../../core/shipped-argument.js';
 import { EVIDENCE_CHANGE } from './evidence.js';
 import { OPERATIONS_CHANGE } from './operations.js';
-import { PLACEMENTS_CHANGE } from './placements.js';
+import { PLACEMENTS_CHANGE, WAITS_CHANGE } from './placements.js';
 import { WORKSPACES_CHANGE } from './workspaces.js';
 
 /** The observed state of the installation. */
@@ -24,6 +24,7 @@ export interface UpgradeState {
   operations?: readonly string[];
   /** Descriptions of the placements that an older build cannot manage. Read only for a downgrade. */
   placements?: readonly string[];
+  placementWorkflows?: readonly string[];
   /** Descriptions of the objects that release 0.2.0 would misread. */
   evidence?: readonly string[];
   /** From `listWorkspaceFeaturesInUse`. */
@@ -116,6 +117,7 @@ function findFeaturesInUse({
   target,
   operations = [],
   placements = [],
+  placementWorkflows = [],
   evidence = [],
   workspaces = [],
 }: UpgradeState): UpgradeBlocker[] {
@@ -131,6 +133,13 @@ function findFeaturesInUse({
       uses: placements,
       harm: 'an older worker cannot continue their workflows, so these applications could not fail over',
       advice: "delete these DRPlacementControls, or hand the hub back to Ramen's hub operator",
+    },
+    {
+      ...WAITS_CHANGE,
+      uses: placementWorkflows,
+      harm: 'an older worker cannot replay their workflows, so nothing could fail over or be fenced',
+      advice:
+        'let moves and fences finish, and terminate the drPlacement and drCluster workflows right after the downgrade',
     },
     {
       ...EVIDENCE_CHANGE,

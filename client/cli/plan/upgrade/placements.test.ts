@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { RAMEN_ANNOTATIONS } from '../../../../api/placement/names.js';
 import { assessUpgrade } from './assess.js';
-import { listPlacementFeaturesInUse } from './placements.js';
+import { listPlacementFeaturesInUse, listPlacementWorkflowOwners } from './placements.js';
 
 const control = (name: string) => ({
   metadata: { namespace: 'shop', name },
@@ -45,4 +45,24 @@ it('refuses a downgrade while a placement uses VolSync or a PlacementRule [P25.2
     { reason: 'placements', what: expect.stringContaining(placements.join(', ')) },
   ]);
   expect(assess('0.2.0')).toEqual([]);
+});
+
+it('refuses a downgrade to 0.2.0 while a placement or DRCluster has a workflow [P25.2]', async () => {
+  const epoch = JSON.stringify({ epoch: 1, workflowId: 'x/uid/1', firstRunId: 'run' });
+  const managed = {
+    metadata: { name: 'a', uid: 'uid', annotations: { 'dr.bkbcs.tencent.com/workflow': epoch } },
+  };
+  const list = () => Promise.resolve({ items: [managed, control('of-ramen')] });
+  const placementWorkflows = await listPlacementWorkflowOwners({ list } as never);
+  expect(placementWorkflows).toEqual(['DRPlacementControl a', 'DRCluster a']);
+  const state = {
+    kept: [],
+    programs: [{ version: '0.3.0' }] as never,
+    definitions: [],
+    runs: [],
+    placementWorkflows,
+  };
+  expect(assessUpgrade({ ...state, target: { version: '0.2.0' } }).obstacles).toMatchObject([
+    { reason: 'waits' },
+  ]);
 });

@@ -1,4 +1,6 @@
 /** Finds the DRPlacementControls that an older build cannot manage (P25.2). */
+import { parseEpochAnnotation } from '../../../../api/core/epoch-annotation.js';
+import { joinParts } from '../../../../api/core/view/parts.js';
 import { vrgNamespaceOf } from '../../../../api/placement/control.js';
 import { vrgInWork } from '../../../../api/placement/managed-objects.js';
 import { DRPC, OCM_APIS, vrgWorkName } from '../../../../api/placement/names.js';
@@ -48,4 +50,16 @@ export async function listPlacementFeaturesInUse(kube: Pick<KubeClient, 'list'>)
       ? []
       : [`placement ${control.metadata.namespace}/${control.metadata.name} uses ${feature}`];
   });
+}
+
+export const WAITS_CHANGE = { id: 'waits', since: '0.3.0' } as const;
+
+/** Every workflow run of these objects records the patch `placement-compares-fields`. */
+export async function listPlacementWorkflowOwners(kube: Pick<KubeClient, 'list'>): Promise<string[]> {
+  const found: string[] = [];
+  for (const kind of [DRPC.kind, 'DRCluster'])
+    for (const { metadata } of await listIfServed(kube, { apiVersion: DRPC.apiVersion, kind }))
+      if (parseEpochAnnotation(metadata) !== undefined)
+        found.push(`${kind} ${joinParts('/', metadata.namespace, metadata.name)}`);
+  return found;
 }

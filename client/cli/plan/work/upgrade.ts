@@ -20,7 +20,7 @@ import { findLiveRuns } from '../upgrade/live-runs.js';
 import { listDeployedComponents, componentsFromPollers } from '../upgrade/components.js';
 import { listEvidenceInUse } from '../upgrade/evidence.js';
 import { listOperationsInUse } from '../upgrade/operations.js';
-import { listPlacementFeaturesInUse } from '../upgrade/placements.js';
+import { listPlacementFeaturesInUse, listPlacementWorkflowOwners } from '../upgrade/placements.js';
 import { listWorkspaceFeaturesInUse } from '../upgrade/workspaces.js';
 
 /** Options of `drover upgrade`. */
@@ -72,6 +72,7 @@ export async function runUpgradeCommand(context: CommandContext, options: Upgrad
       ),
       ...(target !== packageVersion() && {
         placements: await listPlacementFeaturesInUse(kube),
+        placementWorkflows: await listPlacementWorkflowOwners(kube),
         workspaces: await listWorkspaceFeaturesInUse(kube),
       }),
     };
