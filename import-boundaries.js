@@ -141,7 +141,7 @@ const SANDBOX_API = [
   'plan/snapshot/(body-excerpt|parts|run|views)',
   'plan/steering/(request|targets)',
   'plan/undo/(lean-outputs|shared-views|trace|undo)',
-  'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|task-digest)',
+  'terraform/(engine/engine|operation/(operation|result|terms|verdict)|plans/facts|run-ends|run-stages|task-digest)',
 ];
 
 /**

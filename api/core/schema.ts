@@ -61,12 +61,17 @@ export const waitsSchema = z
       step: z.string().optional().describe('The step that waits. Absent if the whole object does.'),
       since: z.string().optional().describe('When the wait began.'),
       until: z.string().optional().describe('When the wait ends by itself.'),
-      subjects: z.array(z.string()).optional().describe(`Names of what is awaited, at most ${MAX_WAITS}.`),
-      requests: z.array(z.string()).optional().describe('The requests that end the wait.'),
+      subjects: z
+        .array(z.string())
+        .max(MAX_WAITS)
+        .optional()
+        .describe(`Names of what is awaited, at most ${MAX_WAITS}.`),
+      requests: z.array(z.string()).max(MAX_WAITS).optional().describe('The requests that end the wait.'),
       message: z.string().optional().describe('The wait in words, which may change in any release.'),
       cause: z.string().optional().describe('Why it became necessary, in words.'),
     }) satisfies z.ZodType<WaitRecord>,
   )
+  .max(MAX_WAITS)
   .optional()
   .describe(`What the object waits for. Lists the first ${MAX_WAITS} waits.`);
 

@@ -62,7 +62,7 @@ export async function serveReviews(options: WebhookServerOptions): Promise<Webho
     keepAlive: true,
     keepAliveTimeout: KEEP_ALIVE_MS,
   });
-  server.on('tlsClientError', (error) => {
+  server.on('tlsClientError', (error: Error) => {
     log.debug({ err: error }, 'a TLS handshake failed');
   });
   await listen(server, { host: options.host, port: options.port, setting: '--webhook-port' });

@@ -1759,6 +1759,7 @@ spec:
                   type: string
                 waits:
                   description: What the object waits for. Lists the first 20 waits.
+                  maxItems: 20
                   type: array
                   items:
                     type: object
@@ -1777,11 +1778,13 @@ spec:
                         type: string
                       subjects:
                         description: Names of what is awaited, at most 20.
+                        maxItems: 20
                         type: array
                         items:
                           type: string
                       requests:
                         description: The requests that end the wait.
+                        maxItems: 20
                         type: array
                         items:
                           type: string
@@ -1882,7 +1885,8 @@ spec:
                     - dryRun
                     - skipped
                 stopUnconfirmed:
-                  description: Where a workload that the run removed may still be running.
+                  description: Where a workload that the run removed may still be running. Lists the first 256; each action lists its own.
+                  maxItems: 256
                   type: array
                   items:
                     type: object

@@ -1,8 +1,8 @@
 /** The HTTP server of a simulator process. It serves the settings to tests and the storage to the peer. */
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { buffer, json } from 'node:stream/consumers';
 import { errorMessage } from '../../api/core/errors.js';
-import { listen } from '../../runtime/http-server.js';
 import type { SimMover, SimTransfer } from './volsync/mover.js';
 import type { SimSettingsHolder } from './settings.js';
 import type { SimStorage } from './volumes.js';
@@ -32,7 +32,7 @@ export async function startSimServer(
         response.end(Buffer.isBuffer(body) ? body : JSON.stringify(body ?? {}));
       });
   });
-  await listen(server, { host: '127.0.0.1', port, setting: 'the simulator' });
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   return server;
 }
 

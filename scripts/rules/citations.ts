@@ -10,7 +10,7 @@ const EXCLUDED = [
   /^test\/compat\/releases\//,
   /^test\/samples\//,
   /^deploy\/crds\//,
-  /^workflows\/placement\/(reworded|upgrade)-messages/,
+  /^workflows\/placement\/legacy\/(reworded|upgrade)-messages/,
 ];
 
 export interface TextFile {

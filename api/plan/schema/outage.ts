@@ -1,6 +1,8 @@
 /** The fields for targets that do not answer, and for a run that takes its plan from another. */
 import { z } from 'zod';
 
+export const MAX_UNCONFIRMED_STOPS = 256;
+
 export const MAX_UNREACHABLE = 20;
 export const MAX_ABANDONED = 200;
 
@@ -48,8 +50,11 @@ export const outageStatusFields = {
         by: z.string().describe('What removed the workload.'),
       }),
     )
+    .max(MAX_UNCONFIRMED_STOPS)
     .optional()
-    .describe('Where a workload that the run removed may still be running.'),
+    .describe(
+      `Where a workload that the run removed may still be running. Lists the first ${MAX_UNCONFIRMED_STOPS}; each action lists its own.`,
+    ),
   unreachable: z
     .array(unreachableSchema)
     .max(MAX_UNREACHABLE)

@@ -9,7 +9,8 @@ it.for([
 ])('update 3 finds waits that its cache lacked, beside status $stored [P10.8]', async ({ stored, kept }) => {
   let object = { metadata: { annotations: {} }, status: { sequence: 1 } };
   const writer = {
-    metadata: (_cache, _key, change) => Object.assign(object.metadata, change(object)),
+    metadata: (_cache, _key, change: (one: object) => object) =>
+      Object.assign(object.metadata, change(object)),
     status() {
       object = {
         metadata: { annotations: { [WAITS]: '[{"reason":"Paused"}]' } },
@@ -21,9 +22,13 @@ it.for([
   const { mirror } = createEntityMirror({
     cache: { kind: 'Toy' },
     kind: { view: () => ({}) },
-    mutex: { run: (_key, work) => work() },
+    mutex: { run: (_key, work: () => unknown) => work() },
     writer,
-    projection: { mark: ({ status }) => ({ epoch: 1, ...status }), recordable: () => true, waits: () => [] },
+    projection: {
+      mark: ({ status }: typeof object) => ({ epoch: 1, ...status }),
+      recordable: () => true,
+      waits: () => [],
+    },
   } as never);
   await mirror({ object: { name: 'a' }, epoch: 1, sequence: 3, update: { content: {} } } as never);
   expect(WAITS in object.metadata.annotations).toBe(kept);

@@ -4,6 +4,7 @@
  */
 import type { Condition } from '../../../api/core/schema.js';
 import { parseUnconfirmedStops } from '../../../api/plan/legacy.js';
+import { MAX_UNCONFIRMED_STOPS } from '../../../api/plan/schema/outage.js';
 import type { DRPlanExecutionStatus, StageStatus } from '../../../api/plan/types.js';
 import { findCondition, setCondition } from '../../core/status/conditions.js';
 import type { ConditionUpdate } from '../../core/status/conditions.js';
@@ -39,7 +40,11 @@ export function withUnconfirmedStops(
     message: `what was removed may still run in ${where}; make sure that it is stopped there before anything else takes its place`,
     observedGeneration: status.observedGeneration,
   };
-  return { ...status, stopUnconfirmed, conditions: setCondition(status.conditions, condition, now) };
+  return {
+    ...status,
+    stopUnconfirmed: stopUnconfirmed.slice(0, MAX_UNCONFIRMED_STOPS),
+    conditions: setCondition(status.conditions, condition, now),
+  };
 }
 
 const listStops = (stages: readonly StageStatus[]): { location: string; by: string }[] =>

@@ -39,18 +39,22 @@ Faults: ${PLACEMENT_FAULT_NAMES.join(', ')}.`,
       // Every sync loads three API servers. Without a delay, a demotion would finish before its step is reached.
       settings: { timeScale: 1 / 5, write: 1000, demoteDelay: 4000 },
     });
-    const { injected, moves, violations } = await runPlacementSession(env, {
-      ...values,
-      log,
-      signal,
-    }).finally(() => env.close());
-    const report = [
-      "Faults by step: before + while waiting for the step's result",
-      formatFaultTable(injected),
-      [...new Set(moves)].map((move) => `${moves.filter((one) => one === move).length} ${move}`).join(', '),
-      `${injected.length} faults injected into ${moves.length} moves (seed ${values.seed})`,
-    ];
-    return { report, violations, isConclusive: injected.length >= values.faults };
+    try {
+      const { injected, moves, violations } = await runPlacementSession(env, {
+        ...values,
+        log,
+        signal,
+      });
+      const report = [
+        "Faults by step: before + while waiting for the step's result",
+        formatFaultTable(injected),
+        [...new Set(moves)].map((move) => `${moves.filter((one) => one === move).length} ${move}`).join(', '),
+        `${injected.length} faults injected into ${moves.length} moves (seed ${values.seed})`,
+      ];
+      return { report, violations, isConclusive: injected.length >= values.faults };
+    } finally {
+      await env.close();
+    }
   },
 );
 

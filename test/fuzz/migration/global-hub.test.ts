@@ -88,10 +88,9 @@ it.each(['native', 'CloudEvents'])(
     };
     const warned = await migrate(['shop']);
     expect(warned).toMatch(
-      /is Completed.*the ManifestWorks of b are not migrated; create them on hub-b.*kubectl/s,
+      /WorksStayBehind: the ManifestWorks of b are not migrated; create them on hub-b.*kubectl/s,
     );
-    expect(warned).not.toContain('No action');
-    expect(await migrate(['addon-search'])).toContain('No action is needed.');
+    expect(await migrate(['addon-search'])).toBe('');
   },
 );
 

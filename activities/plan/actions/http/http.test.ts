@@ -261,9 +261,9 @@ describe('no response', () => {
   });
 
   it('stops waiting when it is aborted', async () => {
-    const { url } = await serve(() => undefined);
-    const signal = AbortSignal.timeout(50);
-    expect(await send({ url, method: 'POST' }, { signal })).toEqual({
+    const abort = new AbortController();
+    const { url } = await serve(() => abort.abort());
+    expect(await send({ url, method: 'POST' }, { signal: abort.signal })).toEqual({
       kind: 'interrupted',
       effect: 'Unknown',
       message: `POST ${url}/ has not responded`,

@@ -52,9 +52,8 @@ describe('the critical path in the terminal [O6.4]', () => {
       startTime: TIME,
       duration: `${i}s`,
     }));
-    const { title, rows } = buildRunDetails({ spec: {}, status: { objectives: { criticalPath } } }).tables.at(
-      -1,
-    );
+    const { tables = [] } = buildRunDetails({ spec: {}, status: { objectives: { criticalPath } } });
+    const { title, rows = [] } = tables.at(-1) ?? {};
     expect(title).toBe('Critical path (10 longest)');
     expect(rows.map((row) => row.cells.at(-1))).toEqual(criticalPath.slice(2).map(({ name }) => name));
   });

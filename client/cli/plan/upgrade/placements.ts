@@ -14,6 +14,7 @@ import { recordedPlanOf } from '../../../../api/placement/recorded-plan.js';
 import type { DRPlacementControl, ManifestWork } from '../../../../api/placement/types.js';
 import { hasVolSync } from '../../../../api/placement/volsync.js';
 import type { KubeClient } from '../../../../kube/client.js';
+import type { KubeObject } from '../../../../kube/object.js';
 import { listIfServed } from './list-if-served.js';
 
 /** The ID of this change in the changelog, and the first release that includes it. */
@@ -58,7 +59,7 @@ export const WAITS_CHANGE = { id: 'waits', since: '0.3.0' } as const;
 export async function listPlacementWorkflowOwners(kube: Pick<KubeClient, 'list'>): Promise<string[]> {
   const found: string[] = [];
   for (const kind of [DRPC.kind, 'DRCluster'])
-    for (const { metadata } of await listIfServed(kube, { apiVersion: DRPC.apiVersion, kind }))
+    for (const { metadata } of await listIfServed<KubeObject>(kube, { apiVersion: DRPC.apiVersion, kind }))
       if (parseEpochAnnotation(metadata) !== undefined)
         found.push(`${kind} ${joinParts('/', metadata.namespace, metadata.name)}`);
   return found;

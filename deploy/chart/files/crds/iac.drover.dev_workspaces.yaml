@@ -1234,6 +1234,7 @@ spec:
                   format: int64
                 waits:
                   description: What the object waits for. Lists the first 20 waits.
+                  maxItems: 20
                   type: array
                   items:
                     type: object
@@ -1252,11 +1253,13 @@ spec:
                         type: string
                       subjects:
                         description: Names of what is awaited, at most 20.
+                        maxItems: 20
                         type: array
                         items:
                           type: string
                       requests:
                         description: The requests that end the wait.
+                        maxItems: 20
                         type: array
                         items:
                           type: string

@@ -456,6 +456,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -474,11 +475,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -991,6 +994,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -1009,11 +1013,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -1404,6 +1410,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -1422,11 +1429,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -1720,6 +1729,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -1738,11 +1748,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -2229,6 +2241,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -2247,11 +2260,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -2643,6 +2658,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -2661,11 +2677,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -3015,6 +3033,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -3033,11 +3052,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -3328,6 +3349,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -3346,11 +3368,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
@@ -3704,6 +3728,7 @@ spec:
                       type: string
                     waits:
                       description: What the object waits for. Lists the first 20 waits.
+                      maxItems: 20
                       type: array
                       items:
                         type: object
@@ -3722,11 +3747,13 @@ spec:
                             type: string
                           subjects:
                             description: Names of what is awaited, at most 20.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
                           requests:
                             description: The requests that end the wait.
+                            maxItems: 20
                             type: array
                             items:
                               type: string
