@@ -295,14 +295,17 @@ describe.concurrent('drills', () => {
 
   it('a real run replaces what a drill created and then replaced [O4.10]', async ({ expect }) => {
     const { name } = await holdDrill([
-      writeMap('anew', 'Apply'),
-      { ...writeMap('anew', 'Replace'), name: 'again' },
-      { ...call('after-anew', '', { rollback: call('undo-anew', 'held') }), when: 'runMode == "Drill"' },
+      writeMap('recreated', 'Apply'),
+      { ...writeMap('recreated', 'Replace'), name: 'again' },
+      {
+        ...call('after-recreated', '', { rollback: call('undo-recreated', 'held') }),
+        when: 'runMode == "Drill"',
+      },
     ]);
-    const { uid } = (await stack.kube.get(fenced('anew'))).metadata;
+    const { uid } = (await stack.kube.get(fenced('recreated'))).metadata;
     expect((await run(name, { runMode: 'Emergency' })).status.phase).toBe('Succeeded');
-    expect((await stack.kube.get(fenced('anew'))).metadata.uid).not.toBe(uid);
-    recorder.release('/undo-anew');
+    expect((await stack.kube.get(fenced('recreated'))).metadata.uid).not.toBe(uid);
+    recorder.release('/undo-recreated');
   });
 
   it('a clean-up does not scale down what a real run has written [O4.10]', async ({ expect }) => {
