@@ -124,6 +124,7 @@ export const KUBERNETES_ACTIONS: ReasonGroup = {
       'The state before the action could not be saved, so nothing was changed.',
       'Fix the cause in the message.',
     ],
+    ChartNotFound: ['The repository does not have the chart.', 'Check its name and version.'],
     ClusterFailed: ['The action failed in one of its clusters.', 'Read the reason of that cluster.'],
     ClusterGone: [
       'A selected ManagedCluster no longer exists.',
@@ -139,6 +140,10 @@ export const KUBERNETES_ACTIONS: ReasonGroup = {
       "RBAC does not allow the plan's ServiceAccount to do this.",
       'Grant the permission that the message names.',
     ],
+    HookCleanupFailed: [
+      'An object that a hook must replace could not be deleted.',
+      'Check its finalizers and the permissions.',
+    ],
     ImpersonationLost: [
       'A proxy in front of the API server drops impersonation headers.',
       'Connect the worker to the API server directly, or configure the proxy to pass them.',
@@ -150,6 +155,10 @@ export const KUBERNETES_ACTIONS: ReasonGroup = {
     ],
     InvalidManifest: malformed('The manifest'),
     InvalidName: malformed('The name of an object'),
+    InvalidOverride: [
+      'An override is invalid, or does not fit its feed.',
+      'Correct the value or path that the message names.',
+    ],
     JobDisappeared: [
       'The Job was deleted before it finished.',
       'Check what deletes Jobs in the namespace, and what the Job had done.',

@@ -127,6 +127,7 @@ export const SKIPS: ReasonGroup = {
       'The action failed, and the plan tolerates that in an emergency.',
       'Check whether its work must be done later.',
     ],
+    UndoNone: ['A Terraform action is undone only with `undo: Destroy`.'],
     WhenFalse: ['The `when` condition is false.'],
   },
 };

@@ -34,7 +34,7 @@ export function addTfReview(tf: Command, perform: CommandRunner): void {
     if (answer === 'approve') {
       addServerOptions(command).option(
         '--ack <words>',
-        'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (an existing state was not brought over), CommitRemoved (a force-push removed the planned commit), FilesOmitted (the repository exceeds its limit), CheckoutChanged (Git LFS or attributes now change files), DestroyLimit (the plan exceeds maxAutoDestroy)',
+        'warnings to acknowledge, separated by commas: WorkspaceChanged (the workspace changed after the plan), InDoubt (resources to be created may already exist), EmptyState (an existing state was not brought over), CommitRemoved (a force-push removed the planned commit), FilesOmitted (files of the repository were left out), CheckoutChanged (Git LFS or attributes now change files), DestroyLimit (the plan exceeds maxAutoDestroy)',
       );
     }
     addReasonAlias(addWatchOptions(command), 'comment')

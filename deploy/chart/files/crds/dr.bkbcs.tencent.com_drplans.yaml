@@ -212,7 +212,7 @@ spec:
                                             maxLength: 1024
                                             type: string
                                           select:
-                                            description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
+                                            description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
                                             enum:
                                               - Last
                                               - First
@@ -330,7 +330,7 @@ spec:
                                 maxLength: 1024
                                 type: string
                               select:
-                                description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
+                                description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
                                 enum:
                                   - Last
                                   - First
@@ -482,7 +482,7 @@ spec:
                                     maxLength: 1024
                                     type: string
                                   select:
-                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
+                                    description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
                                     enum:
                                       - Last
                                       - First
@@ -607,7 +607,7 @@ spec:
                                     maxLength: 1024
                                     type: string
                                   select:
-                                    description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
+                                    description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
                                     enum:
                                       - Last
                                       - First
@@ -688,7 +688,7 @@ spec:
                               maxLength: 1024
                               type: string
                             select:
-                              description: "Which match to use: Last created (default), First, Single (fails on several), Any, or All as a JSON array."
+                              description: "Which match to use, by creation time: Last (default), First, Single (fails on several), Any, or All as a JSON array."
                               enum:
                                 - Last
                                 - First
