@@ -64,12 +64,22 @@ export const readPlacementDetails = async (context: CommandContext, loaded: Load
   progress: await findProgress(context, loaded),
 });
 
-const findProgress = (context: CommandContext, loaded: LoadedDrpc): Promise<PlacementProgress | undefined> =>
-  queryProgress(context, loaded).catch((error: unknown) => {
+async function findProgress(
+  context: CommandContext,
+  loaded: LoadedDrpc,
+): Promise<PlacementProgress | undefined> {
+  const { note } = context.terminal;
+  const slow = setTimeout(() => note('waiting for Temporal to return the cluster states'), 2000);
+  try {
+    return await queryProgress(context, loaded);
+  } catch (error) {
     const reasons = [errorMessage(error), ...(error instanceof CliError ? error.hints : [])];
-    context.terminal.note(`cannot show the cluster states: ${reasons.join('; ')}`);
+    note(`cannot show the cluster states: ${reasons.join('; ')}`);
     return undefined;
-  });
+  } finally {
+    clearTimeout(slow);
+  }
+}
 
 async function queryProgress(
   context: CommandContext,

@@ -55,7 +55,7 @@ export async function watchLoadedDrpc(
       const step = findRamenCondition(object, 'Progressing')?.reason ?? '';
       const state = moveStateOf(object, move, until);
       if (state.kind === 'failed' && state.reason === 'WaitForUser' && untilEnd) {
-        lines.show(state.reason, oneLine(state.message), style.warn);
+        lines.show(state.message, oneLine(state.message), style.warn);
         continue;
       }
       if (state.kind === 'failed') {
@@ -70,7 +70,12 @@ export async function watchLoadedDrpc(
         return await end(object, EXIT.ok);
       }
       const isGate = Object.values<string>(REQUEST_GATES).includes(step);
-      lines.show(step, oneLine(state.message), state.isStuck || isGate ? style.warn : undefined);
+      const cause = state.isStuck ? findRamenCondition(object, 'Stuck')?.reason : '';
+      lines.show(
+        `${step} ${cause}`,
+        oneLine(state.message),
+        state.isStuck || isGate ? style.warn : undefined,
+      );
     }
   } finally {
     lines.stop();
