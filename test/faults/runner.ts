@@ -1,5 +1,5 @@
 /** What the fault sessions of all systems share: options, the log, interrupts, the data directory and the verdict. */
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, rm, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OptionTable, ComponentDefinition, OptionValues } from '../../runtime/options/option.js';
 import { readOptions } from '../../runtime/options/read-options.js';
@@ -51,6 +51,11 @@ export const defineFaultHarness =
       });
     const { 'data-dir': dataDir = join(root, 'data') } = read.values as { 'data-dir'?: string };
     await mkdir(dataDir, { recursive: true });
+    if ((await readdir(dataDir)).length > 0) {
+      print(`--data-dir ${dataDir} is not empty, and would be removed at the end; name a new directory`);
+      await removeTestRoot(root);
+      return 2;
+    }
     try {
       const { report, violations, isConclusive } = await run(read.values, {
         log,
